@@ -1,3 +1,4 @@
+import './ui/displayLanguage';
 import type { ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
