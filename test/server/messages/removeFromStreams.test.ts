@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { AckPolicy } from 'nats';
+import { AckPolicy, RetentionPolicy } from 'nats';
 import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/replace/removeFromStreams';
 import type { RemovedFrom } from '../../../src/engine/results';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
+import { withFault } from '../../support/faults/withFault';
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -33,6 +34,52 @@ eachServer('what is deleted of a stream', (server, version) => {
     return stream;
   };
 
+  /** Lets somebody work on the server after the snapshot, while that is flushed. */
+  const removeAfter = async (change: Parameters<typeof withClient>[1], ...asked: Parameters<typeof remove>) => {
+    const effect = async () => void (await withClient(server().url, change));
+    const { value, hit } = await withFault({ calls: ['sync'], place: temp('safe'), nth: 1, effect }, () =>
+      remove(...asked),
+    );
+    assert.ok(hit);
+    return value;
+  };
+  const publish: Parameters<typeof withClient>[1] = (nc) => nc.jetstream().publish('log.1', 'late');
+  const makeAnew = (retention = RetentionPolicy.Limits) =>
+    withClient(server().url, async (_, jsm) => {
+      await jsm.streams.delete('LOG');
+      await jsm.streams.add({ name: 'LOG', subjects: ['log.*'], retention });
+      await jsm.consumers.add('LOG', { durable_name: 'READER', ack_policy: AckPolicy.Explicit });
+    });
+
+  it('is not the first message of a stream that was saved empty', async () => {
+    await makeAnew();
+    const purged = await removeAfter(publish, { kind: 'messages' });
+    assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 0, 1]);
+  });
+
+  it('is nothing of a stream that was made anew after the backup', async () => {
+    const { error } = await removeAfter((...client) => makeAnew().then(() => publish(...client)), { kind: 'messages' });
+    assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
+  });
+
+  it('is no consumer with which a message would go that came after the backup', async () => {
+    await makeAnew(RetentionPolicy.Interest);
+    const { error } = await removeAfter(publish, { kind: 'consumer', consumer: 'READER' });
+    assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
+  });
+
+  it('is nothing that is not there before the backup, and no other message than was shown', async () => {
+    for (const removal of [
+      { kind: 'message', seq: 11n },
+      { kind: 'consumer', consumer: 'LATER' },
+    ] as const) {
+      const { error, savedIn } = await remove(removal);
+      assert.deepEqual([error?.code, savedIn], ['invalidOption', undefined]);
+    }
+    const { error } = await remove({ kind: 'message', seq: 3n, time: '2020-01-01T00:00:00Z' }, { backUpFirst: false });
+    assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 10]);
+  });
+
   it('is the stream, which is whole in the backup that is named', async () => {
     const { outcome, savedIn = '', error } = await remove({ kind: 'stream' });
     assert.deepEqual([outcome, error], ['removed', undefined]);
@@ -42,18 +89,18 @@ eachServer('what is deleted of a stream', (server, version) => {
   });
 
   it('is its messages, all or those of a subject, but none that came after the backup', async () => {
-    const purged = await remove({ kind: 'messages', subject: 'log.1' });
-    assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 5, 5]);
+    const purged = await removeAfter(publish, { kind: 'messages', subject: 'log.1' });
+    assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 5, 6]);
     assert.ok(purged.savedIn);
     const rest = await remove({ kind: 'messages' }, { backUpFirst: false });
-    assert.deepEqual([rest, await messages()], [{ name: 'LOG', outcome: 'removed', messages: 5 }, 0]);
+    assert.deepEqual([rest, await messages()], [{ name: 'LOG', outcome: 'removed', messages: 6 }, 0]);
   });
 
   it('is one message, or a consumer', async () => {
     assert.equal((await remove({ kind: 'message', seq: 3n })).outcome, 'removed');
     assert.equal(await messages(), 9);
     const again = await remove({ kind: 'message', seq: 3n }, { backUpFirst: false });
-    assert.deepEqual([again.outcome, again.error?.code], ['failed', 'serverError']);
+    assert.deepEqual([again.outcome, again.error?.code], ['failed', 'invalidOption']);
     assert.equal((await remove({ kind: 'consumer', consumer: 'READER' }, { backUpFirst: false })).outcome, 'removed');
     assert.equal(
       await withClient(server().url, async (_, jsm) => (await jsm.streams.info('LOG')).state.consumer_count),

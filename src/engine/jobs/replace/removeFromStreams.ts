@@ -1,20 +1,14 @@
-import { toBackupError, toPlainError, type ErrorCode } from '../../errors';
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { toPlainError, type ErrorCode } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemovedFrom, RemoveResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
 import { runEvents } from '../run/runEvents';
 import { deleteUnchanged, DeletionUnknown, withApi } from './deleteUnchanged';
-import { save, saveAndDelete, type SaveRequest } from './saveFirst';
-import { assertWayBack } from './wayBack';
+import { removeWithin, type RemovalWithin } from './removeWithin';
+import { saveAndDelete, type SaveRequest } from './saveFirst';
 
 /** What of a stream is to go: all of it, its messages, one of them, or a consumer. */
-export type Removal =
-  | { kind: 'stream' }
-  /** @param subject only of this one, with `*` and `>` for any */
-  | { kind: 'messages'; subject?: string }
-  | { kind: 'message'; seq: bigint }
-  | { kind: 'consumer'; consumer: string };
+export type Removal = { kind: 'stream' } | RemovalWithin;
 
 export interface RemoveRequest extends SaveRequest {
   streams: string[];
@@ -48,13 +42,11 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
   try {
     throwIfAborted(signal, `Deleting in stream ${name}`);
     const { removal, backUpFirst } = request;
-    const { lastSeq } = (await withApi(request, signal, (api) => api.streamInfo(name))).state;
     if (removal.kind !== 'stream') {
-      return done({
-        outcome: 'removed',
-        ...(await removeWithin(request, { name, lastSeq }, removal, saved, emit, signal)),
-      });
+      return done({ outcome: 'removed', ...(await removeWithin({ ...request, removal }, name, saved, emit, signal)) });
     }
+    // A stream that is not there would count as deleted.
+    await withApi(request, signal, (api) => api.streamInfo(name));
     if (backUpFirst) await saveAndDelete(request, name, (_, work) => work(), saved, emit, signal);
     else await deleteUnchanged(request, name, undefined, emit, signal);
     return done({ outcome: 'removed' });
@@ -73,43 +65,4 @@ function asItWas(stream: string, code: ErrorCode): string {
   if (code === 'streamNotFound') return 'Nothing was deleted.';
   const next = code === 'notSupported' ? ' Delete without a backup if nobody needs what is there.' : '';
   return `Nothing of ${stream} was deleted.${next}`;
-}
-
-async function removeWithin(
-  request: RemoveRequest,
-  { name, lastSeq }: { name: string; lastSeq: bigint },
-  removal: Exclude<Removal, { kind: 'stream' }>,
-  saved: (directory: string) => void,
-  emit: Emit,
-  signal: AbortSignal,
-): Promise<{ messages?: number }> {
-  if (request.backUpFirst) {
-    const directory = await save(request, name, emit, signal);
-    saved(directory);
-    await assertWayBack(request, directory, name, emit, signal);
-  }
-  const before = request.backUpFirst ? { before: lastSeq + 1n } : {};
-  return await withApi(request, signal, (api) => remove(api, name, removal, before)).catch((thrown: unknown) => {
-    const error = toBackupError(thrown);
-    if (error.code !== 'timeout' && error.code !== 'connectionLost') throw error;
-    throw new DeletionUnknown(error.code, error.message, { cause: error });
-  });
-}
-
-async function remove(
-  api: JetStreamApi,
-  stream: string,
-  removal: Exclude<Removal, { kind: 'stream' }>,
-  before: { before?: bigint },
-): Promise<{ messages?: number }> {
-  if (removal.kind === 'messages') {
-    const subject = removal.subject === undefined ? {} : { subject: removal.subject };
-    return { messages: await api.purgeStream(stream, { ...subject, ...before }) };
-  }
-  if (removal.kind === 'consumer') {
-    await api.deleteConsumer(stream, removal.consumer);
-    return {};
-  }
-  await api.deleteMessage(stream, removal.seq);
-  return { messages: 1 };
 }
