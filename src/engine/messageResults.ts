@@ -8,7 +8,7 @@ export interface StoredMessage {
   subject: string;
   /** In their order, as they were sent; one name may be there several times. */
   headers: [name: string, value: string][];
-  /** The first {@link mostShownOfBody} bytes at most. */
+  /** The first {@link shownOfBody} bytes at most. */
   body: Uint8Array;
   /** Of the whole body, in bytes. */
   bodySize: number;
@@ -16,6 +16,11 @@ export interface StoredMessage {
 
 /** Of a longer body only so much is read into a page, in bytes. */
 export const mostShownOfBody = 64 * 1024;
+
+/** The same in a page of so many messages: more than 20 share what 20 may have. */
+export function shownOfBody(limit: number): number {
+  return Math.floor(mostShownOfBody * Math.min(1, 20 / limit));
+}
 
 /** Which messages are asked for: those before a sequence, or from a place on; of all of them the last ones. */
 export interface MessageQuery {
@@ -38,4 +43,6 @@ export interface MessagePage {
   /** Whether a message that matches is before the first of them, and one after the last. */
   hasOlder: boolean;
   hasNewer: boolean;
+  /** Of an archive that does not tell all that limits had removed: such messages may be among these. */
+  mayHaveRemoved?: boolean;
 }

@@ -6,6 +6,7 @@ import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { toPlainError } from './errors';
 import { BackupReceiver } from './transfer/backupReceiver';
 import { FlushThread, flushRole, serveFlushes } from './transfer/flushThread';
+import { MessageReader } from './transfer/messageReader';
 import { RestoreSender } from './transfer/restoreSender';
 import { runTransfer } from './transfer/runTransfer';
 import { serveSpool } from './transfer/spoolArchive';
@@ -22,7 +23,11 @@ else serveTransfers(port);
 function serveTransfers(port: MessagePort): void {
   const running = new Map<number, AbortController>();
   const turns = new Map<number, () => void>();
-  const thread = { backups: new BackupReceiver(new SpoolThread(__filename)), restores: new RestoreSender() };
+  const thread = {
+    backups: new BackupReceiver(new SpoolThread(__filename)),
+    restores: new RestoreSender(),
+    messages: new MessageReader(),
+  };
   const send = (message: FromWorker) => port.postMessage(message);
 
   port.on('message', (message: ToWorker) => {

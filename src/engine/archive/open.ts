@@ -1,6 +1,7 @@
 import { BackupError, toBackupError } from '../errors';
 import type { ArchiveFormat, ArchiveSummary, StreamConfig } from '../model';
 import { truncated } from './bytes/failure';
+import type { MessageObserver } from './bytes/messageObserver';
 import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
 import { S2Decoder } from './s2/s2Stream';
 import { type ContentSummary, TarArchiveReader } from './v1/tarArchive';
@@ -43,6 +44,7 @@ export interface VerifierOptions {
    * has the `spread` of the messages.
    */
   sent?: Partial<StreamConfig>;
+  observer?: MessageObserver | undefined;
 }
 
 export function createArchiveVerifier(options: VerifierOptions = {}): ArchiveVerifier {
@@ -94,6 +96,7 @@ class Verifier implements ArchiveVerifier {
   }
 
   private takePlain(bytes: Uint8Array): void {
+    this.options.observer?.chunk(this.s2.chunkStart.compressed, this.s2.chunkStart.plain);
     let start = 0;
     if (this.reader === undefined) {
       start = Math.min(bytes.length, this.beginning.length - this.beginningBytes);
@@ -107,7 +110,7 @@ class Verifier implements ArchiveVerifier {
   }
 
   private readerFor(beginning: string): ContentReader {
-    if (beginning === natsArchiveMagic) return new NatsArchiveReader(this.options.sent);
+    if (beginning === natsArchiveMagic) return new NatsArchiveReader(this.options.sent, this.options.observer);
     return new TarArchiveReader(this.options, this.s2);
   }
 

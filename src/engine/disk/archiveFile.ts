@@ -23,6 +23,8 @@ export interface ReadOptions {
   identity?: FileIdentity;
   /** A chunk is good only until the next one is asked for: then all of a file goes through the memory of a few. */
   inPlace?: boolean;
+  /** Only the bytes from `begin` on, and before `end`. */
+  range?: { begin: number; end: number };
 }
 
 /** @throws BackupError `fileAccess` */
@@ -47,11 +49,12 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
   try {
     const identity = await identityOfOpen(path, file);
     assertSame(path, identity, options.identity ?? identity, 'since it was looked at');
-    let offset = 0;
+    const { begin, end } = options.range ?? { begin: 0, end: identity.size };
+    let offset = begin;
     do {
-      for (; ahead.length <= readAhead && offset < identity.size; offset += chunkSize) {
-        const room = free.pop() ?? Buffer.allocUnsafeSlow(Math.min(chunkSize, identity.size));
-        const chunk = readFully(path, file, offset, room.subarray(0, identity.size - offset));
+      for (; ahead.length <= readAhead && offset < end; offset += chunkSize) {
+        const room = free.pop() ?? Buffer.allocUnsafeSlow(Math.min(chunkSize, end - begin));
+        const chunk = readFully(path, file, offset, room.subarray(0, end - offset));
         // Whoever awaits it hears of its failure; until then it is not unhandled.
         chunk.catch(() => undefined);
         ahead.push(chunk);
@@ -62,7 +65,7 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
       yield chunk;
       // Only the last chunk is shorter, and nothing follows it.
       if (inPlace) free.push(chunk);
-    } while (ahead.length > 0 || offset < identity.size);
+    } while (ahead.length > 0 || offset < end);
     assertSame(path, await identityOfOpen(path, file), identity, 'while it was read');
   } finally {
     await Promise.allSettled(ahead);

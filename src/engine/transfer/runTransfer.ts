@@ -1,5 +1,6 @@
 import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backupReceiver';
+import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
 import { transferCopy } from './transferCopy';
 import { transferExtract } from './transferExtract';
@@ -17,7 +18,7 @@ export async function runTransfer(
   task: TransferTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
-  thread: { backups: BackupReceiver; restores: RestoreSender },
+  thread: { backups: BackupReceiver; restores: RestoreSender; messages: MessageReader },
   turn: () => Promise<void>,
 ): Promise<TransferResult<TransferTask>> {
   const limiter = new RateLimiter(emit, progressIntervalMs);
@@ -33,6 +34,8 @@ export async function runTransfer(
       case 'extract':
         await transferExtract(task, progress, signal);
         return undefined;
+      case 'messages':
+        return await thread.messages.read(task, progress, signal);
       case 'copy':
         await transferCopy(task, progress, signal);
         return undefined;

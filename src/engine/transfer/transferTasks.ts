@@ -10,6 +10,7 @@ import type { SentOtherwise } from '../archive/forServer';
 import type { StreamChanges } from '../archive/v1/renamedTar';
 import type { FileIdentity } from '../disk/archiveFile';
 import type { PlainError } from '../errors';
+import type { MessagePage, MessageQuery } from '../messageResults';
 import type { StoreOwner } from '../serverStore/findStore';
 import type { RestoreStep } from '../nats/stream/restoreStream';
 
@@ -158,7 +159,22 @@ export interface CopyTask {
   files: readonly CopiedFile[];
 }
 
-export type TransferTask = BackupTask | VerifyTask | RestoreTask | ExtractTask | CopyTask;
+/** A page of the messages in one archive. */
+export interface MessagesTask {
+  kind: 'messages';
+  stream: string;
+  /** How it is verified before its first page. */
+  archive: VerifyTask;
+  query: MessageQuery;
+}
+
+export interface MessagesTaskResult {
+  page: MessagePage;
+  /** Bytes of the archive that were decoded for it. */
+  bytesRead: number;
+}
+
+export type TransferTask = BackupTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
 
 /** Which result belongs to which task. */
 export type TransferResult<T extends TransferTask> = T extends BackupTask
@@ -167,4 +183,6 @@ export type TransferResult<T extends TransferTask> = T extends BackupTask
     ? VerifyTaskResult
     : T extends RestoreTask
       ? RestoreTaskResult
-      : undefined;
+      : T extends MessagesTask
+        ? MessagesTaskResult
+        : undefined;

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
+import type { MessageObserver } from '../archive/bytes/messageObserver';
 import { createArchiveVerifier } from '../archive/open';
 import { fileIdentity } from '../disk/archiveFile';
 import { misspelling } from '../config/fields/fieldSpelling';
@@ -24,10 +25,12 @@ export async function transferVerify(
   task: VerifyTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
+  observer?: MessageObserver,
 ): Promise<VerifyTaskResult> {
   const verifier = createArchiveVerifier({
     ...(task.anyStream === true ? {} : { stream: task.stream }),
     ...(task.sent === undefined ? {} : { sent: task.sent }),
+    observer,
   });
   const hash = createHash('sha256');
   let chunks = 0;

@@ -187,9 +187,9 @@ class TransferWorker {
   }
 }
 
-/** Whether it goes on beside others of its kind in one thread. */
+/** Whether it goes on beside others of its kind in one thread. Messages are read where their indexes are. */
 function shares(task: TransferTask): boolean {
-  return 'isSmall' in task && task.isSmall === true;
+  return task.kind === 'messages' || ('isSmall' in task && task.isSmall === true);
 }
 
 function graceOf(task: TransferTask): number {
@@ -202,6 +202,7 @@ const words = {
   restore: 'restore of stream',
   extract: 'extraction of stream',
   copy: 'copy of',
+  messages: 'reading of stream',
 } as const;
 
 function cancelled({ kind, stream }: TransferTask, cause?: unknown): BackupError {

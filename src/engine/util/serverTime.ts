@@ -6,3 +6,17 @@ export function isServerTime(text: string): boolean {
   const begin = new Date(`${day}T00:00:00Z`);
   return form.test(text) && !Number.isNaN(begin.getTime()) && begin.toISOString().startsWith(day);
 }
+
+/** Nanoseconds since 1970 of a time in RFC 3339. @throws RangeError for another text */
+export function nanosecondsOf(time: string): bigint {
+  const [fraction = ''] = /\.\d+/.exec(time) ?? [];
+  return BigInt(Date.parse(time.replace(fraction, ''))) * 1_000_000n + BigInt(fraction.slice(1, 10).padEnd(9, '0'));
+}
+
+/** RFC 3339 with all nanoseconds. */
+export function timeOfNanoseconds(nanoseconds: bigint): string {
+  const second = 1_000_000_000n;
+  const fraction = ((nanoseconds % second) + second) % second;
+  const seconds = new Date(Number((nanoseconds - fraction) / 1_000_000n)).toISOString().slice(0, 19);
+  return `${seconds}.${String(fraction).padStart(9, '0')}Z`;
+}

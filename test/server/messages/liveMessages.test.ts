@@ -71,9 +71,7 @@ eachServer('a page of live messages', (server) => {
     const at = (seq: number) => read({ from: BigInt(seq), limit: 1 }).then(({ messages }) => messages[0]?.time ?? '');
     for (const seq of [21, 299, 701, 889]) {
       const page = await read({ since: await at(seq), subject: 'log.>' });
-      // Times are compared to the millisecond, in which there may be several messages.
-      const found = sequences(page);
-      assert.ok(found.includes(seq), `${seq} is not in ${found.join(', ')}`);
+      assert.equal(sequences(page)[0], seq);
     }
     assert.deepEqual(sequences(await read({ since: '2999-01-01T00:00:00Z' })), []);
     assert.deepEqual(sequences(await read({ since: '1999-01-01T00:00:00Z', limit: 1 })), [21]);

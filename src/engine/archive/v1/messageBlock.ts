@@ -2,6 +2,7 @@ import { damaged } from '../bytes/failure';
 import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import type { BlockIndex } from './blockIndex';
+import type { MessageObserver } from '../bytes/messageObserver';
 import type { SequenceSet } from '../bytes/sequenceSet';
 import type { SourceTally } from '../bytes/sourceTally';
 import type { SpreadTally } from '../bytes/spreadTally';
@@ -38,6 +39,8 @@ export interface RecordTally {
   spread?: SpreadTally;
   /** Of a sourcing stream that is to be restored. */
   sources?: SourceTally;
+  /** Is told of each live record. */
+  observer?: MessageObserver | undefined;
 }
 
 /** One block after its last record. */
@@ -139,7 +142,9 @@ export class MessageBlockScanner {
       this.keepTime(timeHigh, timeLow);
       if ((flags & messageFlags.hasTtl) !== 0) tally.expiring++;
       if ((flags & messageFlags.hasOddForm) !== 0) tally.oddMessages++;
-      const { spread, sources } = tally;
+      const { spread, sources, observer } = tally;
+      observer?.message(this.offset, size, high, low, timeHigh * 0x1_0000_0000 + timeLow);
+      observer?.subject(memory, results[4]!, results[5]!);
       if (word >= hasHeadersBit) sources?.add(high * 0x1_0000_0000 + low, memory, results[6]!, results[7]!);
       spread?.parts.add(high, low, size, timeHigh * 0x1_0000_0000 + timeLow);
       spread?.subjects?.add(memory, results[4]!, results[5]!);

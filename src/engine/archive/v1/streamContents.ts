@@ -7,6 +7,7 @@ import { limits, withinLimit } from '../bytes/limits';
 import { SequenceSet } from '../bytes/sequenceSet';
 import type { StreamIndex } from './streamIndex';
 import { countOf } from '../../util/countOf';
+import { timeOfNanoseconds } from '../../util/serverTime';
 
 /** What is told of the messages of an archive. */
 export type Contents = Pick<
@@ -88,7 +89,7 @@ export class StreamContents {
       ...(hasGaps === undefined ? {} : { hasGaps }),
     };
     if (times === undefined || contents.messages === 0) return contents;
-    return { ...contents, firstTime: textOf(times.first), lastTime: textOf(times.last) };
+    return { ...contents, firstTime: timeOfNanoseconds(times.first), lastTime: timeOfNanoseconds(times.last) };
   }
 
   private count(config: StreamConfig): Contents {
@@ -98,6 +99,10 @@ export class StreamContents {
       const { live, tombstones } = this.tally;
       this.hiddenByIndex = live.size - live.countCommon(tombstones) - Number(index.messages);
       live.deleteAll(index.deleted);
+      this.tally.observer?.kept({
+        sequences: live,
+        blocks: new Map(index.blocks.map((block) => [block.index, block])),
+      });
       this.endsAt = index.lastSeq;
       return {
         messages: Number(index.messages),
@@ -166,6 +171,7 @@ export class StreamContents {
   private rebuild(config: StreamConfig): Contents {
     const { live, tombstones } = this.tally;
     const deleted = live.deleteAll(tombstones);
+    this.tally.observer?.kept({ sequences: live });
     let lastSeq = 0n;
     let indexed = this.blocks.size > 0;
     let bytes = this.tally.liveBytes;
@@ -209,12 +215,6 @@ export class StreamContents {
 /** An empty stream begins after its last sequence, and one that never held a message at 0. */
 function firstOfEmpty(lastSeq: bigint): bigint {
   return lastSeq === 0n ? 0n : lastSeq + 1n;
-}
-
-/** RFC 3339 with all nanoseconds. */
-function textOf(nanoseconds: bigint): string {
-  const seconds = new Date(Number(nanoseconds / 1_000_000n)).toISOString().slice(0, 19);
-  return `${seconds}.${String(nanoseconds % 1_000_000_000n).padStart(9, '0')}Z`;
 }
 
 function isUpToDate(index: BlockIndex, block: ScannedBlock): boolean {

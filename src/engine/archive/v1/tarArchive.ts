@@ -18,6 +18,7 @@ import { collectFile, ignoredFile } from './fileSinks';
 import { hashKeys } from '../bytes/highwayHash';
 import { limits, withinLimit } from '../bytes/limits';
 import { MessageBlockScanner } from './messageBlock';
+import type { MessageObserver } from '../bytes/messageObserver';
 import { checkConsumerName, consumerFromMeta, MetaFile, streamFromMeta } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
@@ -65,11 +66,12 @@ export class TarArchiveReader {
 
   /** @param options of the verifier; without a stream's name that of the archive is taken */
   constructor(
-    private readonly options: { stream?: string; sent?: Partial<StreamConfig> },
+    private readonly options: { stream?: string; sent?: Partial<StreamConfig>; observer?: MessageObserver | undefined },
     private readonly chunk: ChunkAround,
   ) {
     const hashKeyOf = (json: JsonObject) => hashKeys.stream(streamFromMeta(json).config.name);
     this.meta = new MetaFile('', hashKeyOf);
+    this.contents.tally.observer = options.observer;
   }
 
   /** May change the bytes. @throws BackupError at the first thing wrong */
@@ -204,7 +206,13 @@ export class TarArchiveReader {
     const key = hashKeys.block(this.streamOrFail().config.name, index);
     const { tally } = this.contents;
     const scanner = new MessageBlockScanner(index, key, tally, this.contents.blockIndexOf(index));
-    return { write: (bytes) => scanner.write(bytes), end: () => this.contents.addBlock(scanner.end()) };
+    let hasBegun = false;
+    const write = (bytes: Uint8Array) => {
+      if (!hasBegun) tally.observer?.block(index, this.tar.position);
+      hasBegun = true;
+      scanner.write(bytes);
+    };
+    return { write, end: () => this.contents.addBlock(scanner.end()) };
   }
 
   private openConsumerFile(name: string, file: string, size: number): FileSink {

@@ -10,6 +10,7 @@ import { wrongName } from '../../util/heldName';
 import { damaged, truncated } from '../bytes/failure';
 import { ItemReader } from '../bytes/itemReader';
 import { highestSequence, limits, withinLimit } from '../bytes/limits';
+import type { MessageObserver } from '../bytes/messageObserver';
 import { ttlOf } from '../bytes/messageTtl';
 import { checkConsumerName, checkTime, parseObject } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
@@ -65,6 +66,8 @@ export class NatsArchiveReader {
   private state: DeclaredState = { messages: 0n, firstSeq: 0n, lastSeq: 0n, consumers: 0 };
   private declared: JsonObject = {};
   private readonly consumers = new Map<string, ConsumerSnapshot>();
+  /** Of the entry that is being read. */
+  private position = 0;
   private messages = 0;
   private expiring = 0;
   private oddMessages = 0;
@@ -82,7 +85,10 @@ export class NatsArchiveReader {
   private readonly sources: SourceTally | undefined;
 
   /** @param sent the configuration that a restore will send; see `VerifierOptions` */
-  constructor(sent?: Partial<StreamConfig>) {
+  constructor(
+    sent?: Partial<StreamConfig>,
+    private readonly observer?: MessageObserver,
+  ) {
     this.spread = sent === undefined ? undefined : new SpreadTally(sent);
     this.sources = sent?.sources === undefined ? undefined : new SourceTally();
   }
@@ -123,6 +129,12 @@ export class NatsArchiveReader {
   }
 
   private readItem(bytes: Uint8Array, start: number, end: number): number {
+    const used = this.readExpected(bytes, start, end);
+    if (used > 0) this.position += used;
+    return used;
+  }
+
+  private readExpected(bytes: Uint8Array, start: number, end: number): number {
     if (this.expects === 'nothing') throw damaged('there are bytes after its end mark');
     if (this.expects === 'magic') return this.readMagic(bytes, start, end);
     if (this.expects === 'message') return this.readMessage(bytes, start, end);
@@ -199,10 +211,13 @@ export class NatsArchiveReader {
       this.expiring++;
       this.limiting.keepTtl(high, low, ttlOf(bytes, start + headersAt, start + headersAt + headersSize) ?? '');
     }
-    const { spread, sources } = this;
+    const { spread, sources, observer } = this;
     if (isToBeSeen) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
     // The time is in zig-zag form, and after 1970.
-    spread?.parts.add(high, low, size, (r[5]! * word + r[4]!) / 2);
+    const time = (r[5]! * word + r[4]!) / 2;
+    observer?.message(this.position, headersAt + headersSize + payloadSize, high, low, time);
+    observer?.subject(bytes, start + headSize, start + headersAt);
+    spread?.parts.add(high, low, size, time);
     if (nameSize > 0) spread?.subjects?.add(bytes, start + headSize, start + headersAt);
     return headersAt + headersSize + payloadSize;
   }

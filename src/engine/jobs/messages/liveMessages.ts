@@ -1,8 +1,9 @@
-import type { MessagePage, MessageQuery, StoredMessage } from '../../messageResults';
+import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from '../../messageResults';
 import type { StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { nextMessage } from '../../nats/api/storedMessages';
 import { inParallel } from '../../util/inParallel';
+import { nanosecondsOf } from '../../util/serverTime';
 
 /** Requests under way at once, and bytes of messages that their answers may have together. */
 const [mostAtOnce, mostBytes] = [32, 8 * 1024 * 1024];
@@ -101,12 +102,12 @@ class LiveMessages {
 
   /** The sequence of the first message of that time or later, whatever its subject: times grow with sequences. */
   private async firstSince(since: string): Promise<bigint> {
-    const time = Date.parse(since);
+    const time = nanosecondsOf(since);
     let { begin, end } = this.all;
     while (begin < end) {
       const parts = divide({ begin, end }, this.atOnce);
       const firsts = await inParallel(parts, parts.length, (part) => nextMessage(this.api, this.stream, part.begin));
-      const late = firsts.findIndex((first) => first === undefined || Date.parse(first.time) >= time);
+      const late = firsts.findIndex((first) => first === undefined || nanosecondsOf(first.time) >= time);
       if (late === 0) return begin;
       const [before, part] = [firsts[late === -1 ? firsts.length - 1 : late - 1], parts[late]];
       begin = (before?.seq ?? begin) + 1n;
@@ -116,7 +117,7 @@ class LiveMessages {
   }
 
   private async next(from: bigint): Promise<StoredMessage | undefined> {
-    return await nextMessage(this.api, this.stream, from, this.query.subject);
+    return await nextMessage(this.api, this.stream, from, this.query.subject, shownOfBody(this.query.limit));
   }
 }
 

@@ -1,7 +1,8 @@
-import { isBackupError } from '../../errors';
+import { BackupError, isBackupError } from '../../errors';
 import { mostShownOfBody, type StoredMessage } from '../../messageResults';
 import type { JsonObject } from '../../model';
 import { readMessageHeaders } from '../../util/messageHeaders';
+import { isServerTime } from '../../util/serverTime';
 import { apiRequest, serverCodes } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, objectOf, textOf } from './replies';
@@ -18,6 +19,7 @@ export async function nextMessage(
   stream: string,
   from: bigint,
   subject = '>',
+  mostOfBody = mostShownOfBody,
 ): Promise<StoredMessage | undefined> {
   // No server has a message 0, and one asked for it takes the request for one without a sequence.
   const seq = from > 0n ? from : 1n;
@@ -27,14 +29,20 @@ export async function nextMessage(
       seq,
       next_by_subj: subject,
     });
-    return toStoredMessage(objectOf(reply['message']));
+    const message = toStoredMessage(objectOf(reply['message']), mostOfBody);
+    // A search that is led backwards would never end.
+    if (message.seq >= seq && isServerTime(message.time)) return message;
+    throw new BackupError(
+      'serverError',
+      `Reading messages of stream ${stream}: the reply is no message from ${seq} on.`,
+    );
   } catch (error) {
     if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
     throw error;
   }
 }
 
-function toStoredMessage(message: JsonObject): StoredMessage {
+function toStoredMessage(message: JsonObject, mostOfBody: number): StoredMessage {
   const body = Buffer.from(textOf(message['data']), 'base64');
   return {
     seq: bigintOf(message['seq']),
@@ -42,7 +50,7 @@ function toStoredMessage(message: JsonObject): StoredMessage {
     subject: textOf(message['subject']),
     headers: readMessageHeaders(Buffer.from(textOf(message['hdrs']), 'base64')),
     // A copy, so that the whole of a large one is not kept.
-    body: body.length > mostShownOfBody ? new Uint8Array(body.subarray(0, mostShownOfBody)) : body,
+    body: new Uint8Array(body.subarray(0, mostOfBody)),
     bodySize: body.length,
   };
 }

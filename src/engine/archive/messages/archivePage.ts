@@ -1,0 +1,137 @@
+import {
+  mostShownOfBody,
+  shownOfBody,
+  type MessagePage,
+  type MessageQuery,
+  type StoredMessage,
+} from '../../messageResults';
+import { readMessageHeaders } from '../../util/messageHeaders';
+import { nanosecondsOf, timeOfNanoseconds } from '../../util/serverTime';
+import { subjectMatcher } from '../../util/subjectFilter';
+import type { MessageIndex, Section } from './messageIndex';
+import type { MessageRecord } from './messageRecords';
+import { readSections, type ArchiveBytes } from './readSections';
+import { hashTokens } from './subjectSieve';
+
+/** Sections that are read before it is asked whether they gave enough, where an archive can be read at any place. */
+const mostAtOnce = 16;
+const afterAll = 2n ** 64n;
+
+/**
+ * A page of the messages of an archive. Only sections are read that may have something for it.
+ *
+ * @throws as {@link readSections}
+ */
+export async function readArchivePage(
+  index: MessageIndex,
+  archive: ArchiveBytes,
+  query: MessageQuery,
+): Promise<MessagePage> {
+  const { from, since, before = afterAll, limit, subject } = query;
+  const search = new Search(index, archive, subject);
+  const shown = (records: MessageRecord[]) => ({
+    messages: records.map((record) => toMessage(record, shownOfBody(limit))),
+    ...(index.exact ? {} : { mayHaveRemoved: true }),
+  });
+  if (from === undefined && since === undefined) {
+    const found = await search.lastBefore(before, limit + 1);
+    const hasNewer = (await search.firstFrom(before, 1)).length > 0;
+    return { ...shown(found.slice(-limit)), hasOlder: found.length > limit, hasNewer };
+  }
+  const first = from ?? (await search.sequenceAt(nanosecondsOf(since ?? '')));
+  const found = await search.firstFrom(first, limit + 1);
+  const hasOlder = (await search.lastBefore(first, 1)).length > 0;
+  return { ...shown(found.slice(0, limit)), hasOlder, hasNewer: found.length > limit };
+}
+
+/** Finds messages of a subject. */
+class Search {
+  private readonly sections: Section[];
+  private readonly matches: ((subject: string) => boolean) | undefined;
+
+  constructor(
+    private readonly index: MessageIndex,
+    private readonly archive: ArchiveBytes,
+    subject: string | undefined,
+  ) {
+    const tokens = hashTokens(subject ?? '>');
+    this.sections = index.sections.filter(({ subjects }) => subjects?.mayHave(tokens) !== false);
+    this.matches = subject === undefined ? undefined : subjectMatcher(subject);
+  }
+
+  async firstFrom(from: bigint, count: number): Promise<MessageRecord[]> {
+    const sections = this.sections.filter(({ lastSeq }) => lastSeq >= from);
+    return await this.first(sections, count, ({ seq }) => seq >= from);
+  }
+
+  /** The sequence of the first message of that time or later. */
+  async sequenceAt(time: bigint): Promise<bigint> {
+    const sections = this.sections.filter(({ newest }) => newest >= Number(time));
+    const [first] = await this.first(sections, 1, ({ nanoseconds }) => nanoseconds >= time);
+    return first?.seq ?? afterAll;
+  }
+
+  async lastBefore(before: bigint, count: number): Promise<MessageRecord[]> {
+    const found: MessageRecord[] = [];
+    for (const batch of this.batches(this.sections.filter(({ firstSeq }) => firstSeq < before).reverse())) {
+      const last: MessageRecord[] = [];
+      await readSections(this.index, this.archive, batch.reverse(), (record) => {
+        if (record.seq >= before || !this.hasSubject(record)) return;
+        last.push(copyOf(record));
+        if (last.length + found.length > count) last.shift();
+      });
+      found.unshift(...last);
+      if (found.length === count) break;
+    }
+    return found;
+  }
+
+  private async first(sections: Section[], count: number, isWanted: (record: MessageRecord) => boolean) {
+    const found: MessageRecord[] = [];
+    for (const batch of this.batches(sections)) {
+      await readSections(this.index, this.archive, batch, (record) => {
+        if (found.length < count && isWanted(record) && this.hasSubject(record)) found.push(copyOf(record));
+      });
+      if (found.length === count) break;
+    }
+    return found;
+  }
+
+  /** Each as large as all before it: most pages need one section, and a long search few reads. */
+  private *batches(sections: readonly Section[]): Generator<Section[], void> {
+    const most = this.archive.canSeek ? mostAtOnce : Infinity;
+    for (let at = 0, size = 1; at < sections.length; at += size, size = Math.min(at, most)) {
+      yield sections.slice(at, at + size);
+    }
+  }
+
+  private hasSubject(record: MessageRecord): boolean {
+    return this.matches?.(subjectOf(record)) !== false;
+  }
+}
+
+/** With bytes of its own. Headers beyond what a server takes are cut as a body is. */
+function copyOf(record: MessageRecord): MessageRecord {
+  const { bytes, headersAt, bodySize } = record;
+  const bodyAt = headersAt + record.headersSize;
+  const headersSize = Math.min(record.headersSize, mostShownOfBody);
+  const body = bytes.subarray(bodyAt, bodyAt + Math.min(bodySize, mostShownOfBody));
+  return { ...record, headersSize, bytes: Buffer.concat([bytes.subarray(0, headersAt + headersSize), body]) };
+}
+
+function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {
+  return bytes.toString('utf8', subjectAt, subjectAt + subjectSize);
+}
+
+function toMessage(record: MessageRecord, mostOfBody: number): StoredMessage {
+  const { bytes, seq, nanoseconds, headersAt, headersSize, bodySize } = record;
+  const bodyAt = headersAt + headersSize;
+  return {
+    seq,
+    time: timeOfNanoseconds(nanoseconds),
+    subject: subjectOf(record),
+    headers: readMessageHeaders(bytes.subarray(headersAt, bodyAt)),
+    body: new Uint8Array(bytes.subarray(bodyAt, bodyAt + mostOfBody)),
+    bodySize,
+  };
+}

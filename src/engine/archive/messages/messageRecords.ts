@@ -1,0 +1,79 @@
+import { mostShownOfBody } from '../../messageResults';
+import type { ArchiveFormat } from '../../model';
+import { damaged } from '../bytes/failure';
+import { ItemReader } from '../bytes/itemReader';
+import { limits } from '../bytes/limits';
+import { VarintReader } from '../bytes/varint';
+
+/** A message in an archive, with its parts as places in `bytes`. Of a long body only the beginning is there. */
+export interface MessageRecord {
+  bytes: Buffer;
+  seq: bigint;
+  nanoseconds: bigint;
+  subjectAt: number;
+  subjectSize: number;
+  headersAt: number;
+  headersSize: number;
+  bodySize: number;
+  /** Of all of it in the archive. */
+  size: number;
+}
+
+/** A record, or the number of bytes that are needed to tell its parts. */
+type ReadHead = (bytes: Buffer) => MessageRecord | number;
+
+/** A server takes no message above 64 MiB, whose headers may be all of it. */
+const mostHeld = 2 * limits.record + limits.entryName;
+
+/**
+ * Reads the records of one section of a verified archive, from slices of any size. Erased records and tombstones of V1 come
+ * with their flags in the sequence, which is then above that of any message.
+ *
+ * @param take is given bytes that are good until it returns
+ */
+export function createRecordReader(format: ArchiveFormat, take: (record: MessageRecord) => void): ItemReader {
+  const readHead = format === 'v1' ? readBlockRecord : readEntry;
+  return new ItemReader((bytes, start, end) => {
+    const record = readHead(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
+    if (typeof record === 'number') return -record;
+    const needed = record.headersAt + record.headersSize + Math.min(record.bodySize, mostShownOfBody);
+    if (end - start < needed) return -needed;
+    take(record);
+    return record.size;
+  }, mostHeld);
+}
+
+/** Length, sequence, time, length of the subject; subject; headers with their length; body; checksum. */
+const readBlockRecord: ReadHead = (bytes) => {
+  const [subjectAt, checksumSize] = [22, 8];
+  if (bytes.length < subjectAt) return subjectAt;
+  const word = bytes.readUInt32LE(0);
+  const [hasHeaders, size] = [word >>> 31 === 1, word & 0x7fff_ffff];
+  const subjectSize = bytes.readUInt16LE(20);
+  const headersAt = subjectAt + subjectSize + (hasHeaders ? 4 : 0);
+  if (bytes.length < headersAt) return headersAt;
+  const headersSize = hasHeaders ? bytes.readUInt32LE(headersAt - 4) : 0;
+  const bodySize = size - headersAt - headersSize - checksumSize;
+  if (bodySize < 0) throw damaged('a record is shorter than its parts');
+  const [seq, nanoseconds] = [bytes.readBigUInt64LE(4), bytes.readBigInt64LE(12)];
+  return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };
+};
+
+/** Length of the subject, time, sequence, lengths of headers and body; then these three. */
+const readEntry: ReadHead = (bytes) => {
+  const numbers = new VarintReader().at(bytes, 0, bytes.length);
+  const more = bytes.length + 1;
+  if (!numbers.read()) return more;
+  const subjectSize = numbers.number;
+  if (!numbers.read()) return more;
+  const nanoseconds = numbers.signed;
+  if (!numbers.read()) return more;
+  const seq = numbers.bigint;
+  if (!numbers.read()) return more;
+  const headersSize = numbers.number;
+  if (!numbers.read()) return more;
+  const { number: bodySize, position: subjectAt } = numbers;
+  const headersAt = subjectAt + subjectSize;
+  const size = headersAt + headersSize + bodySize;
+  return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };
+};

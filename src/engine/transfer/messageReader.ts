@@ -1,0 +1,80 @@
+import { readArchivePage } from '../archive/messages/archivePage';
+import { MessageIndexer, type MessageIndex } from '../archive/messages/messageIndex';
+import { fileIdentity, readChunks, type FileIdentity } from '../disk/archiveFile';
+import { readMagic } from '../disk/magic';
+import { BackupError, toBackupError } from '../errors';
+import type { TransferProgress } from '../progress';
+import { openArchiveStream } from './archiveStream';
+import type { MessagesTask, MessagesTaskResult, VerifyTask } from './transferTasks';
+import { transferVerify } from './transferVerify';
+
+/** Of so many archives, those that were read last, the index is kept. */
+const indexesKept = 4;
+
+interface IndexedArchive {
+  index: MessageIndex;
+  identity: FileIdentity;
+  isGzip: boolean;
+}
+
+type Emit = (progress: TransferProgress) => void;
+
+/** Reads pages of messages in the calling thread. An archive is verified and indexed at first, and again once it changes. */
+export class MessageReader {
+  private readonly known = new Map<string, IndexedArchive>();
+
+  /** @throws BackupError as {@link transferVerify} */
+  async read({ archive, stream, query }: MessagesTask, emit: Emit, signal: AbortSignal): Promise<MessagesTaskResult> {
+    const path = archive.archivePath;
+    const key = JSON.stringify([archive, await fileIdentity(path)]);
+    const known = this.known.get(key);
+    const { index, identity, isGzip } = this.keep(key, known ?? (await indexOf(archive, emit, signal)));
+    let bytes = 0;
+    async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
+      const chunks = isGzip
+        ? partOf((await openArchiveStream(path, identity, signal)).chunks, begin, end)
+        : readChunks(path, { signal, identity, inPlace: true, range: { begin, end } });
+      for await (const chunk of chunks) {
+        bytes += chunk.length;
+        emit({ stream, phase: 'read', bytes, total: identity.size, archiveBytes: bytes, chunks: 0 });
+        yield chunk;
+      }
+    }
+    try {
+      const page = await readArchivePage(index, { canSeek: !isGzip, read }, query);
+      return { page, bytesRead: bytes + (known === undefined ? identity.size : 0) };
+    } catch (thrown) {
+      const error = toBackupError(thrown);
+      if (!['archiveDamaged', 'archiveTruncated', 'limitExceeded'].includes(error.code)) throw error;
+      this.known.delete(key);
+      const text = `The messages in ${path} cannot be read: ${error.message}. Verify the backup.`;
+      throw new BackupError(error.code, text, { cause: error });
+    }
+  }
+
+  private keep(key: string, archive: IndexedArchive): IndexedArchive {
+    this.known.delete(key);
+    this.known.set(key, archive);
+    for (const old of [...this.known.keys()].slice(0, -indexesKept)) this.known.delete(old);
+    return archive;
+  }
+}
+
+async function indexOf(task: VerifyTask, emit: Emit, signal: AbortSignal): Promise<IndexedArchive> {
+  const indexer = new MessageIndexer();
+  const { summary, identity } = await transferVerify(task, emit, signal, indexer);
+  return { index: indexer.end(summary), identity, isGzip: (await readMagic(task.archivePath)) === 'gzip' };
+}
+
+async function* partOf(
+  chunks: AsyncIterable<Uint8Array>,
+  begin: number,
+  end: number,
+): AsyncGenerator<Uint8Array, void> {
+  let position = 0;
+  for await (const chunk of chunks) {
+    if (position + chunk.length > begin) yield chunk.subarray(Math.max(0, begin - position), end - position);
+    position += chunk.length;
+    if (position >= end) return;
+  }
+}

@@ -1,0 +1,148 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { copyFileSync, cpSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { headers, type JetStreamManager, type NatsConnection } from 'nats';
+import {
+  BackupMessages,
+  inspectSource,
+  readLiveMessages,
+  type MessagePage,
+  type MessageQuery,
+} from '../../../src/engine';
+import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
+import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
+import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
+import { keptTempDir } from '../../support/disk/tempDir';
+import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
+import { withFault } from '../../support/faults/withFault';
+import { eachServer } from '../../support/servers/eachServer';
+import { hasArchiveV2 } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+/** LOG has several blocks and every kind of delete, KEYS has lost messages to its limits. */
+async function fill(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+  const js = nc.jetstream();
+  await jsm.streams.add({ name: 'LOG', subjects: ['log.>'] });
+  await jsm.streams.add({ name: 'KEYS', subjects: ['key.*'], max_msgs_per_subject: 2, max_msgs: 9 });
+  await jsm.streams.add({ name: 'EMPTY', subjects: ['empty'] });
+  await jsm.consumers.add('LOG', { durable_name: 'READER' });
+  for (let seq = 1; seq <= 160; seq++) {
+    const sent = headers();
+    sent.set('Number', String(seq));
+    const isLarge = seq % 8 === 0;
+    const subject = seq === 77 ? 'log.rare.é' : isLarge ? 'log.large' : `log.${seq % 3}`;
+    const body = isLarge ? randomBytes(600_000) : 'text '.repeat(seq % 5);
+    await js.publish(subject, body, seq % 7 < 3 ? { headers: sent } : {});
+  }
+  await jsm.streams.purge('LOG', { seq: 20 });
+  await jsm.streams.purge('LOG', { filter: 'log.2', seq: 60 });
+  for (const seq of [30, 31, 40, 99, 112, 113, 159, 160]) await jsm.streams.deleteMessage('LOG', seq, seq % 2 === 0);
+  for (let seq = 1; seq <= 60; seq++) await js.publish(`key.${seq % 7 === 0 ? seq : seq % 2}`, String(seq));
+}
+
+/** A server leaves out the zeros at the end of a time. */
+function comparable({ messages, hasOlder, hasNewer }: MessagePage): MessagePage {
+  const short = (time: string) => time.replace(/(\.\d*?)0*Z$/, '$1Z').replace('.Z', 'Z');
+  return { hasOlder, hasNewer, messages: messages.map((each) => ({ ...each, time: short(each.time) })) };
+}
+
+eachServer('a page of messages in a backup', (server, version) => {
+  const temp = keptTempDir();
+  const reader = new BackupMessages(workerFile);
+  let api: JetStreamApi;
+  let set: string;
+  before(async () => {
+    await withClient(server().url, fill);
+    const settings = plainSettings(server().url);
+    api = await JetStreamApi.open(await connectForRun(settings, never));
+    set = (await runBackup(backupRequest(settings, temp('sets')))).result.directory ?? '';
+  });
+  after(() => Promise.all([reader.dispose(), api?.connection.close()]));
+
+  const archiveOf = async (stream: string, source = set) =>
+    (await inspectSource(source)).streams.find(({ name }) => name === stream)?.archivePath ?? '';
+  const read = async (stream: string, query: Partial<MessageQuery> = {}, source = set, signal = never) =>
+    (await finishRun(reader.read({ source, stream }, { limit: 3, ...query }, signal))).result;
+  const assertAsLive = async (stream: string, query: Partial<MessageQuery> = {}, source = set) => {
+    const { page } = await read(stream, query, source);
+    assert.deepEqual(comparable(page), comparable(await readLiveMessages(api, stream, { limit: 3, ...query })));
+    return page.messages;
+  };
+
+  it('has what the server has, and nothing that was deleted, purged or removed by limits', async () => {
+    for (const stream of ['LOG', 'KEYS', 'EMPTY']) {
+      const messages = await assertAsLive(stream, { from: 0n, limit: 200 });
+      assert.equal(messages.length, (await api.streamInfo(stream)).state.messages);
+      await assertAsLive(stream);
+    }
+  });
+
+  it('is found by subject, sequence and time', async () => {
+    const [message] = await assertAsLive('LOG', { from: 100n });
+    const places = [{}, { before: 115n }, { before: 20n }, { from: 29n }, { from: 159n }];
+    for (const place of places)
+      for (const subject of ['>', '*.2', 'log.*.é']) await assertAsLive('LOG', { ...place, subject });
+    for (const subject of ['log', 'log.rare', 'log.1.>']) assert.deepEqual(await assertAsLive('LOG', { subject }), []);
+    assert.equal((await assertAsLive('LOG', { since: message?.time ?? '' }))[0]?.seq, 100n);
+    for (const since of ['1999-01-01T00:00:00Z', '2999-01-01T00:00:00+01:00']) await assertAsLive('KEYS', { since });
+  });
+
+  it('costs a small part of the archive once that is indexed', async () => {
+    await read('LOG');
+    const { size } = statSync(await archiveOf('LOG'));
+    for (const query of [{}, { subject: 'log.rare.*' }]) {
+      const { bytesRead } = await read('LOG', query);
+      assert.ok(bytesRead > 0 && bytesRead < size / 2, `${bytesRead} of ${size} bytes`);
+    }
+    assert.equal((await read('LOG', { subject: 'log.none' })).bytesRead, 0);
+  });
+
+  it('is read from every kind of folder', async () => {
+    const archive = await archiveOf('KEYS');
+    cpSync(dirname(archive), temp('account', 'KEYS'), { recursive: true });
+    mkdirSync(temp('flat'));
+    copyFileSync(archive, temp('flat', 'stream_KEYS.tgz'));
+    const others = [temp('account'), temp('account', 'KEYS'), temp('flat'), temp('flat', 'stream_KEYS.tgz')];
+    for (const source of [dirname(archive), ...others]) await assertAsLive('KEYS', {}, source);
+    await assert.rejects(read('OTHER'), { code: 'streamNotFound', message: /no messages of stream OTHER/ });
+    if (hasArchiveV2(version)) return;
+    const tar: Buffer[] = [];
+    new S2Decoder((plain) => tar.push(Buffer.from(plain))).write(readFileSync(await archiveOf('LOG')));
+    writeFileSync(temp('flat', 'stream_LOG.tgz'), gzipSync(Buffer.concat(tar), { level: 0 }));
+    await assertAsLive('LOG', { subject: 'log.2', limit: 20 }, temp('flat'));
+  });
+
+  it('is refused once the archive is damaged, also where size and date do not show it', async () => {
+    const source = temp('damaged');
+    cpSync(dirname(await archiveOf('KEYS')), source, { recursive: true });
+    const path = await archiveOf('KEYS', source);
+    const whole = readFileSync(path);
+    const readAs = (bytes: Uint8Array) => {
+      writeFileSync(path, bytes);
+      utimesSync(path, 1000, 1000);
+      return read('KEYS', {}, source);
+    };
+    await readAs(whole);
+    await assert.rejects(readAs(whole.subarray(0, -5)), { code: 'archiveTruncated', message: /"KEYS" is not whole/ });
+    const flipped = whole.map((byte, at) => (at === 15 ? byte ^ 1 : byte));
+    await assert.rejects(readAs(flipped), { code: 'archiveDamaged', message: /cannot be read: .*checksum.*Verify/ });
+    assert.equal((await readAs(whole)).page.messages.length, 3);
+  });
+
+  it('tells how far the index is, and keeps none that was cancelled', async () => {
+    await reader.dispose();
+    const [cancel, archive] = [new AbortController(), await archiveOf('LOG')];
+    const effect = () => Promise.resolve(cancel.abort());
+    await withFault({ calls: ['read'], place: archive, nth: 5, everyPiece: true, effect }, () =>
+      assert.rejects(read('LOG', {}, set, cancel.signal), { code: 'cancelled' }),
+    );
+    const { events, result } = await finishRun(reader.read({ source: set, stream: 'LOG' }, { limit: 1 }, never));
+    const first = events.find((event) => event.kind === 'progress')?.progress;
+    assert.deepEqual([first?.phase, first?.total], ['verify', statSync(archive).size]);
+    assert.equal(result.page.messages[0]?.seq, 158n);
+  });
+});

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { readArchivePage } from '../../../../src/engine/archive/messages/archivePage';
+import { MessageIndexer } from '../../../../src/engine/archive/messages/messageIndex';
+import { createArchiveVerifier } from '../../../../src/engine/archive/open';
+import type { MessagePage } from '../../../../src/engine/messageResults';
+import {
+  block,
+  blockFile,
+  messages,
+  natsArchive,
+  s2,
+  stateEntry,
+  streamMeta,
+  tar,
+  type TestRecord,
+} from '../makeArchive';
+
+async function pageOf(archive: Buffer): Promise<MessagePage> {
+  const observer = new MessageIndexer();
+  const verifier = createArchiveVerifier({ observer });
+  verifier.write(archive);
+  const read = (begin: number, end: number) => Readable.from([archive.subarray(begin, end)]);
+  return await readArchivePage(observer.end(verifier.end()), { canSeek: true, read }, { limit: 20 });
+}
+
+async function tarOf(blocks: TestRecord[][], config: object = {}): Promise<Buffer> {
+  const files = await streamMeta('S', config);
+  for (const [at, records] of blocks.entries()) files.push(blockFile(at + 1, await block('S', at + 1, records)));
+  return tar(files);
+}
+
+describe('a page of an archive', () => {
+  it('is the same wherever its chunks end, with sequences and times of 64 bits', async () => {
+    const [seq, time] = [2n ** 60n + 1n, 1795479819587654204n];
+    const sent = { seq, time, headers: 'NATS/1.0\r\nK: v\r\n\r\n', body: 'hi' };
+    const state = `{"messages":1,"bytes":0,"first_seq":1,"last_seq":${seq},"consumer_count":0}`;
+    const v2 = natsArchive([
+      { ...stateEntry({}), body: state },
+      { ...sent, name: 'a.b' },
+    ]);
+    const parts = { subject: 'a.b', headers: [['K', 'v']], body: Uint8Array.of(104, 105), bodySize: 2 };
+    for (const plain of [await tarOf([[{ ...sent, subject: 'a.b' }]]), v2]) {
+      for (let size = 1; size < 40; size++) {
+        assert.deepEqual((await pageOf(s2(plain, size))).messages, [
+          { seq, time: '2026-11-24T00:23:39.587654204Z', ...parts },
+        ]);
+      }
+    }
+  });
+
+  it('goes by the records where the server saved no index, and says that removed messages may be in it', async () => {
+    const first: TestRecord[] = [
+      ...messages(1, 2),
+      { seq: 1, subject: 'a.b', body: 'again' },
+      { seq: 3, kind: 'erased' },
+      ...messages(4, 1),
+    ];
+    const page = await pageOf(s2(await tarOf([first, [{ seq: 2, kind: 'tombstone' }]], { max_msgs: 5 })));
+    assert.deepEqual(
+      page.messages.map(({ body }) => Buffer.from(body).toString()),
+      ['message 1', 'message 4'],
+    );
+    assert.equal(page.mayHaveRemoved, true);
+  });
+
+  it('is refused where blocks are out of order', async () => {
+    await assert.rejects(pageOf(s2(await tarOf([messages(5, 1), messages(1, 1)]))), /message 1 comes after a later/);
+  });
+});
