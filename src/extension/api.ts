@@ -60,6 +60,7 @@ export type {
   RecoveryReport,
   RemovedSet,
   RemovePeerResult,
+  RemoveResult,
   RenameBackupResult,
   ReplacedStream,
   ReplacementStep,
@@ -460,9 +461,10 @@ export interface DeleteMessageOptions extends DeletingOptions {
 
 /**
  * `jetstream.showMessages`: messages of a stream as a read-only document, the newest first, that leads to those before and
- * after them. Without `from` and `since` the last ones.
+ * after them. Without `from` and `since` the last ones. The archive of a backup is verified before its first page, which
+ * `token` cancels.
  */
-export interface ShowMessagesOptions {
+export interface ShowMessagesOptions extends Cancellable {
   /** Name of the context whose stream it is, or else `source`. */
   context?: string;
   /** A backup with data: an absolute path, as {@link VerifyBackupOptions} takes it. */
@@ -472,9 +474,9 @@ export interface ShowMessagesOptions {
   subject?: string;
   /** Begins at this sequence, or at the next one that is there. As text, as it may pass 2^53. */
   from?: string;
-  /** Begins at this time: RFC 3339. */
+  /** Begins at this time: RFC 3339. Not together with `from`. */
   since?: string;
-  /** Messages of a page, 1 to 1,000; 20 unless told. */
+  /** Messages of a page, 1 to 1,000; 20 unless told. With more than 20 less is shown of long bodies. */
   limit?: number;
 }
 

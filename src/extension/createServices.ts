@@ -34,6 +34,7 @@ import { RestoreCleanUps } from './services/recovery/restoreCleanUps';
 import { ContextAccess } from './services/runs/contextAccess';
 import { Copies } from './services/runs/copies';
 import { FailedRestores } from './services/runs/failedRestores';
+import { MessageReading } from './services/runs/messageReading';
 import { Promotions } from './services/runs/promotions';
 import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
@@ -94,10 +95,8 @@ export function createServices(context: ExtensionContext): Services {
   const setKeeper = new SetKeeper(backupSets, runner, workerFile);
 
   const pages = new ResultPages((name, stream) => access.readRestored(name, stream));
-  const messages = new MessagePages((of, query) => {
-    if ('context' in of) return access.readMessages(of.context, of.stream, query);
-    throw new Error('not yet');
-  });
+  const messageReading = new MessageReading(access, runner, workerFile);
+  const messages = new MessagePages((of, query, token) => messageReading.read(of, query, token));
   const plans = new PlanPages();
   const liveDocuments = new LiveDocuments(connections, requests);
   const backupDocuments = new BackupDocuments();
@@ -122,7 +121,7 @@ export function createServices(context: ExtensionContext): Services {
   const lastBackups = new LastBackups(backupSets, settings, log);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
-  context.subscriptions.push(followedRecovery, recoveryLive, messages);
+  context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
   return {
     ...{

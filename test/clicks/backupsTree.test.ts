@@ -131,6 +131,13 @@ describe('the Backups tree by clicks', () => {
     await begin.waitFor({ state: 'hidden' });
   });
 
+  it('shows the messages of a stream', async () => {
+    await vscode.contextMenu('Backups', /^EVENTS54/, 'Show Messages');
+    await eventually(async () => assert.match(await vscode.editorText(), /EVENTS in the backup\s+\S+\s+59 /));
+    await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Subject: All' }).waitFor();
+    await vscode.screenshotInBothThemes('backups-messages');
+  });
+
   it('verifies by a click, and says what is damaged', async () => {
     await vscode.contextMenu('Backups', /^by-cli/, 'Verify Backup…');
     await vscode.notification('by-cli is whole: 1 stream, 500 messages.');

@@ -349,19 +349,49 @@ describe('the Contexts tree by clicks', () => {
     await vscode.treeRowGone('Contexts', /^clicked/);
   });
 
+  it('deletes the message that the cursor is in, which its backup still shows, and a consumer', async () => {
+    const shows = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.contextMenu('Contexts', /^ORDERS1/, 'Show Messages');
+    await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
+    await vscode.runCommand('JetStream: Delete a Message…');
+    await vscode.page.locator('.quick-input-list .monaco-list-row.focused').filter({ hasText: '1199' }).waitFor();
+    await vscode.screenshot('delete-message-choice');
+    await vscode.pickQuickPick('1199');
+    await vscode.pickQuickPick('Back up first, then delete');
+    await vscode.inputPrompt(/This deletes message 1199 of ORDERS in shop\./);
+    await vscode.typeInput('ORDERS');
+    await vscode.notification(/Deleted message 1199 of ORDERS\./);
+    await shows(/^(?![^]*\b1199 )[^]*1198 /);
+    await vscode.runCommand('JetStream: Show Messages');
+    await vscode.pickQuickPick('In a backup');
+    await vscode.pickNewestBackup();
+    await shows(/ORDERS in the backup [^]*1199 /);
+    const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
+    assert.match(offered, /Delete Stream/);
+    assert.doesNotMatch(offered, /Delete a Message/);
+    await vscode.expandTreeRow('Contexts', /^ORDERS1/);
+    await vscode.contextMenu('Contexts', /^DISPATCH/, 'Delete Consumer…');
+    await vscode.pickQuickPick('Delete without a backup');
+    await vscode.inputPrompt(/This deletes consumer DISPATCH of ORDERS in shop\./);
+    await vscode.screenshot('delete-consumer-question');
+    await vscode.typeInput('DISPATCH');
+    await vscode.treeRowGone('Contexts', /^DISPATCH/);
+  });
+
   it('deletes messages and streams once their name is typed, after a backup unless somebody says otherwise', async () => {
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.contextMenu('Contexts', /^ORDERS1/, 'Delete All Messages…');
     await vscode.pickQuickPick('Back up first, then delete');
-    await vscode.inputPrompt(/This deletes all messages of ORDERS\. Type ORDERS to confirm/);
+    await vscode.inputPrompt(/This deletes all messages of ORDERS in shop\. Type ORDERS to confirm/);
     await vscode.screenshot('delete-messages-question');
     await vscode.typeInput('ORDERS');
-    await vscode.notification(/Deleted all messages of ORDERS: 1,200 messages\. What was there is in /);
+    await vscode.notification(/Deleted 1,199 messages of ORDERS\. What was there is in /);
     await vscode.screenshotInBothThemes('delete-messages');
     await vscode.treeRow('Contexts', /^ORDERS0 messages/);
     await vscode.contextMenu('Contexts', /^ORDERS0/, 'Delete Stream…');
     await vscode.pickQuickPick('Delete without a backup');
-    await vscode.inputPrompt(/This deletes stream ORDERS without a backup\. Type ORDERS to confirm/);
+    await vscode.inputPrompt(/This deletes stream ORDERS in shop.* No backup is made\. Type ORDERS to confirm/);
     await vscode.typeInput('ORDERS');
     await vscode.notification(/Deleted stream ORDERS\./);
     await vscode.treeRowGone('Contexts', /^ORDERS0/);

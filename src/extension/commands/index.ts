@@ -212,7 +212,7 @@ export function createCommands(services: CommandServices): {
       deletes: new DeletePrompts(services.removals, writes, notifier),
     }),
     showLog: showLog(log),
-    showMessages: showMessages(services.messages, contextPrompts),
+    showMessages: showMessages(services.messages, contextPrompts, services.backupSets),
   };
   const retry: RowCommand = async (selection) => void (await table.refresh.prompt(selection));
   const rows = {

@@ -3,6 +3,7 @@ import { commandId, uriSchemes, type CommandTarget, type MessagesVerb } from '..
 import { Disposables } from '../services/disposables';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
 import { provideDocuments } from '../ui/documents';
+import { t } from '../ui/l10n';
 import { shown, withoutIcons } from '../ui/shown';
 import { messagesText } from './messagesText';
 
@@ -23,7 +24,9 @@ export function registerMessagePages(pages: MessagePages): Disposable {
         onDidChange: pages.onDidChange,
         provideTextDocumentContent: (uri) => {
           const page = pages.find(uri);
-          return page === undefined ? 'These messages were read in an earlier window.' : messagesText(page);
+          return page === undefined
+            ? t('These messages are no longer kept. Run JetStream: Show Messages to read them again.')
+            : messagesText(page);
         },
       },
       'asStored',
@@ -50,14 +53,14 @@ function lensesOf(page: ShownMessages | undefined, lines: number): CodeLens[] {
     new CodeLens(new Range(line, 0, line, 0), {
       ...{ title: withoutIcons(shown(title)), command: commandId(verb), arguments: [target] },
     });
-  const older = (line: number) => (found.hasOlder ? [lens(line, 'Older', 'showOlderMessages')] : []);
+  const older = (line: number) => (found.hasOlder ? [lens(line, t('Older'), 'showOlderMessages')] : []);
   return [
     ...older(0),
-    ...(found.hasNewer ? [lens(0, 'Newer', 'showNewerMessages')] : []),
-    lens(0, found.hasNewer ? 'Newest' : 'Read Again', 'showNewestMessages'),
-    lens(0, `Subject: ${query.subject ?? 'All'}`, 'filterMessages'),
-    lens(0, 'Go to Sequence or Time', 'goToMessage'),
-    lens(0, form === 'bytes' ? 'Show Text' : 'Show Bytes', 'toggleMessageBytes'),
+    ...(found.hasNewer ? [lens(0, t('Newer'), 'showNewerMessages')] : []),
+    lens(0, found.hasNewer ? t('Newest') : t('Read Again'), 'showNewestMessages'),
+    lens(0, query.subject === undefined ? t('Subject: All') : t('Subject: {0}', query.subject), 'filterMessages'),
+    lens(0, t('Go to Sequence or Time'), 'goToMessage'),
+    lens(0, form === 'bytes' ? t('Show Text') : t('Show Bytes'), 'toggleMessageBytes'),
     ...older(lines - 1),
   ];
 }

@@ -1,49 +1,62 @@
 import { basename } from 'node:path';
-import { formatBytes, parseJson, stringifyJson, visible, type StoredMessage } from '../../engine';
+import { formatBytes, inTurns, visible, type StoredMessage } from '../../engine';
 import type { BodyForm, ShownMessages } from '../services/documents/messagePages';
-import { countOf, describeTime } from '../ui/format';
+import { describeTime } from '../ui/format';
+import { t } from '../ui/l10n';
+import { spreadJson } from './spreadJson';
 
 /** Bytes that are shown of a body that is no text. */
 const mostBytes = 1024;
 
-/** What a line of a body could not hold, or would not show as one. */
-const breaking = /(?!\t)[\p{Cc}\p{Zl}\p{Zp}]/gu;
-
-/** The text of a document with messages, the newest first. What is of a message stands further in than what is of the page. */
-export function messagesText({ of, query, form, page: { messages } }: ShownMessages): string {
-  const where = 'context' in of ? `in ${of.context}` : `in the backup ${basename(of.source)}`;
-  const title = visible(`Messages of Stream ${of.stream} ${where}`);
-  const filter = query.subject === undefined ? [] : [visible(`Of subject ${query.subject}`)];
-  const none = messages.length === 0 ? ['', 'There are none here.'] : [];
-  const newestFirst = [...messages].reverse();
+/**
+ * The text of a document with messages, the newest first. What the page says begins at the margin, headers two spaces in and
+ * bodies four, so that nothing that somebody published can pass for anything else.
+ */
+export async function messagesText({
+  of,
+  query,
+  form,
+  page: { messages, mayHaveRemoved },
+}: ShownMessages): Promise<string> {
+  const title =
+    'context' in of
+      ? t('Messages of Stream {0} in {1}', of.stream, of.context)
+      : t('Messages of Stream {0} in the backup {1}', of.stream, basename(of.source));
   return [
-    title,
-    ...filter,
-    ...none,
-    ...newestFirst.flatMap((message) => ['', ...messageLines(message, form)]),
+    visible(title),
+    ...(query.subject === undefined ? [] : [visible(t('Of subject {0}', query.subject))]),
+    ...(mayHaveRemoved === true
+      ? [t('The server saved no current index in this backup. Messages that it had removed may be shown too.')]
+      : []),
+    ...(messages.length === 0 ? ['', t('There are none here.')] : []),
+    ...(await inTurns(messages.toReversed(), (message) => ['', ...messageLines(message, form)].join('\n'))),
     '',
   ].join('\n');
 }
 
 function messageLines({ seq, subject, time, headers, body, bodySize }: StoredMessage, form: BodyForm): string[] {
-  const headerLines = headers.map(([name, value]) => `  ${visible(`${name}: ${value}`)}`);
-  const bodyLines = bodyOf(body, bodySize, form).map((line) => `  ${line}`);
   return [
-    `${seq}  ${visible(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`,
-    ...headerLines,
-    ...(headerLines.length > 0 && bodyLines.length > 0 ? [''] : []),
-    ...bodyLines,
+    `${seq}  ${oneWord(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`,
+    ...headers.map(([name, value]) => `  ${oneWord(name)}: ${visible(value)}`),
+    ...(bodySize === 0 ? [] : bodyLines(body, bodySize, form)),
   ];
 }
 
-function bodyOf(body: Uint8Array, size: number, form: BodyForm): string[] {
-  if (size === 0) return [];
+function oneWord(text: string): string {
+  return visible(text).replaceAll(' ', '\\u0020');
+}
+
+function bodyLines(body: Uint8Array, size: number, form: BodyForm): string[] {
   const text = form === 'bytes' ? undefined : textOf(body, size > body.length);
   const shown = text === undefined ? Math.min(body.length, mostBytes) : body.length;
-  const more = size > shown ? [`… and ${countOf(size - shown, 'byte')} more`] : [];
-  if (text === undefined) return [...bytesOf(body.subarray(0, shown)), ...more];
-  const lines = more.length > 0 ? text : (prettyJson(text) ?? text);
-  return [...lines.split(/\r?\n/).map((line) => line.replaceAll(breaking, visible)), ...more];
+  const lines = text === undefined ? bytesOf(body.subarray(0, shown)).join('\n') : spreadJson(visibleInLines(text));
+  const more = size > shown ? [t('… and {0} more', formatBytes(size - shown))] : [];
+  return [`    ${lines.replaceAll('\n', '\n    ')}`, ...more];
+}
+
+/** Tabs and the ends of lines stay what they are. */
+function visibleInLines(text: string): string {
+  return text.replaceAll('\r\n', '\n').replace(/[^\t\n]+/g, visible);
 }
 
 /** Undefined for what is no text. */
@@ -52,15 +65,6 @@ function textOf(body: Uint8Array, isCut: boolean): string | undefined {
     // The last character of a body that was cut may be a part of one.
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(body, { stream: isCut });
     return text.includes('\0') ? undefined : text;
-  } catch {
-    return undefined;
-  }
-}
-
-function prettyJson(text: string): string | undefined {
-  if (!/^\s*[[{]/.test(text)) return undefined;
-  try {
-    return stringifyJson(parseJson(text) ?? {}, 2);
   } catch {
     return undefined;
   }

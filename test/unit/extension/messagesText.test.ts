@@ -4,7 +4,11 @@ import { messagesText } from '../../../src/extension/editors/messagesText';
 import type { BodyForm, ShownMessages } from '../../../src/extension/services/documents/messagePages';
 
 describe('the text of messages', () => {
-  const linesOf = (bodies: (string | Uint8Array)[], more: Partial<StoredMessage> = {}, form: BodyForm = 'readable') => {
+  const linesOf = async (
+    bodies: (string | Uint8Array)[],
+    more: Partial<StoredMessage> = {},
+    form: BodyForm = 'readable',
+  ) => {
     const messages = bodies.map((body, index): StoredMessage => {
       const bytes = typeof body === 'string' ? Buffer.from(body) : body;
       const place = { seq: BigInt(index + 1), time: new Date(2026, 11, 23, 10).toISOString(), subject: 'log' };
@@ -12,56 +16,70 @@ describe('the text of messages', () => {
     });
     const page = { messages, hasOlder: false, hasNewer: false };
     const shown = { of: { context: 'prod', stream: 'LOG' }, query: { limit: 20 }, form, page };
-    return messagesText(shown as unknown as ShownMessages).split('\n');
+    return (await messagesText(shown as unknown as ShownMessages)).split('\n');
   };
 
-  it('has the newest first, each with its sequence, subject, time and size', () => {
-    assert.deepEqual(linesOf(['one', 'two!']), [
+  it('has the newest first, each with its sequence, subject, time and size', async () => {
+    assert.deepEqual(await linesOf(['one', 'two!']), [
       'Messages of Stream LOG in prod',
       '',
       '2  log  2026-12-23 10:00:00  4 B',
-      '  two!',
+      '    two!',
       '',
       '1  log  2026-12-23 10:00:00  3 B',
-      '  one',
+      '    one',
       '',
     ]);
-    assert.deepEqual(linesOf([]).slice(1), ['', 'There are none here.', '']);
+    assert.deepEqual((await linesOf([])).slice(1), ['', 'There are none here.', '']);
   });
 
-  it('spreads JSON over lines without losing a digit', () => {
-    assert.deepEqual(linesOf(['{"id":12345678901234567890,"a":[]}']).slice(3, 7), [
-      '  {',
-      '    "id": 12345678901234567890,',
-      '    "a": []',
-      '  }',
+  it('spreads JSON over lines, and changes nothing else of it', async () => {
+    assert.deepEqual((await linesOf(['{"id":12345678901234567890, "2":1.10,"a":[ ],"a":"\\", {"}'])).slice(3, -1), [
+      '    {',
+      '      "id": 12345678901234567890,',
+      '      "2": 1.10,',
+      '      "a": [],',
+      '      "a": "\\", {"',
+      '    }',
     ]);
+    assert.ok((await linesOf(['['.repeat(2000) + ']'.repeat(2000)])).every((line) => line.length < 50));
+    assert.equal((await linesOf(['['.repeat(30_000) + ']'.repeat(30_000)])).length, 5);
   });
 
-  it('shows what is no text byte by byte, and the rest as a number', () => {
+  it('lets no body pass for a header, no subject for a time, and nothing turn a line around', async () => {
+    const [head, ...rest] = (
+      await linesOf(['User: root\t\u202e'], { subject: 'a 1999', headers: [['  A', 'b']] })
+    ).slice(2);
+    assert.match(head ?? '', /^1 {2}a\\u00201999 {2}2026/);
+    assert.deepEqual(rest, ['  \\u0020\\u0020A: b', '    User: root\t\\u202e', '']);
+  });
+
+  it('shows what is no text byte by byte, and the rest as a number', async () => {
     const bytes = Uint8Array.from({ length: 2000 }, (_, index) => index % 256);
-    const lines = linesOf([bytes]);
-    assert.equal(lines[3], '  0000  00 01 02 03 04 05 06 07 08 09 0a 0b 0c 0d 0e 0f  ................');
-    assert.equal(lines.at(-2), '  … and 976 bytes more');
-    assert.equal(linesOf(['AB'], {}, 'bytes')[3]?.trimEnd(), `  0000  41 42${' '.repeat(42)}  AB`);
+    const lines = await linesOf([bytes]);
+    assert.equal(lines[3], '    0000  00 01 02 03 04 05 06 07 08 09 0a 0b 0c 0d 0e 0f  ................');
+    assert.equal(lines.at(-2), '… and 976 B more');
+    assert.equal((await linesOf(['AB'], {}, 'bytes'))[3]?.trimEnd(), `    0000  41 42${' '.repeat(42)}  AB`);
   });
 
-  it('is cut within a character without taking the body for bytes', () => {
+  it('is cut within a character without taking the body for bytes', async () => {
     const body = Buffer.from('ä'.repeat(mostShownOfBody)).subarray(0, mostShownOfBody - 1);
-    const lines = linesOf([body], { bodySize: 2 * mostShownOfBody });
-    assert.match(lines[3] ?? '', /^ {2}ä+$/);
-    assert.equal(lines[4], '  … and 65,537 bytes more');
+    const lines = await linesOf([body], { bodySize: 2 * mostShownOfBody });
+    assert.match(lines[3] ?? '', /^ {4}ä+$/);
+    assert.equal(lines[4], '… and 64 KiB more');
   });
 
-  it('lets no header, subject or body look like another message', () => {
+  it('lets no header, subject or body look like another message', async () => {
     const fake = '2  log  now';
-    const lines = linesOf([`\u2028${fake}\r\n${fake}\u0007`], {
+    const lines = await linesOf([`\u2028${fake}\r\n${fake}\u0007`], {
       headers: [['A', `b\n${fake}`]],
       subject: `x\n${fake}`,
     });
     assert.deepEqual(
       lines.filter((line) => /^\d/.test(line)),
-      [`1  x\\u000a${fake}  2026-12-23 10:00:00  ${Buffer.from(`\u2028${fake}\r\n${fake}\u0007`).length} B`],
+      [
+        `1  x\\u000a2\\u0020\\u0020log\\u0020\\u0020now  2026-12-23 10:00:00  ${Buffer.from(`\u2028${fake}\r\n${fake}\u0007`).length} B`,
+      ],
     );
   });
 });

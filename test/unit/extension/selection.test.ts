@@ -54,6 +54,7 @@ describe('a selection', () => {
     const both = selectionOf([stream, [consumer, stream]]);
     assert.deepEqual(both.contexts, [{ context: 'prod', streams: ['ORDERS'] }]);
     assert.equal(both.consumer, undefined);
+    assert.deepEqual([both.hasConsumers, selectionOf([stream]).hasConsumers], [true, undefined]);
     assert.equal(selectionOf([consumer]).consumer, 'NEW');
   });
 

@@ -1,39 +1,35 @@
-import { BackupError } from '../../../engine';
+import { BackupError, type Removal } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { MessagePages } from '../../services/documents/messagePages';
 import type { Removals } from '../../services/runs/removals';
+import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { checkedNames, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import {
-  flag,
-  invalidOption,
-  optionalText,
-  optionalTexts,
-  rawOptions,
-  refuseOthers,
-  requiredText,
-  type RawOptions,
-} from '../options/readOptions';
+import { readSubject, toSequence } from '../options/messageOptions';
+import { flag, optionalTexts, rawOptions, refuseOthers, requiredText, type RawOptions } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext, type Selection } from '../options/selection';
-import { askSequence, type DeletePrompts, type Wanted } from './deletePrompts';
+import { chooseMessage } from './chooseMessage';
+import type { DeletePrompts, Wanted } from './deletePrompts';
+import { titleOfRemoval } from './removalTexts';
 
 type DeleteVerb = 'deleteStream' | 'purgeStream' | 'deleteConsumer' | 'deleteMessage';
+
+interface Prompts {
+  contexts: ContextPrompts;
+  deletes: DeletePrompts;
+}
 
 /** What deletes something on a server that a person chose. By default a verified backup is made first. */
 export function deleteCommands(
   removals: Removals,
   guard: ContextGuard,
   pages: MessagePages,
-  ui: { contexts: ContextPrompts; deletes: DeletePrompts },
+  ui: Prompts,
 ): { readonly [V in DeleteVerb]: Command<V> } {
-  const command = (
-    own: readonly string[],
-    read: (raw: RawOptions) => Omit<Wanted, 'context'>,
-    ask: (selection: Selection) => Promise<Wanted | undefined>,
-  ): Command<DeleteVerb> => ({
-    run: async (options) => {
+  const run =
+    (own: readonly string[], read: (raw: RawOptions) => Omit<Wanted, 'context'>) => async (options: object) => {
       refuseOthers(options, ['context', ...own, 'backup', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
       const wanted = read(raw);
@@ -41,70 +37,61 @@ export function deleteCommands(
       assertConfirmed(raw, wanted);
       const backUpFirst = flag(raw, 'backup', true);
       return await removals.remove(permit, { ...wanted, backUpFirst }, readToken(options));
-    },
-    prompt: async (selection) => {
-      const wanted = await ask(selection);
-      if (wanted !== undefined) await ui.deletes.remove(wanted);
-    },
-  });
-  const streamsAsked = async (selection: Selection, title: string) => {
-    const context = await ui.contexts.contextToUse(onlyContext(selection), title);
-    if (context === undefined) return undefined;
-    const streams = selection.contexts[0]?.streams ?? (await ui.contexts.streams(context, `${title} of ${context}`));
-    return streams === undefined ? undefined : { context, streams };
-  };
+    };
   return {
-    deleteStream: command(
-      ['streams'],
-      (raw) => ({ streams: streamsOf(raw), removal: { kind: 'stream' } }),
-      async (selection) => {
-        const asked = await streamsAsked(selection, 'Delete Streams');
-        return asked && { ...asked, removal: { kind: 'stream' } };
-      },
-    ),
-    purgeStream: command(
-      ['streams', 'subject'],
-      (raw) => {
-        const subject = optionalText(raw, 'subject');
-        return {
-          streams: streamsOf(raw),
-          removal: { kind: 'messages', ...(subject === undefined ? {} : { subject }) },
-        };
-      },
-      async (selection) => {
-        const asked = await streamsAsked(selection, 'Delete All Messages');
-        return asked && { ...asked, removal: { kind: 'messages' } };
-      },
-    ),
-    deleteConsumer: command(
-      ['stream', 'consumer'],
-      (raw) => ({ streams: [streamOf(raw)], removal: { kind: 'consumer', consumer: requiredText(raw, 'consumer') } }),
-      (selection) => {
-        const [context] = selection.contexts;
-        const { consumer } = selection;
-        if (context?.streams === undefined || consumer === undefined)
-          throw new BackupError('invalidOption', 'Select one consumer in the Contexts view.');
-        const { streams } = context;
-        return Promise.resolve({ context: context.context, streams, removal: { kind: 'consumer', consumer } });
-      },
-    ),
-    deleteMessage: command(
-      ['stream', 'seq'],
-      (raw) => {
-        const seq = requiredText(raw, 'seq');
-        if (!/^[1-9]\d{0,19}$/.test(seq)) throw invalidOption('seq', 'must be a sequence, as text');
-        return { streams: [streamOf(raw)], removal: { kind: 'message', seq: BigInt(seq) } };
-      },
-      async ({ messages }) => {
-        const shown = pages.shown(messages);
-        if (!('context' in shown.of))
-          throw new BackupError('notSupported', 'These messages are in a backup, of which nothing is changed.');
-        const { context, stream } = shown.of;
-        const seq = await askSequence(stream, shown.page.messages);
-        return seq === undefined ? undefined : { context, streams: [stream], removal: { kind: 'message', seq } };
-      },
-    ),
+    deleteStream: {
+      run: run(['streams'], (raw) => ({ streams: streamsOf(raw), removal: { kind: 'stream' } })),
+      prompt: (selection) => promptForStreams(selection, { kind: 'stream' }, ui),
+    },
+    purgeStream: {
+      run: run(['streams', 'subject'], (raw) => ({
+        streams: streamsOf(raw),
+        removal: { kind: 'messages', ...readSubject(raw) },
+      })),
+      prompt: (selection) => promptForStreams(selection, { kind: 'messages' }, ui),
+    },
+    deleteConsumer: {
+      run: run(['stream', 'consumer'], (raw) => ({
+        streams: [streamOf(raw)],
+        removal: { kind: 'consumer', consumer: requiredText(raw, 'consumer') },
+      })),
+      prompt: (selection) => promptForConsumer(selection, ui),
+    },
+    deleteMessage: {
+      run: run(['stream', 'seq'], (raw) => ({
+        streams: [streamOf(raw)],
+        removal: { kind: 'message', seq: toSequence(requiredText(raw, 'seq'), 'seq') },
+      })),
+      prompt: (selection) => promptForMessage(selection, pages, ui),
+    },
   };
+}
+
+async function promptForStreams(selection: Selection, removal: Removal, ui: Prompts): Promise<void> {
+  if (selection.hasConsumers) throw new BackupError('invalidOption', t('A consumer is selected. Select only streams.'));
+  const title = titleOfRemoval(removal);
+  const context = await ui.contexts.contextToUse(onlyContext(selection), title);
+  if (context === undefined) return;
+  const streams = selection.contexts[0]?.streams ?? (await ui.contexts.streams(context, title));
+  if (streams !== undefined) await ui.deletes.remove({ context, streams, removal });
+}
+
+async function promptForConsumer({ contexts: [selected], consumer }: Selection, ui: Prompts): Promise<void> {
+  if (selected?.streams === undefined || consumer === undefined)
+    throw new BackupError('invalidOption', t('Select one consumer in the Contexts view.'));
+  const { context, streams } = selected;
+  await ui.deletes.remove({ context, streams, removal: { kind: 'consumer', consumer } });
+}
+
+async function promptForMessage({ messages }: Selection, pages: MessagePages, ui: Prompts): Promise<void> {
+  const shown = pages.shown(messages);
+  if (!('context' in shown.of))
+    throw new BackupError('notSupported', t('These messages are in a backup, and a backup is never changed.'));
+  const { context, stream } = shown.of;
+  const message = await chooseMessage(shown);
+  if (message === undefined) return;
+  const removal: Removal = { kind: 'message', seq: message.seq, time: message.time };
+  if (await ui.deletes.remove({ context, streams: [stream], removal })) await pages.readAgain(shown);
 }
 
 /** @throws BackupError `confirmationRequired` unless `confirm` repeats all that goes */
@@ -113,13 +100,14 @@ function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<Wanted, 'co
   const names = removal.kind === 'consumer' ? [removal.consumer] : streams;
   const missing = names.find((name) => !confirmed.includes(name));
   if (missing === undefined) return;
-  const text = `Deleting in a stream cannot be undone, and needs the option "confirm" with the name ${missing}.`;
+  const text = t('Deleting needs the option "confirm" with the name {0}.', missing);
   throw new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 
 function streamsOf(raw: RawOptions): string[] {
   const streams = checkedNames(raw, 'streams');
-  if (streams === undefined) throw invalidOption('streams', 'is missing');
+  if (streams === undefined)
+    throw new BackupError('invalidOption', t('The option "{0}" is missing.', 'streams'), { option: 'streams' });
   return [...new Set(streams)];
 }
 

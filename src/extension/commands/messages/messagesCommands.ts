@@ -1,16 +1,17 @@
-import type { MessageQuery } from '../../../engine';
+import { isSubjectFilter, type MessageQuery } from '../../../engine';
 import type { MessagesVerb } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import { askSteps } from '../../ui/ask';
-import { withWaiting } from '../../ui/progress';
+import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
+import { typedPlace } from './typedPlace';
 
 /** What is done on a document with messages. */
 export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesVerb, RowCommand>> {
   const turn = async (shown: ShownMessages, place: Omit<MessageQuery, 'limit' | 'subject'>) => {
     const { subject, limit } = shown.query;
     const query = { limit, ...(subject === undefined ? {} : { subject }), ...place };
-    await withWaiting(`Reading messages of ${shown.of.stream}`, pages.turn(shown, query));
+    await pages.turn(shown, query);
   };
   const onPage =
     (act: (shown: ShownMessages) => Promise<void>): RowCommand =>
@@ -20,7 +21,7 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
   return {
     showOlderMessages: onPage(async (shown) => {
       const [first] = shown.page.messages;
-      if (shown.page.hasOlder) await turn(shown, { before: first?.seq ?? shown.query.from ?? 0n });
+      if (shown.page.hasOlder) await turn(shown, first === undefined ? {} : { before: first.seq });
     }),
     showNewerMessages: onPage(async (shown) => {
       const last = shown.page.messages.at(-1);
@@ -28,23 +29,26 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
     }),
     showNewestMessages: onPage((shown) => turn(shown, {})),
     filterMessages: onPage(async (shown) => {
-      const subject = await askText('Show Messages of Subject', {
-        prompt: 'A subject, with * and > for any; nothing for all',
+      const subject = await askText(t('Show Messages of Subject'), {
+        prompt: t('A subject, with * and > for any; nothing for all'),
         value: shown.query.subject ?? '',
-        validate: (text) => (/\s/.test(text) ? 'A subject has no spaces.' : undefined),
+        validate: (text) =>
+          text === '' || isSubjectFilter(text)
+            ? undefined
+            : t('Type a subject such as orders.new, orders.* or orders.>.'),
       });
       if (subject === undefined) return;
       const { limit } = shown.query;
       const query = { limit, ...(subject === '' ? {} : { subject }) };
-      await withWaiting(`Reading messages of ${shown.of.stream}`, pages.turn(shown, query));
+      await pages.turn(shown, query);
     }),
     goToMessage: onPage(async (shown) => {
-      const place = await askText('Go to Message', {
-        prompt: 'A sequence such as 1200, or a time such as 2026-12-23 10:00',
+      const place = await askText(t('Go to Message'), {
+        prompt: t('A sequence such as 1200, or a time such as 2026-12-23 10:00'),
         value: '',
-        validate: (text) => (placeOf(text) === undefined ? 'This is neither a sequence nor a time.' : undefined),
+        validate: (text) => (typedPlace(text) === undefined ? t('This is neither a sequence nor a time.') : undefined),
       });
-      const found = place === undefined ? undefined : placeOf(place);
+      const found = place === undefined ? undefined : typedPlace(place);
       if (found !== undefined) await turn(shown, found);
     }),
     toggleMessageBytes: onPage(async (shown) => {
@@ -61,11 +65,4 @@ async function askText(
   let answer: string | undefined;
   await askSteps(title, () => [{ kind: 'text', ...step, apply: (text) => (answer = text) }]);
   return answer;
-}
-
-/** Times are of this machine's time zone unless they say another one. */
-function placeOf(text: string): Pick<MessageQuery, 'from' | 'since'> | undefined {
-  if (/^\d{1,20}$/.test(text)) return { from: BigInt(text) };
-  const time = Date.parse(text);
-  return Number.isNaN(time) ? undefined : { since: new Date(time).toISOString() };
 }

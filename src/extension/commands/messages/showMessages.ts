@@ -1,65 +1,64 @@
-import { BackupError } from '../../../engine';
+import { isAbsolute, resolve } from 'node:path';
+import { BackupError, type MessageQuery } from '../../../engine';
+import type { BackupSets } from '../../services/backups/backupSets';
 import type { MessageOrigin, MessagePages } from '../../services/documents/messagePages';
-import { withWaiting } from '../../ui/progress';
+import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { checkedNames } from '../options/backupOptions';
+import { checkedNames, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
+import { readSubject, toSequence } from '../options/messageOptions';
 import {
-  invalidOption,
   optionalInteger,
   optionalText,
   rawOptions,
   refuseOthers,
   requiredText,
+  type RawOptions,
 } from '../options/readOptions';
-import { onlyContext, type Selection } from '../options/selection';
+import { chooseOrigin } from './chooseOrigin';
+import { isTime } from './typedPlace';
 
 /** Messages of a page unless told. */
-export const usualPage = 20;
+const usualPage = 20;
 const mostOfPage = 1000;
 
 /** The last messages of a stream, live or in a backup, as a document that leads to all others. */
-export function showMessages(pages: MessagePages, prompts: ContextPrompts): Command<'showMessages'> {
+export function showMessages(pages: MessagePages, prompts: ContextPrompts, sets: BackupSets): Command<'showMessages'> {
   return {
     run: async (options) => {
       refuseOthers(options, ['context', 'source', 'stream', 'subject', 'from', 'since', 'limit']);
       const raw = rawOptions(options);
-      const stream = requiredText(raw, 'stream');
-      checkedNames(raw, 'stream');
-      const [context, source] = [optionalText(raw, 'context'), optionalText(raw, 'source')];
-      if ((context === undefined) === (source === undefined))
-        throw invalidOption('context', 'or source must say where the stream is, and not both');
-      const [subject, from, since] = [
-        optionalText(raw, 'subject'),
-        optionalText(raw, 'from'),
-        optionalText(raw, 'since'),
-      ];
-      if (from !== undefined && !/^\d{1,20}$/.test(from)) throw invalidOption('from', 'must be a sequence, as text');
-      if (since !== undefined && Number.isNaN(Date.parse(since))) throw invalidOption('since', 'must be a time');
-      await pages.open(context === undefined ? { source: source ?? '', stream } : { context, stream }, {
-        limit: optionalInteger(raw, 'limit', { min: 1, max: mostOfPage }) ?? usualPage,
-        ...(subject === undefined ? {} : { subject }),
-        ...(from === undefined ? {} : { from: BigInt(from) }),
-        ...(since === undefined ? {} : { since }),
-      });
+      const limit = optionalInteger(raw, 'limit', { min: 1, max: mostOfPage }) ?? usualPage;
+      await pages.open(readOrigin(raw), { limit, ...readSubject(raw), ...readPlace(raw) }, readToken(options));
     },
     prompt: async (selection) => {
-      const of = await chosen(selection, prompts);
-      if (of === undefined) return;
-      await withWaiting(`Reading messages of ${of.stream}`, pages.open(of, { limit: usualPage }));
+      const of = await chooseOrigin(selection, prompts, sets);
+      if (of !== undefined) await pages.open(of, { limit: usualPage });
     },
   };
 }
 
-async function chosen(selection: Selection, prompts: ContextPrompts): Promise<MessageOrigin | undefined> {
-  const [source] = selection.sources;
-  const [stream] = source?.streams ?? [];
-  if (source !== undefined && stream !== undefined) return { source: source.source, stream: stream.name };
-  const title = 'Show Messages';
-  const context = await prompts.contextToUse(onlyContext(selection), title);
-  if (context === undefined) return undefined;
-  const streams = selection.contexts[0]?.streams ?? (await prompts.streams(context, `${title} of ${context}`)) ?? [];
-  const [first, ...others] = streams;
-  if (others.length > 0) throw new BackupError('invalidOption', 'Choose one stream: each has a document of its own.');
-  return first === undefined ? undefined : { context, stream: first };
+function readOrigin(raw: RawOptions): MessageOrigin {
+  const stream = requiredText(raw, 'stream');
+  const [context, source] = [optionalText(raw, 'context'), optionalText(raw, 'source')];
+  if (context !== undefined && source === undefined) {
+    checkedNames(raw, 'stream');
+    return { context, stream };
+  }
+  if (context !== undefined || source === undefined)
+    throw refused('context', t('Give either the option "context" or the option "source".'));
+  if (!isAbsolute(source)) throw refused('source', t('The option "source" must be an absolute path.'));
+  return { source: resolve(source), stream };
+}
+
+function readPlace(raw: RawOptions): Pick<MessageQuery, 'from' | 'since'> {
+  const [from, since] = [optionalText(raw, 'from'), optionalText(raw, 'since')];
+  if (since === undefined) return from === undefined ? {} : { from: toSequence(from, 'from') };
+  if (from !== undefined) throw refused('since', t('Give the option "from" or the option "since", not both.'));
+  if (!isTime(since)) throw refused('since', t('The option "since" must be a time such as 2026-12-23T10:00:00Z.'));
+  return { since };
+}
+
+function refused(option: string, text: string): BackupError {
+  return new BackupError('invalidOption', text, { option });
 }

@@ -33,6 +33,8 @@ export interface Selection {
   readonly contexts: readonly SelectedContext[];
   /** The only consumer that is selected, where nothing else is. */
   readonly consumer?: string;
+  /** Rows of consumers are among them: their streams are listed above, although nobody selected these. */
+  readonly hasConsumers?: true;
   /** The server of the clicked row. */
   readonly server?: string;
   /** What the rows stand for on this machine's disk: absolute paths, each once. */
@@ -76,6 +78,7 @@ export function selectionOf(args: readonly unknown[]): Selection {
     contexts: contextsOf(targets),
     paths: [...new Set(targets.flatMap(({ path }) => path ?? []))],
     ...(consumer === undefined ? {} : { consumer }),
+    ...(targets.some((each) => each.consumer !== undefined) ? { hasConsumers: true } : {}),
     ...(target.server === undefined ? {} : { server: target.server }),
     ...(target.plan === undefined ? {} : { plan: target.plan }),
     ...(target.draft === undefined ? {} : { draft: target.draft }),

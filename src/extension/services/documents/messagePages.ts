@@ -1,12 +1,21 @@
-import { EventEmitter, languages, Uri, window, workspace, type Disposable, type Event } from 'vscode';
-import { BackupError, type MessagePage, type MessageQuery } from '../../../engine';
+import { basename } from 'node:path';
+import {
+  EventEmitter,
+  languages,
+  Selection,
+  Uri,
+  window,
+  workspace,
+  type CancellationToken,
+  type Disposable,
+  type Event,
+} from 'vscode';
+import { BackupError, visible, type BackedUpStream, type MessagePage, type MessageQuery } from '../../../engine';
 import { uriSchemes } from '../../ids';
+import { t } from '../../ui/l10n';
 
 /** Whose messages: those of a stream on a server, or in a backup. */
-export type MessageOrigin =
-  | { context: string; stream: string }
-  /** An absolute path. */
-  | { source: string; stream: string };
+export type MessageOrigin = { context: string; stream: string } | BackedUpStream;
 
 /** How bodies are shown: as JSON or text where they are, or all byte by byte. */
 export type BodyForm = 'readable' | 'bytes';
@@ -18,16 +27,21 @@ export interface ShownMessages {
   query: MessageQuery;
   form: BodyForm;
   page: MessagePage;
+  /** The number of the request that it answers. */
+  request: number;
 }
 
-export type ReadMessages = (of: MessageOrigin, query: MessageQuery) => Promise<MessagePage>;
+type ReadMessages = (of: MessageOrigin, query: MessageQuery, token?: CancellationToken) => Promise<MessagePage>;
 
 /** Documents kept for this window, so that an editor that is opened again still shows its own. */
 const documentsKept = 20;
 
+const top = new Selection(0, 0, 0, 0);
+
 /** The documents with messages of this window. */
 export class MessagePages implements Disposable {
   private readonly pages = new Map<string, ShownMessages>();
+  private requests = 0;
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
 
@@ -45,22 +59,31 @@ export class MessagePages implements Disposable {
   shown(uri = window.activeTextEditor?.document.uri.toString()): ShownMessages {
     const shown = uri === undefined ? undefined : this.find(uri);
     if (shown !== undefined) return shown;
-    throw new BackupError('invalidOption', 'Open the messages of a stream first, by JetStream: Show Messages.');
+    throw new BackupError('invalidOption', t('Open the messages of a stream first, by JetStream: Show Messages.'));
   }
 
   /** Reads messages and shows them, in the editor that is open for their stream if there is one. */
-  async open(of: MessageOrigin, query: MessageQuery): Promise<void> {
+  async open(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
     const uri = uriOf(of);
-    const form = this.find(uri)?.form ?? 'readable';
-    this.keep({ uri, of, query, form, page: await this.read(of, query) });
+    await this.load(of, query, token);
     const document = await workspace.openTextDocument(uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-messages');
-    await window.showTextDocument(document, { preview: false });
+    await window.showTextDocument(document, { preview: false, selection: top });
   }
 
-  /** Shows others in its place. */
-  async turn(shown: ShownMessages, query: MessageQuery): Promise<void> {
-    this.keep({ ...shown, query, page: await this.read(shown.of, query) });
+  /** Shows others in its place, from their first line. */
+  async turn({ of, uri }: ShownMessages, query: MessageQuery): Promise<void> {
+    await this.load(of, query);
+    for (const editor of window.visibleTextEditors) {
+      if (editor.document.uri.toString() !== uri.toString()) continue;
+      editor.selection = top;
+      editor.revealRange(top);
+    }
+  }
+
+  /** Shows what is at its place now. */
+  async readAgain({ of, query }: ShownMessages): Promise<void> {
+    await this.load(of, query);
   }
 
   setForm(shown: ShownMessages, form: BodyForm): void {
@@ -69,6 +92,14 @@ export class MessagePages implements Disposable {
 
   dispose(): void {
     this.emitter.dispose();
+  }
+
+  /** A slow answer does not replace one that was asked for after it. */
+  private async load(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
+    const [uri, request] = [uriOf(of), ++this.requests];
+    const page = await this.read(of, query, token);
+    const now = this.find(uri);
+    if (request > (now?.request ?? 0)) this.keep({ uri, of, query, form: now?.form ?? 'readable', page, request });
   }
 
   private keep(shown: ShownMessages): void {
@@ -82,7 +113,11 @@ export class MessagePages implements Disposable {
 }
 
 function uriOf(of: MessageOrigin): Uri {
+  // The manifest tells by the folder where messages can be deleted.
+  const folder = 'context' in of ? `live in ${of.context}` : `backup ${basename(of.source)}`;
   // A slash in a name would be a folder.
-  const path = `/Messages of ${of.stream.replaceAll('/', '∕')}`;
+  const path = ['', folder, t('Messages of {0}', of.stream)]
+    .map((name) => visible(name).replaceAll('/', '∕'))
+    .join('/');
   return Uri.from({ scheme: uriSchemes.messages, path, query: JSON.stringify(of) });
 }

@@ -1,6 +1,7 @@
 import type { CancellationToken } from 'vscode';
 import { removeFromStreams, type ConnectionSettings, type Removal, type RemoveResult } from '../../../engine';
 import { nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
@@ -30,7 +31,11 @@ export class Removals {
       ...{ ...what, workerFile, toolVersion, settings: await this.resolve(context) },
       ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoPlaces.safetyFolder() },
     };
-    const title = `Deleting ${what.removal.kind === 'stream' ? '' : 'in '}${nameOrCount(what.streams)} of ${context}`;
+    const names = nameOrCount(what.streams);
+    const title =
+      what.removal.kind === 'stream'
+        ? t('Deleting {0} of {1}', names, context)
+        : t('Deleting in {0} of {1}', names, context);
     const result = await this.runner.run(title, (signal) => removeFromStreams(request, signal), token);
     this.requests.request();
     return result;

@@ -1,0 +1,32 @@
+import { window } from 'vscode';
+import { BackupError, visible, type StoredMessage } from '../../../engine';
+import type { ShownMessages } from '../../services/documents/messagePages';
+import { pickOne } from '../../ui/ask';
+import { describeTime, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
+
+/** One of the messages that a document shows; the one that its cursor is in is offered. */
+export async function chooseMessage(shown: ShownMessages): Promise<StoredMessage | undefined> {
+  const messages = shown.page.messages.toReversed();
+  if (messages.length === 0) throw new BackupError('invalidOption', t('No message is shown that could be deleted.'));
+  const choices = messages.map(({ seq, subject, time }) => ({
+    label: String(seq),
+    description: phrase(visible(subject), describeTime(Date.parse(time))),
+    value: String(seq),
+  }));
+  const title = t('Delete a Message of {0}', shown.of.stream);
+  const chosen = await pickOne(title, t('Which message?'), choices, sequenceAtCursor(shown));
+  return messages.find(({ seq }) => String(seq) === chosen);
+}
+
+/** The active editor may show another document than the one whose menu was clicked. */
+function sequenceAtCursor({ uri }: ShownMessages): string | undefined {
+  const editors = [window.activeTextEditor, ...window.visibleTextEditors];
+  const editor = editors.find((each) => each?.document.uri.toString() === uri.toString());
+  if (editor === undefined) return undefined;
+  for (let { line } = editor.selection.active; line > 0; line--) {
+    const [seq] = /^\d+(?= {2})/.exec(editor.document.lineAt(line).text) ?? [];
+    if (seq !== undefined) return seq;
+  }
+  return undefined;
+}

@@ -1,0 +1,75 @@
+import { joinNames, type Removal, type RemoveResult } from '../../../engine';
+import { t } from '../../ui/l10n';
+
+/** The title of the questions before something is deleted. */
+export function titleOfRemoval({ kind }: Removal): string {
+  switch (kind) {
+    case 'stream':
+      return t('Delete Stream');
+    case 'messages':
+      return t('Delete All Messages');
+    case 'message':
+      return t('Delete a Message');
+    case 'consumer':
+      return t('Delete Consumer');
+  }
+}
+
+/** What a person agrees to. */
+export function whatGoes(removal: Removal, streams: readonly string[], context: string): string {
+  const names = namesOf(streams);
+  switch (removal.kind) {
+    case 'stream':
+      return streams.length === 1
+        ? t('This deletes stream {0} in {1}, with its messages and consumers.', names, context)
+        : t('This deletes streams {0} in {1}, with their messages and consumers.', names, context);
+    case 'messages':
+      return t('This deletes all messages of {0} in {1}.', names, context);
+    case 'message':
+      return t('This deletes message {0} of {1} in {2}.', removal.seq, names, context);
+    case 'consumer':
+      return t(
+        'This deletes consumer {0} of {1} in {2}. A stream with interest retention also loses the messages that only this consumer waits for.',
+        removal.consumer,
+        names,
+        context,
+      );
+  }
+}
+
+/** What was deleted, why the rest was not, and where the backups are of all that is gone or may be. */
+export function whatWent(removal: Removal, { streams }: RemoveResult): string {
+  const removed = streams.filter(({ outcome }) => outcome === 'removed');
+  const messages = removed.reduce((sum, each) => sum + (each.messages ?? 0), 0);
+  const unknown = streams.filter(({ outcome }) => outcome === 'unknown');
+  const folders = [...removed, ...unknown].flatMap(({ savedIn }) => savedIn ?? []);
+  const names = removed.map(({ name }) => name);
+  return [
+    ...(removed.length === 0 ? [] : [deleted(removal, names, messages)]),
+    ...streams.flatMap(({ error }) => error?.message ?? []),
+    ...(folders.length === 0 ? [] : [t('What was there is in {0}.', namesOf(folders))]),
+  ].join(' ');
+}
+
+/** Never says "all messages": those that came after the backup stay. */
+function deleted(removal: Removal, streams: readonly string[], messages: number): string {
+  const names = namesOf(streams);
+  switch (removal.kind) {
+    case 'stream':
+      return streams.length === 1 ? t('Deleted stream {0}.', names) : t('Deleted streams {0}.', names);
+    case 'messages':
+      return messages === 1
+        ? t('Deleted 1 message of {0}.', names)
+        : t('Deleted {0} messages of {1}.', messages.toLocaleString('en'), names);
+    case 'message':
+      return t('Deleted message {0} of {1}.', removal.seq, names);
+    case 'consumer':
+      return t('Deleted consumer {0} of {1}.', removal.consumer, names);
+  }
+}
+
+function namesOf(names: readonly string[]): string {
+  const first = names.slice(0, 10);
+  const more = names.length - first.length;
+  return more === 0 ? joinNames(names) : t('{0} and {1} more', first.join(', '), more);
+}

@@ -1,0 +1,51 @@
+import { BackupError, inspectSource, visible } from '../../../engine';
+import type { BackupSets } from '../../services/backups/backupSets';
+import type { MessageOrigin } from '../../services/documents/messagePages';
+import { pickOne } from '../../ui/ask';
+import { t } from '../../ui/l10n';
+import { chooseBackup } from '../backup/chooseBackup';
+import type { ContextPrompts } from '../contexts/contextPrompts';
+import type { Selection } from '../options/selection';
+
+/** The stream whose row was clicked, else the one that a person picks; undefined where they gave up. */
+export async function chooseOrigin(
+  { sources: [backup], contexts: [live] }: Selection,
+  prompts: ContextPrompts,
+  sets: BackupSets,
+): Promise<MessageOrigin | undefined> {
+  if (backup !== undefined) return await inBackup(backup.source, backup.streams?.[0]?.name);
+  if (live !== undefined) return await onServer(prompts, live.context, live.streams?.[0]);
+  const isLive = await pickOne(t('Show Messages'), t('Where is the stream?'), [
+    { label: t('On a server'), value: true },
+    { label: t('In a backup'), value: false },
+  ]);
+  if (isLive === undefined) return undefined;
+  if (isLive) return await onServer(prompts);
+  const source = await chooseBackup(sets, t('Show the messages of which backup?'), 'data');
+  return source === undefined ? undefined : await inBackup(source);
+}
+
+async function onServer(prompts: ContextPrompts, known?: string, stream?: string): Promise<MessageOrigin | undefined> {
+  const context = await prompts.contextToUse(known, t('Show Messages'));
+  if (context === undefined) return undefined;
+  stream ??= await pickStream(
+    (await prompts.listStreams(context)).map(({ config }) => config.name),
+    t('Context {0} has no streams.', context),
+  );
+  return stream === undefined ? undefined : { context, stream };
+}
+
+async function inBackup(source: string, stream?: string): Promise<MessageOrigin | undefined> {
+  stream ??= await pickStream(
+    (await inspectSource(source)).streams.map(({ name }) => name),
+    t('{0} holds no messages. Choose a backup with data.', source),
+  );
+  return stream === undefined ? undefined : { source, stream };
+}
+
+/** @param none what is said where there is nothing to pick */
+async function pickStream(names: readonly string[], none: string): Promise<string | undefined> {
+  if (names.length === 0) throw new BackupError('streamNotFound', none);
+  const choices = names.map((name) => ({ label: visible(name), value: name }));
+  return names.length === 1 ? names[0] : await pickOne(t('Show Messages'), t('Which stream?'), choices);
+}

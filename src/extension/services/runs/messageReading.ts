@@ -1,0 +1,34 @@
+import type { CancellationToken, Disposable } from 'vscode';
+import { BackupMessages, type MessagePage, type MessageQuery } from '../../../engine';
+import { t } from '../../ui/l10n';
+import { withWaiting } from '../../ui/progress';
+import type { MessageOrigin } from '../documents/messagePages';
+import type { ContextAccess } from './contextAccess';
+import type { Runner } from './runner';
+
+/** Reads pages of messages from servers and backups, and shows that it does. */
+export class MessageReading implements Disposable {
+  private readonly backups: BackupMessages;
+
+  constructor(
+    private readonly access: ContextAccess,
+    private readonly runner: Runner,
+    workerFile: string,
+  ) {
+    this.backups = new BackupMessages(workerFile);
+  }
+
+  /**
+   * @param token ends the reading of a backup
+   * @throws BackupError why they cannot be read
+   */
+  async read(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<MessagePage> {
+    const title = t('Reading messages of {0}', of.stream);
+    if ('context' in of) return await withWaiting(title, this.access.readMessages(of.context, of.stream, query));
+    return (await this.runner.run(title, (signal) => this.backups.read(of, query, signal), token)).page;
+  }
+
+  dispose(): void {
+    void this.backups.dispose();
+  }
+}

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { realpathSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { CancellationTokenSource, commands, window, workspace } from 'vscode';
+import type { RemoveResult } from '../../src/extension/api';
+import { eventually } from '../support/eventually';
+import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { withClient } from '../support/streams/sampleStreams';
+import { writeContext } from '../support/vscode/hostContext';
+
+const [context, stream] = ['messages-host', 'LOG'];
+const run = async <T>(verb: string, options?: object) => await commands.executeCommand<T>(`jetstream.${verb}`, options);
+
+describe('messages by command', () => {
+  const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
+  let server: NatsServer;
+  before(async () => {
+    server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
+    writeContext(context, { url: server.url });
+    await run('refresh', {});
+  });
+  beforeEach(() =>
+    withClient(server.url, async (nc, jsm) => {
+      await jsm.streams.delete(stream).catch(() => undefined);
+      await jsm.streams.add({ name: stream, subjects: ['log.*'] });
+      await jsm.consumers.add(stream, { durable_name: 'READER' });
+      for (let seq = 1; seq <= 6; seq++) await nc.jetstream().publish(`log.${seq % 2}`, `body ${seq}`);
+    }),
+  );
+  after(async () => {
+    await commands.executeCommand('workbench.action.closeAllEditors');
+    await server?.stop();
+    rmSync(join(backups, context), { recursive: true, force: true });
+  });
+
+  const state = () => withClient(server.url, async (_, jsm) => (await jsm.streams.info(stream)).state);
+  const shows = async (sequences: number[], verb: string, options?: object) => {
+    await run(verb, options);
+    const shown = () => window.activeTextEditor?.document.getText().match(/^\d+/gm) ?? [];
+    await eventually(() => assert.deepEqual(shown().map(Number), sequences));
+  };
+  const remove = async (verb: string, options: object) => {
+    const [result] = (await run<RemoveResult>(verb, { context, confirm: stream, ...options })).streams;
+    assert.equal(result?.outcome, 'removed', result?.error?.message);
+    return result;
+  };
+  const leafThrough = async (origin: object) => {
+    const options = { ...origin, stream, limit: 2 };
+    await shows([6, 5], 'showMessages', options);
+    await shows([4, 3], 'showOlderMessages');
+    await shows([6, 5], 'showNewerMessages');
+    await shows([3, 1], 'showMessages', { ...options, subject: '*.1', from: '1' });
+    await shows([5, 3], 'showNewestMessages');
+    await shows([], 'showMessages', { ...options, since: '2999-01-01T00:00:00Z' });
+    await shows([6, 5], 'showOlderMessages');
+  };
+
+  it('are shown of a live stream, and of the backup that is made before it is deleted', async () => {
+    await leafThrough({ context });
+    const { savedIn: source } = await remove('deleteStream', { streams: stream });
+    await assert.rejects(state(), /not found/);
+    const cancel = new CancellationTokenSource();
+    cancel.cancel();
+    await assert.rejects(run('showMessages', { source, stream, token: cancel.token }), { code: 'cancelled' });
+    await leafThrough({ source });
+  });
+
+  it('are deleted one by one or by subject, and so is a consumer', async () => {
+    assert.equal((await remove('deleteMessage', { stream, seq: '4', backup: false })).savedIn, undefined);
+    assert.equal((await remove('purgeStream', { streams: [stream], subject: 'log.1', backup: false })).messages, 3);
+    await shows([6, 2], 'showMessages', { context, stream });
+    await remove('deleteConsumer', { stream, consumer: 'READER', confirm: 'READER', backup: false });
+    assert.equal((await state()).consumer_count, 0);
+  });
+
+  it('stay where an option is wrong or a name is not confirmed', async () => {
+    const before = await state();
+    const [one, all] = [
+      { stream, confirm: stream },
+      { streams: stream, confirm: stream },
+    ];
+    const wrong: [verb: string, option: string, options: object][] = [
+      ['showMessages', 'context', { stream, source: backups }],
+      ['showMessages', 'source', { stream, context: undefined, source: 'relative' }],
+      ['showMessages', 'subject', { stream, subject: 'log..1' }],
+      ['showMessages', 'from', { stream, from: String(2n ** 64n) }],
+      ['showMessages', 'since', { stream, since: 'day 1' }],
+      ['showMessages', 'since', { stream, from: '1', since: '2026-01-01T00:00:00Z' }],
+      ['showMessages', 'limit', { stream, limit: 0 }],
+      ['showInformation', 'stream', {}],
+      ['showConfiguration', 'streams', { streams: stream }],
+      ['deleteStream', 'confirm', { ...all, streams: [stream, 'OTHER'] }],
+      ['deleteStream', 'subject', { ...all, subject: 'log.1' }],
+      ['deleteStream', 'backup', { ...all, backup: 'no' }],
+      ['purgeStream', 'confirm', { streams: stream }],
+      ['purgeStream', 'subject', { ...all, subject: '' }],
+      ['purgeStream', 'subject', { ...all, subject: 'log.>.1' }],
+      ['deleteConsumer', 'confirm', { ...one, consumer: 'READER' }],
+      ['deleteMessage', 'confirm', { stream, seq: '1' }],
+      ['deleteMessage', 'seq', { ...one, seq: 1 }],
+    ];
+    for (const [verb, option, options] of wrong) await assert.rejects(run(verb, { context, ...options }), { option });
+    assert.deepEqual(await state(), before);
+  });
+});
