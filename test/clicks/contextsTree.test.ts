@@ -353,6 +353,8 @@ describe('the Contexts tree by clicks', () => {
     const shows = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.contextMenu('Contexts', /^ORDERS1/, 'Show Messages');
+    // The links above the page move its lines when they appear.
+    await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Subject: All' }).waitFor();
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
     await vscode.runCommand('JetStream: Delete a Message…');
     await vscode.page.locator('.quick-input-list .monaco-list-row.focused').filter({ hasText: '1199' }).waitFor();

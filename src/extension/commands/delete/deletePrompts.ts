@@ -40,7 +40,7 @@ export class DeletePrompts {
     if (permit === undefined) return false;
     const result = await this.removals.remove(permit, { streams, removal, backUpFirst });
     const removed = result.streams.filter(({ outcome }) => outcome === 'removed').length;
-    if (removed === streams.length) this.notifier.info(whatWent(removal, result));
+    if (removed === streams.length) this.notifier.info(whatWent(removal, result), this.notifier.showLog());
     else this.notifier.warn(whatWent(removal, result), this.notifier.showLog());
     return removed > 0;
   }

@@ -114,10 +114,11 @@ export class MessagePages implements Disposable {
 
 function uriOf(of: MessageOrigin): Uri {
   // The manifest tells by the folder where messages can be deleted.
-  const folder = 'context' in of ? `live in ${of.context}` : `backup ${basename(of.source)}`;
+  const [folder, name] =
+    'context' in of
+      ? ['live', t('Messages of {0} in {1}', of.stream, of.context)]
+      : ['backup', t('Messages of {0} in backup {1}', of.stream, basename(of.source))];
   // A slash in a name would be a folder.
-  const path = ['', folder, t('Messages of {0}', of.stream)]
-    .map((name) => visible(name).replaceAll('/', '∕'))
-    .join('/');
+  const path = `/${folder}/${visible(name).replaceAll('/', '∕')}`;
   return Uri.from({ scheme: uriSchemes.messages, path, query: JSON.stringify(of) });
 }
