@@ -22,6 +22,7 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
+import { untilTaken } from '../support/vscode/untilTaken';
 import type { VscodePage } from '../support/vscode/vscodePage';
 import { content, newSet, writeData } from '../unit/backupSet/sampleSet';
 
@@ -136,6 +137,7 @@ describe('the Backups tree by clicks', () => {
     await eventually(async () => assert.match(await vscode.editorText(), /EVENTS in the backup\s+\S+\s+59 /));
     await vscode.page.locator('.codelens-decoration a').filter({ hasText: 'Subject: All' }).waitFor();
     await vscode.screenshotInBothThemes('backups-messages');
+    await vscode.runCommand('View: Close All Editors');
   });
 
   it('verifies by a click, and says what is damaged', async () => {
@@ -268,7 +270,10 @@ describe('the Backups tree by clicks', () => {
     await vscode.typeInput('last 1');
     await vscode.quickInput.getByText('There are newer verified backups of all that it holds.').waitFor();
     await vscode.screenshotInBothThemes('backups-prune');
-    await vscode.page.keyboard.press('Escape');
+    await untilTaken(
+      () => vscode.page.keyboard.press('Escape'),
+      () => vscode.quickInput.isHidden(),
+    );
 
     const old = /^local\d+ days ago · 3 streams · 154 KiB/;
     await (await vscode.treeRow('Backups', old)).click();

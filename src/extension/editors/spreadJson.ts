@@ -33,6 +33,7 @@ export function spreadJson(text: string): string {
 
 function isJson(text: string): boolean {
   try {
+    // eslint-disable-next-line no-restricted-syntax -- the value is not used, and repeated names are shown
     JSON.parse(text);
     return true;
   } catch {
