@@ -6,6 +6,8 @@ import { eventually } from '../support/eventually';
 import type { Finding } from './finding';
 
 const partial = /\.partial-/;
+/** That too, or the sign of a run that reads a set. */
+const temporary = /\.(partial|read)-/;
 
 /** The SHA-256 of every file below a folder, by its path there. */
 export function hashFiles(folder: string): Map<string, string> {
@@ -27,7 +29,7 @@ export function judgeEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string
 /** Every folder that has the name of a finished set must hold all that its manifest lists. */
 export function judgeFinishedSets(contextFolder: string): Finding[] {
   return foldersIn(contextFolder)
-    .filter((name) => !partial.test(name))
+    .filter((name) => !temporary.test(name))
     .flatMap((name) => {
       const folder = join(contextFolder, name);
       const manifestPath = join(folder, 'manifest.json');
@@ -43,7 +45,7 @@ export function judgeFinishedSets(contextFolder: string): Finding[] {
 export async function judgeAfterRun(contextFolder: string): Promise<Finding[]> {
   try {
     await eventually(() => {
-      const left = foldersIn(contextFolder).filter((name) => partial.test(name));
+      const left = foldersIn(contextFolder).filter((name) => temporary.test(name));
       if (left.length > 0) throw new Error(left.join(', '));
     });
     return [];

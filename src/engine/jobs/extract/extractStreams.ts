@@ -60,7 +60,7 @@ export async function extractStreams(
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractedStream[]> {
-  return await whileRead(request.source, () => verifyAndExtract(request, place, emit, signal));
+  return await whileRead(request.source, () => verifyAndExtract(request, place, emit, signal), signal);
 }
 
 async function verifyAndExtract(

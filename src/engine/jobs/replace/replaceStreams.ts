@@ -29,7 +29,7 @@ export function replaceStreams(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
   // What is deleted on the way may be in this backup alone.
-  return runEvents((emit) => whileRead(plan.source, () => carryOut(request, plan, emit, signal)));
+  return runEvents((emit) => whileRead(plan.source, () => carryOut(request, plan, emit, signal), signal));
 }
 
 async function carryOut(

@@ -44,7 +44,7 @@ export function copySet(
   request: CopySetRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<CopyBackupResult>, void> {
-  return runEvents((emit) => whileRead(request.source, () => copy(request, emit, signal)));
+  return runEvents((emit) => whileRead(request.source, () => copy(request, emit, signal), signal));
 }
 
 async function copy(

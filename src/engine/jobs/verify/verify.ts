@@ -27,7 +27,7 @@ export function verifyBackup(
   request: VerifyRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<VerifyResult>, void> {
-  return runEvents((emit) => whileRead(request.source, () => verify(request, emit, signal)));
+  return runEvents((emit) => whileRead(request.source, () => verify(request, emit, signal), signal));
 }
 
 async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): Promise<VerifyResult> {
