@@ -9,12 +9,16 @@ const turnMs = 8;
  */
 export class Turns {
   private begin = -Infinity;
+  private pause: Promise<void> | undefined;
 
-  /** To be called between two pieces of work, each of which is short. */
+  /** To be called between two pieces of work, each of which is short. Those that work side by side share one turn. */
   async next(): Promise<void> {
     if (performance.now() - this.begin < turnMs) return;
-    await setImmediate();
-    this.begin = performance.now();
+    this.pause ??= setImmediate().then(() => {
+      this.pause = undefined;
+      this.begin = performance.now();
+    });
+    await this.pause;
   }
 }
 

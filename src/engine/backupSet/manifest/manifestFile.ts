@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { JsonObject } from '../../model';
 import { jsonTexts } from '../../util/jsonInSlices';
+import { inTurns } from '../../util/turns';
 import { checkManifest } from './checkManifest';
 import { manifestName } from '../layout/layout';
 import { manifestKind, manifestVersion, type Manifest, type ManifestStream } from './manifest';
@@ -12,7 +13,8 @@ const maxBytes = 256 * 1024 * 1024;
 
 /** Writes the manifest into a set's folder; `flush` is the caller's. */
 export async function writeManifest(folder: string, manifest: Manifest): Promise<void> {
-  const content = { kind: manifestKind, version: manifestVersion, ...manifest, streams: manifest.streams.map(plain) };
+  const streams = await inTurns(manifest.streams, plain);
+  const content = { kind: manifestKind, version: manifestVersion, ...manifest, streams };
   await writePrivateFile(join(folder, manifestName), jsonTexts(content, 2));
 }
 

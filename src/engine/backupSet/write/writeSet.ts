@@ -5,6 +5,7 @@ import { canonicalConsumerConfig, canonicalStreamConfig } from '../../config/tex
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { inParallel } from '../../util/inParallel';
+import { inTurns } from '../../util/turns';
 import { withFileErrors } from '../../disk/fileError';
 import { configFolder, dataFolder, manifestName, partialFolderName, setFolderName } from '../layout/layout';
 import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
@@ -161,7 +162,7 @@ class SetWriter implements BackupSetWriter {
     if (this.dataFiles.size === 0 && this.madeFolders.delete(dataFolder)) await rmdir(join(this.path, dataFolder));
     await writeManifest(this.path, {
       ...content,
-      streams: content.streams.map((stream) => {
+      streams: await inTurns(content.streams, (stream) => {
         const configurations = this.configurations.get(stream.name);
         const counted = { ...stream, ...(configurations === undefined ? {} : { configurations }) };
         return whole.has(stream.name) ? this.withFolder(counted) : counted;
@@ -230,10 +231,8 @@ class SetWriter implements BackupSetWriter {
   private async flushAll(): Promise<void> {
     const written = [...this.configFiles.map(({ path }) => path), manifestName, '.gitignore'];
     await inParallel(written, flushesAtOnce, (file) => flush(join(this.path, file), 'file'));
-    const streams = [...this.dataFiles.keys()].map((stream) => relative(this.path, this.streamPath(stream)));
-    await inParallel([...streams, ...this.madeFolders], flushesAtOnce, (folder) =>
-      flush(join(this.path, folder), 'folder'),
-    );
+    await inParallel([...this.dataFiles.keys()], flushesAtOnce, (stream) => flush(this.streamPath(stream), 'folder'));
+    await inParallel([...this.madeFolders], flushesAtOnce, (folder) => flush(join(this.path, folder), 'folder'));
   }
 
   private async writeConfigFile(name: string, text: string): Promise<void> {

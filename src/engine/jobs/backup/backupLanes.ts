@@ -12,6 +12,7 @@ import { formatBytes } from '../../util/formatBytes';
 import { untilAborted } from '../../util/abort';
 import { AtMost } from '../../util/atMost';
 import { inParallel } from '../../util/inParallel';
+import { Turns } from '../../util/turns';
 import type { StreamBackup } from './backupManifest';
 import { emptyResult, failedStream } from './backupStreams';
 import { compareWithServer } from './compareWithServer';
@@ -62,6 +63,8 @@ export class BackupLanes {
   private readonly received = new AtMost(smallAtOnce);
   /** Streams whose files are written, and not flushed yet. */
   private readonly unflushed = new Map<string, Readable>();
+  /** After a cancel thousands end one after the other, and none waits for anything. */
+  private readonly thread = new Turns();
 
   constructor(
     private readonly set: BackupSetWriter,
@@ -101,6 +104,7 @@ export class BackupLanes {
 
   private async backUp(backup: Readable): Promise<StreamBackup> {
     const name = backup.info.config.name;
+    await this.thread.next();
     try {
       if (this.mayBeRefused(backup) && !this.api.clustered) return this.memoryOnly(backup);
       if (this.lacksExports) throw missingExports(name, this.request.settings);

@@ -1,6 +1,6 @@
-import { inOrder, originsOf } from '../../config/names/feeds';
+import { originsOf } from '../../config/names/feeds';
 import type { StreamConfig } from '../../model';
-import { inParallel } from '../../util/inParallel';
+import { eachInOrder } from '../run/eachInOrder';
 
 /**
  * Calls `body` for every stream, in their order, and for an origin only when its mirrors and sourcing streams are
@@ -15,16 +15,7 @@ export async function readersFirst<T>(
 ): Promise<void> {
   const before = streamsBefore(streams.map(configOf));
   const nameOf = (stream: T) => configOf(stream).name;
-  const begun = new Map<string, Promise<void>>();
-  const ordered = inOrder(streams, nameOf, (stream) => before.get(nameOf(stream)) ?? []);
-  await inParallel(ordered, ordered.length, async (stream) => {
-    const name = nameOf(stream);
-    // Those that are not begun yet are in a circle with this one.
-    const others = (before.get(name) ?? []).map((other) => begun.get(other) ?? Promise.resolve());
-    const done = Promise.allSettled(others).then(() => body(stream));
-    begun.set(name, done);
-    await done;
-  });
+  await eachInOrder(streams, nameOf, (stream) => before.get(nameOf(stream)) ?? [], body);
 }
 
 /** For each stream those that have to be done before it. */

@@ -18,6 +18,7 @@ import {
 } from './dependentTexts';
 import { ofOtherOrigins, ofRestoredReader, reads, sourcesFrom } from './restoredReaders';
 import { countOf } from '../../util/countOf';
+import { Turns } from '../../util/turns';
 
 /** Of so many mirrors and sourcing streams each is told; the others are counted. */
 const mostTold = 5;
@@ -41,7 +42,9 @@ export async function warnOfDependents(
   // Few do, and each is looked at for every origin.
   const [restoredReaders, liveReaders] = [readersOf([...earlier, ...now]), readersOf(live)];
   const there = new Set([...earlier, ...now, ...live].map(({ config }) => config.name));
+  const thread = new Turns();
   return await inParallel(planned, requestsAtOnce, async (stream) => {
+    await thread.next();
     const [upload] = uploadsOf([stream]);
     if (upload === undefined) return stream;
     const warnings = [

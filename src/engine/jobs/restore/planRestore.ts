@@ -45,7 +45,7 @@ import { assigned } from '../run/unanswered';
  * @throws BackupError when no plan can be made: no backup there, no connection, cancelled
  */
 export function planRestore(request: RestoreRequest, signal: AbortSignal): AsyncGenerator<PlanEvent, void> {
-  return runEvents((emit) => whileRead(request.source, () => makePlan(request, emit, signal)));
+  return runEvents((emit) => whileRead(request.source, () => makePlan(request, emit, signal), signal));
 }
 
 /** Runs of this machine wait for each other; see `ServerTurns`. */
@@ -101,8 +101,9 @@ async function planWith(
     const answers = request.askServer === false ? server.answers : await askServer(api, toSend, server, signal);
     const judged = await planStreams(toSend, request, { ...server, answers });
     const warned = await warnOfDependents(api, judged, request.before ?? [], staying);
+    const replaced = new Map(going.map((live) => [live.config.name, live]));
     const planned = await inParallel(warned, requestsAtOnce, async (stream) => {
-      const live = going.find(({ config }) => config.name === stream.name);
+      const live = replaced.get(stream.name);
       if (server.unanswered.has(stream.name)) return instead(stream, server);
       return live === undefined ? stream : await asReplacement(api, stream, live);
     });
@@ -162,11 +163,11 @@ async function askServer(
   signal: AbortSignal,
 ): Promise<ServerAnswers> {
   const wanted = toSend.flatMap((each) => ('upload' in each && !present.has(each.name) ? [each.upload.config] : []));
-  const answered = wanted.filter((config) => isAnswered(api, 'stream', config));
-  const questions = answered.map((config) => {
-    return { kind: 'stream' as const, stream: config.name, wanted: config, changed: [] };
+  const questions = await inTurns(wanted, (config) => {
+    const question = { kind: 'stream' as const, stream: config.name, wanted: config, changed: [] };
+    return isAnswered(api, 'stream', config) ? [question] : [];
   });
-  return (await askAll(api, questions, signal)).answers;
+  return (await askAll(api, questions.flat(), signal)).answers;
 }
 
 /** In order, so that each stream is checked against those restored before it. */

@@ -4,6 +4,7 @@ import { assertWritable } from '../../nats/connection/readOnly';
 import { BackupError, toPlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results';
+import { Turns } from '../../util/turns';
 import { carryOut } from '../configuration/apply';
 import type { ConfigurationPlan } from '../configuration/plan/plan';
 import { assertSameServer } from '../run/knownServer';
@@ -30,7 +31,7 @@ export function restore(
   plan: RestorePlan,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  return runEvents((emit) => whileRead(request.source, () => runRestore(request, plan, emit, signal)));
+  return runEvents((emit) => whileRead(request.source, () => runRestore(request, plan, emit, signal), signal));
 }
 
 async function runRestore(
@@ -78,7 +79,10 @@ async function restoreAll(
     const api = await JetStreamApi.open(server.connection);
     const turns = new ServerTurns(api, emit, signal);
     const restorer = new StreamRestorer(api, request, pool, meter, heard, signal);
+    const thread = new Turns();
     const restoreOne = async (planned: PlannedStream) => {
+      // After a cancel, or without a server, thousands end one after the other, and none waits for anything.
+      await thread.next();
       const { name: stream, upload } = planned;
       const total = upload?.summary.archiveBytes ?? 0;
       const waits = () => meter.report({ stream, phase: 'wait', bytes: 0, total, archiveBytes: 0, chunks: 0 });
@@ -109,7 +113,7 @@ async function unlessNotBegun(
     return await restoreIt();
   } catch (thrown) {
     const error = toPlainError(thrown);
-    emit({ kind: 'message', level: 'error', text: error.message });
+    if (error.code !== 'cancelled') emit({ kind: 'message', level: 'error', text: error.message });
     return { ...notRestored(planned), outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
   }
 }

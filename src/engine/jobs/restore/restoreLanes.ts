@@ -1,5 +1,6 @@
-import { originsFirst, originsOf } from '../../config/names/feeds';
+import { originsOf } from '../../config/names/feeds';
 import { AtMost } from '../../util/atMost';
+import { eachInOrder } from '../run/eachInOrder';
 import type { PlannedStream } from './restorePlan';
 
 /** What a small stream has at most, in bytes of its archive. Many of these are under way at once, else most of the time is spent waiting. */
@@ -27,16 +28,12 @@ export class RestoreLanes {
 
   /** Calls `body` for every stream, for one that reads others of them when these are done. */
   async each(streams: readonly PlannedStream[], body: (planned: PlannedStream) => Promise<void>): Promise<void> {
-    const configOf = ({ name, upload }: PlannedStream) => upload?.config ?? { name };
-    const begun = new Map<string, Promise<void>>();
-    for (const planned of originsFirst(streams, configOf)) {
-      // Those that are not begun yet are in a circle with this one.
-      const origins = originsOf(configOf(planned)).map((name) => begun.get(name) ?? Promise.resolve());
-      const done = Promise.allSettled(origins).then(() => this.inLane(planned, () => body(planned)));
-      begun.set(planned.name, done);
-    }
-    const ends = await Promise.allSettled(begun.values());
-    for (const end of ends) if (end.status === 'rejected') throw end.reason;
+    await eachInOrder(
+      streams,
+      ({ name }) => name,
+      ({ upload }) => (upload === undefined ? [] : originsOf(upload.config)),
+      (planned) => this.inLane(planned, () => body(planned)),
+    );
   }
 
   private async inLane(planned: PlannedStream, work: () => Promise<void>): Promise<void> {

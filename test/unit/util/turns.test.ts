@@ -1,0 +1,16 @@
+import { inParallel } from '../../../src/engine/util/inParallel';
+import { Turns } from '../../../src/engine/util/turns';
+import { neverLong } from '../../support/vscode/threadLoad';
+
+describe('Turns', () => {
+  it('gives many that work side by side one turn together, not one each', async () => {
+    const pieces = Array.from({ length: 5000 });
+    await neverLong('work side by side', async () => {
+      const turns = new Turns();
+      await inParallel(pieces, 64, async () => {
+        await turns.next();
+        for (const end = performance.now() + 0.1; performance.now() < end;);
+      });
+    });
+  });
+});
