@@ -95,7 +95,7 @@ async function remove(
 ): Promise<{ messages?: number }> {
   switch (removal.kind) {
     case 'messages': {
-      // A server that is asked to purge what is before sequence 1 purges everything.
+      // Asked to purge what is before sequence 1, nats-server 2.9 purges everything.
       if (lastSeq === 0n) return { messages: 0 };
       const before = lastSeq === undefined ? {} : { before: lastSeq + 1n };
       return { messages: await api.purgeStream(stream, { ...removal, ...before }) };
