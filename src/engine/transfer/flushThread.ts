@@ -1,7 +1,8 @@
 import { getSystemErrorName } from 'node:util';
-import { Worker, type MessagePort } from 'node:worker_threads';
+import type { MessagePort, Worker } from 'node:worker_threads';
 import { fileError } from '../disk/fileError';
 import { flushSync } from '../disk/privateFile';
+import { startThread } from './startThread';
 import type { BackupError } from '../errors';
 
 /** The `workerData` of the thread that flushes. */
@@ -86,7 +87,7 @@ export class FlushThread {
   }
 
   private start(): Worker {
-    const worker = new Worker(this.workerFile, { workerData: flushRole });
+    const worker = startThread(this.workerFile, flushRole);
     // Without it the file is flushed at its end; an error without a listener would end this thread too.
     return worker.on('error', () => undefined);
   }

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../errors';
 import type { SnapshotAnnouncement } from '../nats/stream/snapshot';
 import { untilAborted } from '../util/abort';
 import { settledWithin } from '../util/withTimeout';
 import { ByteRing } from './byteRing';
 import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
+import { startThread } from './startThread';
 import { WholeArchives } from './wholeArchives';
 
 /** The `workerData` of the second thread. */
@@ -52,7 +53,7 @@ export class SpoolThread {
   /** Starts the thread, unless it runs: it takes as long as a connection, so both are begun together. */
   start(): Worker {
     if (this.worker !== undefined) return this.worker;
-    const worker = new Worker(this.workerFile, { workerData: spoolRole });
+    const worker = startThread(this.workerFile, spoolRole);
     const forget = () => this.forget(worker);
     // Also for a thread that dies while it has nothing to do: an error without a listener would end this one too.
     return (this.worker = worker.on('error', forget).on('exit', forget));

@@ -1,8 +1,9 @@
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { onAbort } from '../util/abort';
 import { settledWithin } from '../util/withTimeout';
+import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorker, ToWorker } from './workerProtocol';
 
@@ -96,7 +97,7 @@ class TransferWorker {
   private id = 0;
 
   constructor(file: string) {
-    this.worker = new Worker(file);
+    this.worker = startThread(file);
     this.worker.on('message', (message: FromWorker) => this.take(message));
     this.worker.on('error', (cause) =>
       this.end(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
