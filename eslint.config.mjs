@@ -26,7 +26,7 @@ const replyJson = {
 const noCastToSubject = {
   selector:
     ':matches(TSAsExpression, TSTypeAssertion, TSTypePredicate) TSTypeReference[typeName.name="Subject"], ' +
-    'CallExpression[callee.property.name=/^(publish|request|subscribe|subscribeBelow)$/] TSNeverKeyword',
+    'CallExpression[callee.property.name=/^(publish|publishInPlace|request|subscribe|subscribeBelow)$/] TSNeverKeyword',
   message: 'A Subject is made only by engine/nats/connection/subject.ts. Give it the tokens.',
 };
 const noHiddenNats = {

@@ -133,6 +133,22 @@ export class ServerConnection {
   }
 
   /**
+   * The same for much that goes, without the copy that the client makes: `data` must stay as it is.
+   *
+   * @throws as {@link publish}
+   */
+  publishInPlace(subject: Subject, data: Uint8Array, reply: Subject): void {
+    const { protocol } = this;
+    const canGo = protocol.connected && !protocol.isClosed() && data.length <= (protocol.info?.max_payload ?? 0);
+    // What cannot go now is the client's to keep or to refuse.
+    if (!canGo) return this.publish(subject, data, reply);
+    // What the client has not sent yet goes first.
+    if (protocol.outbound.size() > 0) protocol.transport.send(protocol.outbound.drain());
+    const head = Buffer.from(`PUB ${subject} ${reply} ${data.length}\r\n`);
+    (protocol.transport as ServerTransport).sendParts(head, data, Buffer.from('\r\n'));
+  }
+
+  /**
    * Sends a request and resolves with the data of the first answer. It does not wait for one that was lost with the link;
    * whether the server did what it was asked is not known then.
    *

@@ -97,6 +97,14 @@ export class ServerTransport extends NodeTransport {
     });
   }
 
+  /** Sends the parts of one command in one call to the system, without joining them. */
+  sendParts(...parts: Uint8Array[]): void {
+    if (this.isClosed) return;
+    this.socket.cork();
+    for (const part of parts) this.send(part);
+    this.socket.uncork();
+  }
+
   override async peekInfo(): Promise<ServerInfo> {
     try {
       return await super.peekInfo();

@@ -59,7 +59,7 @@ export class UploadWindow {
     if (this.waiting.size === 0) this.lastHeard = performance.now();
     this.waiting.set(token, { size: chunk.length, acknowledged });
     this.bytesWaiting += chunk.length;
-    this.connection.publish(subject, chunk, subjectBelow(this.inbox, token));
+    this.connection.publishInPlace(subject, chunk, subjectBelow(this.inbox, token));
   }
 
   /** Resolves when every chunk is acknowledged. */
