@@ -40,6 +40,7 @@ import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
 import { UndoPlaces } from './services/runs/undoPlaces';
 import { Settings } from './services/settings';
+import { t } from './ui/l10n';
 import { Log } from './ui/log';
 import { Notifier } from './ui/notify';
 
@@ -114,7 +115,7 @@ export function createServices(context: ExtensionContext): Services {
   // Windows without a folder have one place together.
   const { fsPath: memory } = context.storageUri ?? context.globalStorageUri;
   const drafts = new Drafts(
-    new KeptText(join(memory, 'drafts.json'), (error) => log.error('Drafts are not kept', error)),
+    new KeptText(join(memory, 'drafts.json'), (error) => log.error(t('Drafts are not kept'), error)),
   );
   const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments, workerFile);
   const fileContexts = new FileContexts(contexts, backupSets);

@@ -1,5 +1,6 @@
 import type { Runner } from '../services/runs/runner';
 import { pickOne } from '../ui/ask';
+import { t } from '../ui/l10n';
 import type { Command } from './options/command';
 
 /** Ends the running work, for those who see log lines instead of a notification. */
@@ -11,8 +12,8 @@ export function cancel(runner: Runner): Command<'cancel'> {
       const { runs } = runner;
       if (own !== undefined || runs.length <= 1) return (own ?? all)();
       const each = runs.map((run) => ({ label: run.title, value: run.cancel }));
-      const choices = [{ label: `All ${runs.length}`, value: all }, ...each];
-      (await pickOne('Cancel Running Work', 'What is to end?', choices))?.();
+      const choices = [{ label: t('All {0}', runs.length), value: all }, ...each];
+      (await pickOne(t('Cancel Running Work'), t('What is to end?'), choices))?.();
     },
   };
 }

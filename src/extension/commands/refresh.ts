@@ -1,5 +1,6 @@
 import { checkStreamNames } from '../../engine';
 import type { RefreshRequests } from '../services/refreshRequests';
+import { t } from '../ui/l10n';
 import type { Command } from './options/command';
 import { invalidOption, optionalText, rawOptions, refuseOthers } from './options/readOptions';
 
@@ -16,7 +17,8 @@ export function refresh(requests: RefreshRequests): Command<'refresh'> {
       const context = optionalText(raw, 'context');
       const stream = optionalText(raw, 'stream');
       if (stream !== undefined) checkStreamNames([stream], 'stream');
-      if (stream !== undefined && context === undefined) throw invalidOption('context', 'is missing beside "stream"');
+      if (stream !== undefined && context === undefined)
+        throw invalidOption('context', t('is missing beside "stream"'));
       return request(context, stream);
     },
     prompt: async ({ contexts }) => {

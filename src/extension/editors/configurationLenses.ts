@@ -4,6 +4,7 @@ import { commandId, type CommandTarget } from '../ids';
 import { setTimeOf } from '../services/configuration/comparisons';
 import type { FileContexts, ContextOfFile } from '../services/configuration/fileContexts';
 import { Disposables } from '../services/disposables';
+import { t } from '../ui/l10n';
 import { shown, withoutIcons } from '../ui/shown';
 
 /** A configuration file, for the commands on it. A class, so that it is told from an options object. */
@@ -39,7 +40,7 @@ export function registerConfigurationLenses(contexts: FileContexts): Disposable 
 async function lensesOf(document: TextDocument, contexts: FileContexts): Promise<CodeLens[]> {
   // The commands read the file, not the editor.
   if (document.isDirty) {
-    const title = 'Save to Compare or Apply';
+    const title = t('Save to Compare or Apply');
     return [new CodeLens(top, { title, command: 'workbench.action.files.save' })];
   }
   const found = await contexts.of(document.fileName);
@@ -49,7 +50,7 @@ async function lensesOf(document: TextDocument, contexts: FileContexts): Promise
   return [
     new CodeLens(top, { title: compareTitle(found), command: commandId('compareWithLive'), arguments: target }),
     new CodeLens(top, {
-      title: isBackup ? 'Restore Configuration…' : withoutIcons(shown(applyTitle(found))),
+      title: isBackup ? t('Restore Configuration…') : withoutIcons(shown(applyTitle(found))),
       command: commandId('restoreConfiguration'),
       arguments: target,
     }),
@@ -57,10 +58,10 @@ async function lensesOf(document: TextDocument, contexts: FileContexts): Promise
 }
 
 function compareTitle({ context }: ContextOfFile): string {
-  return context === undefined ? 'Compare with Live…' : 'Compare with Live';
+  return context === undefined ? t('Compare with Live…') : t('Compare with Live');
 }
 
 function applyTitle({ context, missing }: ContextOfFile): string {
-  if (context !== undefined) return `Apply to ${context}`;
-  return missing === undefined ? 'Apply to…' : `Apply to… (there is no context ${missing})`;
+  if (context !== undefined) return t('Apply to {0}', context);
+  return missing === undefined ? t('Apply to…') : t('Apply to… (there is no context {0})', missing);
 }

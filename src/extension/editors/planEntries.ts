@@ -1,5 +1,6 @@
 import type { AppliedChange, FieldChange, MessagesAtStake, PlainError, PlannedChange } from '../../engine';
 import { countOf } from '../ui/format';
+import { t } from '../ui/l10n';
 import { changeLines, shownValue } from './planValues';
 
 /** What a plan does with one stream or consumer, or what became of it. */
@@ -38,8 +39,8 @@ export function entryLines(entries: readonly PlanEntry[]): string[] {
 }
 
 function groupTitle(group: readonly PlanEntry[], saysMore: boolean): string {
-  const count = countOf(group.length, group[0]?.change.kind ?? 'stream');
-  return saysMore ? `The same in ${count}:` : `${count}:`;
+  const count = countOf(group.length, group[0]?.change.kind === 'consumer' ? 'consumer' : 'stream');
+  return saysMore ? t('The same in {0}:', count) : `${count}:`;
 }
 
 /** Names of many, several on a line. */
@@ -66,18 +67,20 @@ function detailLines({ part, change, error, differences }: PlanEntry): string[] 
     ...warnings.map((text) => `      ⚠ ${text}`),
     ...differences.map(
       ({ field, sent, returned }) =>
-        `      ! The server stored ${field} as ${shownValue(returned)}, not ${shownValue(sent)}.`,
+        `      ! ${t('The server stored {0} as {1}, not {2}.', field, shownValue(returned), shownValue(sent))}`,
     ),
     ...fieldLines(change.kind, changes),
   ];
 }
 
 function deletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake): string {
-  const verb = part === 'update' ? 'DELETES' : part === 'updated' ? 'Deleted' : 'Would delete';
-  return `${verb} ${exact ? '' : 'about '}${countOf(messages, 'message')}: ${reason}`;
+  const count = countOf(messages, 'message');
+  const what = exact ? count : t('about {0}', count);
+  if (part === 'update') return t('DELETES {0}: {1}', what, reason);
+  return part === 'updated' ? t('Deleted {0}: {1}', what, reason) : t('Would delete {0}: {1}', what, reason);
 }
 
-const verdictWords = { refused: 'refused', probablyRefused: 'probably refused', ignored: 'ignored' } as const;
+const verdictWords = { refused: t('refused'), probablyRefused: t('probably refused'), ignored: t('ignored') } as const;
 
 /** Columns, so that several fields of one stream can be compared at a glance. */
 function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]): string[] {
@@ -91,9 +94,9 @@ function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]
 }
 
 function nameOf(change: PlannedChange): string {
-  return `${change.kind} ${shortName(change)}`;
+  return change.kind === 'stream' ? t('stream {0}', shortName(change)) : t('consumer {0}', shortName(change));
 }
 
 function shortName({ stream, consumer }: PlannedChange): string {
-  return consumer === undefined ? stream : `${consumer} of ${stream}`;
+  return consumer === undefined ? stream : t('{0} of {1}', consumer, stream);
 }

@@ -5,6 +5,7 @@ import { Disposables } from '../services/disposables';
 import { plannedText, hasDiffs } from '../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../services/documents/planPages';
 import { provideDocuments } from '../ui/documents';
+import { t } from '../ui/l10n';
 import { planText, summaryLine } from './planText';
 
 /** A plan's page, for the commands on it. A class, so that it is told from an options object. */
@@ -22,7 +23,7 @@ export function registerPlanPages(pages: PlanPages): Disposable {
       onDidChange: pages.onDidChange,
       provideTextDocumentContent: (uri) => {
         const page = pages.find(uri);
-        if (page === undefined) return 'This plan is of an earlier window and is gone.';
+        if (page === undefined) return t('This plan is of an earlier window and is gone.');
         return plannedText(page, uri) ?? planText(page, (path) => workspace.asRelativePath(path));
       },
     }),
@@ -48,10 +49,10 @@ function lensesOf(page: PlanPage | undefined): CodeLens[] {
   const target = new PlanTarget(page.uri.toString());
   const lens = (line: number, title: string, verb: RowVerb) =>
     new CodeLens(new Range(line, 0, line, 0), { title, command: commandId(verb), arguments: [target] });
-  const differences = hasDiffs(page) ? [lens(summaryLine, 'Show Differences', 'showPlanDifferences')] : [];
+  const differences = hasDiffs(page) ? [lens(summaryLine, t('Show Differences'), 'showPlanDifferences')] : [];
   if (page.state === 'applied') {
     const created = page.result?.applied.some(({ action }) => action === 'create') === true;
-    const undo = page.result?.saved === undefined ? [] : [lens(0, created ? 'Undo Updates' : 'Undo', 'undoPlan')];
+    const undo = page.result?.saved === undefined ? [] : [lens(0, created ? t('Undo Updates') : t('Undo'), 'undoPlan')];
     return [...undo, ...differences];
   }
   if (page.state !== 'open') return differences;
@@ -59,11 +60,13 @@ function lensesOf(page: PlanPage | undefined): CodeLens[] {
   const [updates, differs] = [count(page.plan, 'update'), count(page.plan, 'differs')];
   const apply = count(page.plan, 'create') + updates;
   const creates = count(withUpdates(page.plan, false), 'create');
-  const updating = `Update Streams That Exist: ${updateStreams ? 'On (Switch Off)' : 'Off (Switch On)'}`;
+  const updating = updateStreams
+    ? t('Update Streams That Exist: On (Switch Off)')
+    : t('Update Streams That Exist: Off (Switch On)');
   return [
-    ...(apply > 0 ? [lens(0, `Apply (${apply})`, 'applyPlan')] : []),
-    ...(creates && updates ? [lens(0, `Apply Creations Only (${creates})`, 'applyPlanCreations')] : []),
-    lens(0, 'Cancel', 'cancelPlan'),
+    ...(apply > 0 ? [lens(0, t('Apply ({0})', apply), 'applyPlan')] : []),
+    ...(creates && updates ? [lens(0, t('Apply Creations Only ({0})', creates), 'applyPlanCreations')] : []),
+    lens(0, t('Cancel'), 'cancelPlan'),
     ...(differs || updates ? [lens(summaryLine, updating, 'togglePlanUpdates')] : []),
     ...differences,
   ];

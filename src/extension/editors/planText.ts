@@ -2,6 +2,7 @@ import { describeKnownServer, visible, type PlannedChange, type RestoreConfigura
 import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/describeSource';
 import { countOf } from '../ui/format';
+import { t } from '../ui/l10n';
 import { lossByStream } from '../ui/lossByStream';
 import { entryLines, type PlanEntry, type PlanPart } from './planEntries';
 
@@ -14,18 +15,18 @@ interface Words {
 
 /** In the order in which a reader wants to see them. */
 const words: Readonly<Record<PlanPart, Words>> = {
-  failed: { title: 'Failed', counted: 'failed' },
-  refused: { title: 'Refused by the server: not sent', counted: 'refused' },
-  update: { title: 'Update', counted: 'to update' },
-  updated: { title: 'Updated', counted: 'updated' },
-  create: { title: 'Create', counted: 'to create' },
-  created: { title: 'Created', counted: 'created' },
-  notSent: { title: 'Not sent', counted: 'not sent' },
+  failed: { title: t('Failed'), counted: t('failed') },
+  refused: { title: t('Refused by the server: not sent'), counted: t('refused') },
+  update: { title: t('Update'), counted: t('to update') },
+  updated: { title: t('Updated'), counted: t('updated') },
+  create: { title: t('Create'), counted: t('to create') },
+  created: { title: t('Created'), counted: t('created') },
+  notSent: { title: t('Not sent'), counted: t('not sent') },
   differs: {
-    title: 'Exists and differs: left as it is, because update-streams is off',
-    counted: 'different, left as they are',
+    title: t('Exists and differs: left as it is, because update-streams is off'),
+    counted: t('different, left as they are'),
   },
-  unchanged: { title: 'Unchanged', counted: 'unchanged' },
+  unchanged: { title: t('Unchanged'), counted: t('unchanged') },
 };
 
 const parts = Object.keys(words) as PlanPart[];
@@ -44,15 +45,22 @@ export function planText(shown: PlanPage, relative: (path: string) => string): s
   const { plan, result } = page;
   const entries = entriesOf(page);
   return [
-    `Plan for context ${plan.context}: ${describeKnownServer(plan.server)} (nats-server ${plan.serverVersion})`,
+    t(
+      'Plan for context {0}: {1} (nats-server {2})',
+      plan.context,
+      describeKnownServer(plan.server),
+      plan.serverVersion,
+    ),
     plan.changed === undefined
-      ? `From ${describeSources(plan.sources, relative)}`
-      : `From a change of ${plan.changed.join(', ')}`,
+      ? t('From {0}', describeSources(plan.sources, relative))
+      : t('From a change of {0}', plan.changed.join(', ')),
     '',
     stateLine(page, entries),
     ...deletionLines(page, entries),
     ...checkLines(page),
-    ...(result?.saved === undefined ? [] : [`The configuration as it was before is in ${relative(result.saved)}.`]),
+    ...(result?.saved === undefined
+      ? []
+      : [t('The configuration as it was before is in {0}.', relative(result.saved))]),
     '',
     ...problemLines(page, relative),
     ...parts.flatMap((part) => section(part, entries)),
@@ -97,16 +105,16 @@ function keyOf({ stream, consumer }: { stream: string; consumer?: string }): str
 function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): string {
   switch (state) {
     case 'open':
-      if (result !== undefined) return `Nothing was changed: ${summary(entries)}. Apply tries it again.`;
-      return `${capital(summary(entries))}. Nothing has been sent.`;
+      if (result !== undefined) return t('Nothing was changed: {0}. Apply tries it again.', summary(entries));
+      return t('{0}. Nothing has been sent.', capital(summary(entries)));
     case 'decided':
-      return `${capital(summary(entries))}. Waiting for a confirmation; nothing has been sent.`;
+      return t('{0}. Waiting for a confirmation; nothing has been sent.', capital(summary(entries)));
     case 'applying':
-      return `Applying: ${summary(entries)} …`;
+      return t('Applying: {0} …', summary(entries));
     case 'cancelled':
-      return `Cancelled. Nothing was ${result === undefined ? 'sent' : 'changed'}.`;
+      return result === undefined ? t('Cancelled. Nothing was sent.') : t('Cancelled. Nothing was changed.');
     case 'applied':
-      return `Applied: ${summary(entries)}.`;
+      return t('Applied: {0}.', summary(entries));
   }
 }
 
@@ -116,7 +124,7 @@ function summary(entries: readonly PlanEntry[]): string {
     const count = entries.filter((entry) => entry.part === part).length;
     return count === 0 ? [] : [`${count.toLocaleString('en')} ${words[part].counted}`];
   });
-  return counts.length === 0 ? 'nothing' : counts.join(', ');
+  return counts.length === 0 ? t('nothing') : counts.join(', ');
 }
 
 /** What cannot be undone, before everything else; also where an attempt has failed that can be made again. */
@@ -127,10 +135,12 @@ function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): stri
   const lost = lossByStream(coming.map(({ change }) => change));
   if (lost.length === 0) return [];
   const first = lost.slice(0, 5).map(({ stream, messages, exact }) => {
-    return `${exact ? '' : 'about '}${countOf(messages, 'message')} of ${stream}`;
+    return exact
+      ? t('{0} of {1}', countOf(messages, 'message'), stream)
+      : t('about {0} of {1}', countOf(messages, 'message'), stream);
   });
-  const more = lost.length > 5 ? [`and of ${countOf(lost.length - 5, 'more stream')}`] : [];
-  return [`⚠ DELETES ${[...first, ...more].join(', ')}.`];
+  const more = lost.length > 5 ? [t('and of {0}', countOf(lost.length - 5, 'more stream'))] : [];
+  return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
 }
 
 /** What the server has checked itself, and what it sees only when it is sent. */
@@ -139,12 +149,19 @@ function checkLines({ state, plan }: PlanPage): string[] {
   const { questions, unasked } = plan.asked;
   const sent = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
   const unknown = sent.filter(({ change }) => change.judgedBy === 'unknown').length;
-  const counted = `its figures count that as ${countOf(questions, 'API error')}`;
+  const checked = t(
+    'The server has checked what changes; its figures count that as {0}.',
+    countOf(questions, 'API error'),
+  );
   return [
-    ...(questions > unasked.length ? [`The server has checked what changes; ${counted}.`] : []),
+    ...(questions > unasked.length ? [checked] : []),
     ...(unknown === 0
       ? []
-      : [`The server checks ${countOf(unknown, 'change')} only when ${unknown === 1 ? 'it is' : 'they are'} sent.`]),
+      : [
+          unknown === 1
+            ? t('The server checks {0} only when it is sent.', countOf(unknown, 'change'))
+            : t('The server checks {0} only when they are sent.', countOf(unknown, 'change')),
+        ]),
     ...unasked.map((reason) => `  ${reason}`),
   ];
 }
@@ -165,10 +182,10 @@ function problemLines({ plan }: PlanPage, relative: (path: string) => string): s
   if (plan.problems.length === 0) return [];
   const lines = plan.problems.map(({ file, message, line }) => {
     const place = message.includes(file) ? '' : relative(file);
-    const where = [place, line === undefined ? '' : `line ${line}`].filter((each) => each !== '').join(', ');
+    const where = [place, line === undefined ? '' : t('line {0}', line)].filter((each) => each !== '').join(', ');
     return `  ${where === '' ? '' : `${where}: `}${message}`;
   });
-  return [`Files that could not be used (${lines.length})`, ...lines, ''];
+  return [t('Files that could not be used ({0})', lines.length), ...lines, ''];
 }
 
 function capital(text: string): string {

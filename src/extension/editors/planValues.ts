@@ -1,5 +1,6 @@
 import { describeChange, type ConfigurationKind, type FieldChange, type PlainValue } from '../../engine';
 import { countOf } from '../ui/format';
+import { t } from '../ui/l10n';
 
 /** Characters of one value; two of them and a field's name fit on two lines of a narrow column. */
 const longest = 60;
@@ -42,20 +43,20 @@ function shownLists(from: PlainValue[], to: PlainValue[]): string {
   const removed = [...before].filter((text) => !after.has(text));
   const parts = [
     `${from.length.toLocaleString('en')} → ${countOf(to.length, 'value')}`,
-    ...(removed.length === 0 ? [] : [`without ${shownList(removed)}`]),
-    ...(added.length === 0 ? [] : [`with ${shownList(added)}`]),
-    ...(added.length + removed.length === 0 ? ['in another order'] : []),
+    ...(removed.length === 0 ? [] : [t('without {0}', shownList(removed))]),
+    ...(added.length === 0 ? [] : [t('with {0}', shownList(added))]),
+    ...(added.length + removed.length === 0 ? [t('in another order')] : []),
   ];
   return parts.join(', ');
 }
 
 function shownList(texts: readonly string[]): string {
   const shown = texts.slice(0, 3).map((text) => cut(text, 0));
-  return texts.length > 3 ? `${shown.join(', ')} and ${texts.length - 3} more` : shown.join(', ');
+  return texts.length > 3 ? t('{0} and {1} more', shown.join(', '), texts.length - 3) : shown.join(', ');
 }
 
 function textOf(value: PlainValue): string {
-  return value === null ? 'not set' : JSON.stringify(value);
+  return value === null ? t('not set') : JSON.stringify(value);
 }
 
 function cut(text: string, start: number): string {

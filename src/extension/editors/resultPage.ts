@@ -2,6 +2,7 @@ import type { Disposable } from 'vscode';
 import { uriSchemes } from '../ids';
 import type { ResultPages } from '../services/documents/resultPages';
 import { provideDocuments } from '../ui/documents';
+import { t } from '../ui/l10n';
 import { resultPageText } from './resultText';
 
 /** Shows result pages as read-only text. */
@@ -9,7 +10,7 @@ export function registerResultPages(pages: ResultPages): Disposable {
   return provideDocuments(uriSchemes.result, {
     provideTextDocumentContent: (uri) => {
       const page = pages.find(uri);
-      return page === undefined ? 'This result is of an earlier window and is gone.' : resultPageText(page);
+      return page === undefined ? t('This result is of an earlier window and is gone.') : resultPageText(page);
     },
   });
 }

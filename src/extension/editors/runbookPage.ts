@@ -4,6 +4,7 @@ import { commandId, uriSchemes, type CommandTarget } from '../ids';
 import { Disposables } from '../services/disposables';
 import type { Runbooks } from '../services/recovery/runbooks';
 import { provideDocuments } from '../ui/documents';
+import { t } from '../ui/l10n';
 import { shown, withoutIcons } from '../ui/shown';
 import { lensTitle, runbookText } from './runbookText';
 
@@ -29,7 +30,7 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
       onDidChange: runbooks.onDidChange,
       provideTextDocumentContent: (uri) => {
         const page = runbooks.find(uri);
-        if (page === undefined) return 'This runbook is of an earlier window.';
+        if (page === undefined) return t('This runbook is of an earlier window.');
         return runbookText(page).lines.join('\n');
       },
     }),
@@ -61,7 +62,7 @@ function lensOf(line: number, command: RunbookCommand, context: string): CodeLen
 }
 
 function openAgain(context: string): CodeLens {
-  const title = withoutIcons(shown(`Open the Runbook for ${context}`));
+  const title = withoutIcons(shown(t('Open the Runbook for {0}', context)));
   const target = new StepTarget({}, context);
   return new CodeLens(new Range(0, 0, 0, 0), { title, command: commandId('openRunbook'), arguments: [target] });
 }

@@ -1,5 +1,4 @@
 import {
-  joinNames,
   visible,
   type RecoveryReport,
   type RecoveryVerdict,
@@ -9,7 +8,8 @@ import {
   type RunbookTarget,
 } from '../../engine';
 import type { RunbookPage } from '../services/recovery/runbooks';
-import { countOf, describeTime } from '../ui/format';
+import { countOf, describeTime, joinNames } from '../ui/format';
+import { t } from '../ui/l10n';
 import { verdictText } from '../ui/verdicts';
 
 /** A page as lines, with the commands that stand above some of them. */
@@ -30,20 +30,23 @@ const goesOn = (Object.keys(verdictText) as RecoveryVerdict[]).filter((verdict) 
 /** What is lost, what goes on, and what to do now, in order. */
 export function runbookText(page: RunbookPage): RunbookText {
   const { context, runbook, offline } = page;
-  const text: RunbookText = { lines: [`Runbook for context ${context}`], lenses: [] };
+  const text: RunbookText = { lines: [t('Runbook for context {0}', context)], lenses: [] };
   const add = (...lines: string[]) => void text.lines.push(...lines.map(visible));
   if (runbook === undefined && offline === undefined) {
-    add('', 'Looking at its servers and backups …');
+    add('', t('Looking at its servers and backups …'));
     return text;
   }
   if (offline !== undefined) {
-    add(`No answer since ${describeTime(offline.since.getTime())}. ${offline.error.message}`);
-    add('This page goes by the backups on disk, and asks again every few seconds while it is visible.');
+    add(t('No answer since {0}. {1}', describeTime(offline.since.getTime()), offline.error.message));
+    add(t('This page goes by the backups on disk, and asks again every few seconds while it is visible.'));
   }
   if (runbook !== undefined) {
     const { at, serverVersion } = runbook.report;
-    const seen = `Seen ${offline === undefined ? '' : 'last '}${describeTime(Date.parse(at))}, nats-server ${serverVersion}.`;
-    add(offline === undefined ? `${seen} This page follows the cluster while it is visible.` : seen);
+    const seen =
+      offline === undefined
+        ? t('Seen {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion)
+        : t('Seen last {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion);
+    add(offline === undefined ? t('{0} This page follows the cluster while it is visible.', seen) : seen);
     add('', ...pictureLines(runbook.report));
     if (offline === undefined) add(...runbook.report.notKnown.map((text) => `  ${text}`));
     if (runbook.report.clustered && !runbook.report.allServers && offline === undefined) {
@@ -51,7 +54,7 @@ export function runbookText(page: RunbookPage): RunbookText {
     }
   }
   const steps = offline?.steps ?? runbook?.steps ?? [];
-  if (steps.length === 0) add('', 'Nothing has to be done.');
+  if (steps.length === 0) add('', t('Nothing has to be done.'));
   for (const phase of phases) {
     const ofPhase = steps.flatMap((step, index) => (step.phase === phase ? [{ step, number: index + 1 }] : []));
     if (ofPhase.length > 0) add('', titleOf(phase, steps));
@@ -68,10 +71,12 @@ export function runbookText(page: RunbookPage): RunbookText {
 }
 
 function titleOf(phase: RunbookPhase, steps: readonly RunbookStep[]): string {
-  if (phase !== 'ifGone') return phase === 'first' ? 'First' : 'Afterwards';
+  if (phase !== 'ifGone') return phase === 'first' ? t('First') : t('Afterwards');
   const servers = steps.find(({ kind }) => kind === 'startServers')?.open ?? [];
-  if (servers.length === 0) return 'For what does not come back';
-  return `If ${listed(servers)} ${servers.length === 1 ? 'does' : 'do'} not come back`;
+  if (servers.length === 0) return t('For what does not come back');
+  return servers.length === 1
+    ? t('If {0} does not come back', listed(servers))
+    : t('If {0} do not come back', listed(servers));
 }
 
 function pictureLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): string[] {
@@ -83,14 +88,19 @@ function pictureLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport):
     return lines.length === 0 ? [] : [title, ...lines];
   };
   const away = servers.filter(({ online }) => !online);
-  const since = (time: string | undefined) => (time === undefined ? '' : ` since ${describeTime(Date.parse(time))}`);
+  const silent = (name: string, since: string | undefined) =>
+    since === undefined
+      ? t('{0} does not answer', name)
+      : t('{0} does not answer since {1}', name, describeTime(Date.parse(since)));
   return [
-    ...group('Lost, or out of reach', lost),
-    ...group('Goes on', goesOn),
-    'Servers',
-    ...away.map(({ name, offlineSince }) => `  ${name} does not answer${since(offlineSince)}`),
-    ...(away.length === 0 ? ['  all that are known answer'] : []),
-    ...(meta?.held === false ? ['  the cluster has no majority: no stream can be made, moved or restored'] : []),
+    ...group(t('Lost, or out of reach'), lost),
+    ...group(t('Goes on'), goesOn),
+    t('Servers'),
+    ...away.map(({ name, offlineSince }) => `  ${silent(name, offlineSince)}`),
+    ...(away.length === 0 ? [`  ${t('all that are known answer')}`] : []),
+    ...(meta?.held === false
+      ? [`  ${t('the cluster has no majority: no stream can be made, moved or restored')}`]
+      : []),
   ];
 }
 
@@ -101,14 +111,15 @@ function stepLines(step: RunbookStep, number: number): string[] {
   if (state === 'done') return [head];
   const under = (line: string) => `     ${line}`;
   const isNamed = open.length <= mostNamed || open.every((name) => text.includes(name));
-  const steps = `${after.length === 1 ? 'step' : 'steps'} ${listed(after.map(String))}`;
+  const steps = listed(after.map(String));
+  const notBefore = after.length === 1 ? t('Not before step {0}.', steps) : t('Not before steps {0}.', steps);
   return [
     head,
-    ...(state === 'waits' ? [under(`Not before ${steps}.`)] : []),
+    ...(state === 'waits' ? [under(notBefore)] : []),
     ...(why === undefined ? [] : [under(why)]),
     ...(isNamed ? [] : [under(listed(open))]),
-    ...(done.length === 0 ? [] : [under(`Done: ${listed(done)}`)]),
-    ...(underWay.length === 0 ? [] : [under(`Under way: ${listed(underWay)}`)]),
+    ...(done.length === 0 ? [] : [under(t('Done: {0}', listed(done)))]),
+    ...(underWay.length === 0 ? [] : [under(t('Under way: {0}', listed(underWay)))]),
     ...typed.map((line) => under(`    ${line}`)),
   ];
 }
@@ -116,34 +127,34 @@ function stepLines(step: RunbookStep, number: number): string[] {
 /** `A, B and C`, and how many more there are. */
 function listed(names: readonly string[]): string {
   const more = names.length - mostListed;
-  return joinNames(more > 0 ? [...names.slice(0, mostListed), `${more.toLocaleString('en')} others`] : names);
+  return joinNames(more > 0 ? [...names.slice(0, mostListed), t('{0} others', more.toLocaleString('en'))] : names);
 }
 
 /** What a command above a step says that it does. */
 export function lensTitle({ id, targets }: RunbookCommand): string {
-  const [{ server }] = targets as [RunbookTarget];
+  const [{ server = '' }] = targets as [RunbookTarget];
   const streams = targets.flatMap(({ stream }) => stream ?? []);
   const what = streams.length === 1 ? streams.join('') : countOf(streams.length, 'Stream');
   switch (id) {
     case 'restoreStream':
-      return `Restore ${what}…`;
+      return t('Restore {0}…', what);
     case 'backupStream':
-      return `Back Up ${what}`;
+      return t('Back Up {0}', what);
     case 'promoteMirror':
-      return `Work On with a Mirror of ${what}…`;
+      return t('Work On with a Mirror of {0}…', what);
     case 'extractToStore':
-      return `Extract ${what}…`;
+      return t('Extract {0}…', what);
     case 'removePeer':
-      return streams.length === 0 ? `Remove ${server} from the Cluster…` : `Take ${server} Out of ${what}…`;
+      return streams.length === 0 ? t('Remove {0} from the Cluster…', server) : t('Take {0} Out of {1}…', server, what);
     case 'addContext':
-      return 'Add Context…';
+      return t('Add Context…');
     case 'chooseSystemContext':
-      return 'Choose System Context…';
+      return t('Choose System Context…');
     case 'cleanUpRestore':
-      return `Clean Up ${what}…`;
+      return t('Clean Up {0}…', what);
     case 'compareWithLive':
-      return 'Compare with Live…';
+      return t('Compare with Live…');
     case 'openBackupFolder':
-      return 'Open Backup Folder…';
+      return t('Open Backup Folder…');
   }
 }

@@ -1,4 +1,5 @@
 import { describeAge } from './format';
+import { t } from './l10n';
 
 /**
  * `backup 3 days ago`; where the user wants to be reminded `backup overdue: 40 days ago` or `backup overdue: none verified`.
@@ -8,6 +9,6 @@ import { describeAge } from './format';
  */
 export function backupAge(takenAt: string | undefined, overdue = false): string {
   const age = takenAt === undefined ? undefined : describeAge(Date.parse(takenAt), Date.now());
-  if (overdue) return `backup overdue: ${age ?? 'none verified'}`;
-  return age === undefined ? '' : `backup ${age}`;
+  if (overdue) return t('backup overdue: {0}', age ?? t('none verified'));
+  return age === undefined ? '' : t('backup {0}', age);
 }

@@ -8,6 +8,7 @@ import {
   type StreamInfo,
 } from '../../engine';
 import { countOf, phrase } from './format';
+import { t } from './l10n';
 
 /** What a stream is, beyond a plain one. */
 export type StreamKind = 'keyValue' | 'objects' | 'mirror' | 'sourced' | 'memory' | 'plain';
@@ -22,12 +23,12 @@ export function kindOf(config: StreamConfig): StreamKind {
 
 /** The same in words, for those who do not see an icon. */
 export const streamKindNames: Readonly<Record<StreamKind, string>> = {
-  keyValue: 'KV bucket',
-  objects: 'object bucket',
-  mirror: 'mirror',
-  sourced: 'sourced stream',
-  memory: 'stream in memory',
-  plain: 'stream',
+  keyValue: t('KV bucket'),
+  objects: t('object bucket'),
+  mirror: t('mirror'),
+  sourced: t('sourced stream'),
+  memory: t('stream in memory'),
+  plain: t('stream'),
 };
 
 /** `12,345 messages · 1.2 GiB · R3`: what a narrow view has room for; one replica needs no word. */
@@ -38,16 +39,16 @@ export function describeStream({ config, state }: StreamInfo): string {
 
 /** `pull · 5 pending · 2 unacknowledged` */
 export function describeConsumer(consumer: ConsumerInfo): string {
-  return phrase(consumer.config['deliver_subject'] ? 'push' : 'pull', describeBacklog(consumer));
+  return phrase(consumer.config['deliver_subject'] ? t('push') : t('pull'), describeBacklog(consumer));
 }
 
 /** `5 pending · 2 unacknowledged · ephemeral` */
 export function describeBacklog({ config, position }: ConsumerInfo): string {
   return phrase(
-    `${(position.pending ?? 0).toLocaleString('en')} pending`,
-    position.ackPending > 0 ? `${position.ackPending.toLocaleString('en')} unacknowledged` : '',
-    position.redelivered > 0 ? `${position.redelivered.toLocaleString('en')} redelivered` : '',
-    config.durable_name === undefined ? 'ephemeral' : '',
+    t('{0} pending', (position.pending ?? 0).toLocaleString('en')),
+    position.ackPending > 0 ? t('{0} unacknowledged', position.ackPending.toLocaleString('en')) : '',
+    position.redelivered > 0 ? t('{0} redelivered', position.redelivered.toLocaleString('en')) : '',
+    config.durable_name === undefined ? t('ephemeral') : '',
   );
 }
 
@@ -55,10 +56,10 @@ export function describeBacklog({ config, position }: ConsumerInfo): string {
 export function describeAccount(account: AccountInfo): string {
   const { limits, memory } = account;
   return phrase(
-    `file ${bytesOfLimit(account.storage, limits.maxStorage)}`,
-    memory > 0 || limited(limits.maxMemory) ? `memory ${bytesOfLimit(memory, limits.maxMemory)}` : '',
-    countOfLimit(account.streams, limits.maxStreams, 'stream'),
-    countOfLimit(account.consumers, limits.maxConsumers, 'consumer'),
+    t('file {0}', bytesOfLimit(account.storage, limits.maxStorage)),
+    memory > 0 || limited(limits.maxMemory) ? t('memory {0}', bytesOfLimit(memory, limits.maxMemory)) : '',
+    countOfLimit(account.streams, limits.maxStreams, (count) => countOf(count, 'stream')),
+    countOfLimit(account.consumers, limits.maxConsumers, (count) => countOf(count, 'consumer')),
   );
 }
 
@@ -75,12 +76,12 @@ export function fullness({ memory, storage, streams, consumers, limits }: Accoun
 
 /** `1.2 GiB of 10 GiB`; without a limit the use alone. */
 export function bytesOfLimit(used: number, limit: Integer): string {
-  return limited(limit) ? `${formatBytes(used)} of ${formatBytes(Number(limit))}` : formatBytes(used);
+  return limited(limit) ? t('{0} of {1}', formatBytes(used), formatBytes(Number(limit))) : formatBytes(used);
 }
 
-function countOfLimit(used: number, limit: Integer, what: string): string {
-  if (!limited(limit)) return countOf(used, what);
-  return `${used.toLocaleString('en')} of ${countOf(Number(limit), what)}`;
+function countOfLimit(used: number, limit: Integer, counted: (count: number) => string): string {
+  if (!limited(limit)) return counted(used);
+  return t('{0} of {1}', used.toLocaleString('en'), counted(Number(limit)));
 }
 
 /** The server says -1 for no limit; 0 comes from servers that have none set. */

@@ -1,6 +1,7 @@
 import { relative } from 'node:path';
 import type { KnownSource, PlanSource } from '../../engine';
-import { describeTime } from './format';
+import { andMore, describeTime } from './format';
+import { t } from './l10n';
 
 /** Of a list in a sentence; the rest is counted. */
 const mostNames = 3;
@@ -20,7 +21,7 @@ export function describeSources(sources: readonly PlanSource[], shorten: (path: 
 function firstOf(names: readonly string[], between: string): string {
   const more = names.length - mostNames;
   const first = names.slice(0, mostNames).join(between);
-  return more > 0 ? `${first} and ${more} more` : first;
+  return andMore(first, more);
 }
 
 /**
@@ -31,7 +32,7 @@ function firstOf(names: readonly string[], between: string): string {
 export function describeSource({ path, set }: KnownSource, shorten: (path: string) => string): string {
   if (set === undefined) return shorten(path);
   const part = relative(set.path, path);
-  const folder = set.renamed === undefined ? '' : ` (folder ${set.renamed})`;
-  const name = `the backup of ${set.context} of ${describeTime(Date.parse(set.started))}${folder}`;
+  const folder = set.renamed === undefined ? '' : ` ${t('(folder {0})', set.renamed)}`;
+  const name = t('the backup of {0} of {1}', set.context, describeTime(Date.parse(set.started))) + folder;
   return part === '' ? name : `${name}, ${part}`;
 }

@@ -1,6 +1,36 @@
-import { countOf } from '../../engine';
+import { countOf as englishCountOf } from '../../engine';
+import { t } from './l10n';
 
-export { countOf };
+/**
+ * `1 message`, `12,345 messages`.
+ *
+ * @param noun English, written out where it is used: the bundle has `{0} message` and `{0} messages` for it
+ */
+export function countOf(count: number | bigint, noun: string): string {
+  const counted = englishCountOf(count, noun);
+  const number = counted.slice(0, counted.indexOf(' '));
+  return t(counted.replace(number, '{0}'), number);
+}
+
+/** `A`, `A and B`, `A, B and C`. */
+export function joinNames(names: readonly string[]): string {
+  return joinWithAnd(names.length < 3 ? names : [names.slice(0, -1).join(', '), ...names.slice(-1)]);
+}
+
+/** `A and B and C`, for few names, or such with commas in them. */
+export function joinWithAnd([first = '', ...others]: readonly string[]): string {
+  return others.reduce((joined, name) => t('{0} and {1}', joined, name), first);
+}
+
+/** `A, B and 3 more`; what is listed alone where there is no more. */
+export function andMore(listed: string, more: number): string {
+  return more > 0 ? t('{0} and {1} more', listed, more) : listed;
+}
+
+/** So many names at most, and how many more there are. */
+export function firstNames(names: readonly string[], most: number): string {
+  return andMore(names.slice(0, most).join(', '), names.length - most);
+}
 
 /** The only stream by its name, else how many they are: `3 streams`. */
 export function nameOrCount(streams: readonly string[]): string {
@@ -15,10 +45,10 @@ export function phrase(...parts: (string | undefined)[]): string {
 /** `2 h ago`; both are milliseconds since 1970. */
 export function describeAge(time: number, now: number): string {
   const minutes = Math.floor((now - time) / 60_000);
-  if (minutes < 1) return 'just now';
-  if (minutes < 60) return `${minutes} min ago`;
-  if (minutes < 48 * 60) return `${Math.floor(minutes / 60)} h ago`;
-  return `${Math.floor(minutes / (24 * 60))} days ago`;
+  if (minutes < 1) return t('just now');
+  if (minutes < 60) return t('{0} min ago', minutes);
+  if (minutes < 48 * 60) return t('{0} h ago', Math.floor(minutes / 60));
+  return t('{0} days ago', Math.floor(minutes / (24 * 60)));
 }
 
 /** `2026-11-23 12:00:00` in this machine's time zone, of milliseconds since 1970. */

@@ -8,6 +8,7 @@ import {
   type StreamInfo,
 } from '../../engine';
 import { phrase } from './format';
+import { t } from './l10n';
 
 /** A stream as its server tells it. */
 export interface LiveStream {
@@ -21,16 +22,16 @@ export type LabelledLine = readonly [label: string, value: string];
 /** Lines that tell a stream's configuration, state and consumers, in the form of `nats stream info`. */
 export function streamInformation({ info, consumers }: LiveStream): string[] {
   return [
-    'Configuration:',
+    t('Configuration:'),
     '',
     ...labelled(configuration(info)),
     '',
-    'State:',
+    t('State:'),
     '',
     ...labelled(state(info)),
     ...replicaLines(info.cluster),
     '',
-    consumers.length === 0 ? 'Consumers: none' : `Consumers: ${consumers.length}`,
+    consumers.length === 0 ? t('Consumers: none') : t('Consumers: {0}', consumers.length),
     ...consumers.flatMap((consumer) => ['', ...labelled(positionOf(consumer))]),
   ];
 }
@@ -39,23 +40,26 @@ export function streamInformation({ info, consumers }: LiveStream): string[] {
 export function consumerInformation(consumer: ConsumerInfo): string[] {
   const { config, created, cluster, position } = consumer;
   return [
-    'Configuration:',
+    t('Configuration:'),
     '',
     ...labelled([
-      ...told('Description', config['description']),
-      ['Delivery', typeof config['deliver_subject'] === 'string' ? `push to ${config['deliver_subject']}` : 'pull'],
-      ['Deliver policy', textOr(config['deliver_policy'], 'all')],
-      ['Ack policy', textOr(config['ack_policy'], 'none')],
-      ['Filter', filtersOf(config).join(', ') || 'none'],
-      ['Ack wait', duration(config['ack_wait'], 'none')],
-      ['Maximum ack pending', limit(config['max_ack_pending'])],
-      ['Maximum deliver', limit(config['max_deliver'])],
-      ['Created', created],
+      ...told(t('Description'), config['description']),
+      [
+        t('Delivery'),
+        typeof config['deliver_subject'] === 'string' ? t('push to {0}', config['deliver_subject']) : t('pull'),
+      ],
+      [t('Deliver policy'), textOr(config['deliver_policy'], 'all')],
+      [t('Ack policy'), textOr(config['ack_policy'], 'none')],
+      [t('Filter'), filtersOf(config).join(', ') || t('none')],
+      [t('Ack wait'), duration(config['ack_wait'], t('none'))],
+      [t('Maximum ack pending'), limit(config['max_ack_pending'])],
+      [t('Maximum deliver'), limit(config['max_deliver'])],
+      [t('Created'), created],
     ]),
     '',
-    'State:',
+    t('State:'),
     '',
-    ...labelled([...positionOf(consumer), ['Redelivered', position.redelivered.toLocaleString('en')]]),
+    ...labelled([...positionOf(consumer), [t('Redelivered'), position.redelivered.toLocaleString('en')]]),
     ...replicaLines(cluster),
   ];
 }
@@ -69,41 +73,41 @@ export function labelled(lines: readonly LabelledLine[]): string[] {
 function configuration({ config, created, cluster }: StreamInfo): LabelledLine[] {
   const sources = (config.sources ?? []).map(originOf);
   return [
-    ...told('Description', config['description']),
-    ['Subjects', (config.subjects ?? []).join(', ') || 'none'],
-    ...(config.mirror ? [['Mirror of', originOf(config.mirror)] as const] : []),
-    ...(sources.length > 0 ? [['Sources', sources.join(', ')] as const] : []),
-    ['Storage', config.storage ?? 'file'],
-    ['Retention', config.retention ?? 'limits'],
-    ['Replicas', String(config.num_replicas ?? 1)],
-    ['Discard', config.discard ?? 'old'],
-    ['Maximum messages', limit(config.max_msgs)],
-    ['Maximum per subject', limit(config.max_msgs_per_subject)],
-    ['Maximum bytes', limit(config.max_bytes)],
-    ['Maximum age', duration(config.max_age)],
-    ...(cluster === undefined ? [] : [['Leader', cluster.leader ?? 'none'] as const]),
-    ['Created', created],
+    ...told(t('Description'), config['description']),
+    [t('Subjects'), (config.subjects ?? []).join(', ') || t('none')],
+    ...(config.mirror ? [[t('Mirror of'), originOf(config.mirror)] as const] : []),
+    ...(sources.length > 0 ? [[t('Sources'), sources.join(', ')] as const] : []),
+    [t('Storage'), config.storage ?? 'file'],
+    [t('Retention'), config.retention ?? 'limits'],
+    [t('Replicas'), String(config.num_replicas ?? 1)],
+    [t('Discard'), config.discard ?? 'old'],
+    [t('Maximum messages'), limit(config.max_msgs)],
+    [t('Maximum per subject'), limit(config.max_msgs_per_subject)],
+    [t('Maximum bytes'), limit(config.max_bytes)],
+    [t('Maximum age'), duration(config.max_age)],
+    ...(cluster === undefined ? [] : [[t('Leader'), cluster.leader ?? t('none')] as const]),
+    [t('Created'), created],
   ];
 }
 
 function state({ state: { messages, bytes, firstSeq, firstTime, lastSeq, lastTime, numDeleted } }: StreamInfo) {
   return [
-    ['Messages', messages.toLocaleString('en')],
-    ['Bytes', formatBytes(bytes)],
-    ['First sequence', messages > 0 ? `${firstSeq} at ${firstTime}` : String(firstSeq)],
-    ['Last sequence', messages > 0 ? `${lastSeq} at ${lastTime}` : String(lastSeq)],
-    ['Deleted messages', numDeleted.toLocaleString('en')],
+    [t('Messages'), messages.toLocaleString('en')],
+    [t('Bytes'), formatBytes(bytes)],
+    [t('First sequence'), messages > 0 ? t('{0} at {1}', firstSeq, firstTime) : String(firstSeq)],
+    [t('Last sequence'), messages > 0 ? t('{0} at {1}', lastSeq, lastTime) : String(lastSeq)],
+    [t('Deleted messages'), numDeleted.toLocaleString('en')],
   ] as const;
 }
 
 function positionOf({ name, position, config }: ConsumerInfo): LabelledLine[] {
   const { ackFloor, delivered, ackPending, pending } = position;
   return [
-    ['Consumer', config.durable_name === undefined ? `${name} (ephemeral)` : name],
-    ['Delivered', `consumer sequence ${delivered.consumer}, stream sequence ${delivered.stream}`],
-    ['Ack floor', `consumer sequence ${ackFloor.consumer}, stream sequence ${ackFloor.stream}`],
-    ['Ack pending', ackPending.toLocaleString('en')],
-    ['Unprocessed', (pending ?? 0).toLocaleString('en')],
+    [t('Consumer'), config.durable_name === undefined ? t('{0} (ephemeral)', name) : name],
+    [t('Delivered'), t('consumer sequence {0}, stream sequence {1}', delivered.consumer, delivered.stream)],
+    [t('Ack floor'), t('consumer sequence {0}, stream sequence {1}', ackFloor.consumer, ackFloor.stream)],
+    [t('Ack pending'), ackPending.toLocaleString('en')],
+    [t('Unprocessed'), (pending ?? 0).toLocaleString('en')],
   ];
 }
 
@@ -111,12 +115,12 @@ function positionOf({ name, position, config }: ConsumerInfo): LabelledLine[] {
 function replicaLines(cluster: ClusterInfo | undefined): string[] {
   if (cluster === undefined || cluster.replicas.length === 0) return [];
   const lines = cluster.replicas.map((replica): LabelledLine => [replica.name, describeReplica(replica)]);
-  return ['', `Replicas in ${cluster.name}, led by ${cluster.leader ?? 'none'}:`, '', ...labelled(lines)];
+  return ['', t('Replicas in {0}, led by {1}:', cluster.name, cluster.leader ?? t('none')), '', ...labelled(lines)];
 }
 
 function describeReplica({ offline, current, lag }: ReplicaInfo): string {
-  if (offline) return 'offline';
-  return phrase(current ? 'current' : 'not current', lag > 0 ? `${lag.toLocaleString('en')} behind` : '');
+  if (offline) return t('offline');
+  return phrase(current ? t('current') : t('not current'), lag > 0 ? t('{0} behind', lag.toLocaleString('en')) : '');
 }
 
 function told(label: string, value: unknown): LabelledLine[] {
@@ -124,8 +128,8 @@ function told(label: string, value: unknown): LabelledLine[] {
 }
 
 function originOf({ name, external }: JsonObject): string {
-  const elsewhere = typeof external === 'object' && external !== null ? ' of another account or domain' : '';
-  return `${textOr(name, 'a stream')}${elsewhere}`;
+  const origin = textOr(name, t('a stream'));
+  return typeof external === 'object' && external !== null ? t('{0} of another account or domain', origin) : origin;
 }
 
 function filtersOf({ filter_subject: one, filter_subjects: several }: JsonObject): string[] {
@@ -137,11 +141,11 @@ function textOr(value: unknown, otherwise: string): string {
 }
 
 function limit(value: unknown): string {
-  return isPositive(value) ? value.toLocaleString('en') : 'unlimited';
+  return isPositive(value) ? value.toLocaleString('en') : t('unlimited');
 }
 
 /** Nanoseconds in words. */
-function duration(value: unknown, otherwise = 'unlimited'): string {
+function duration(value: unknown, otherwise = t('unlimited')): string {
   return isPositive(value) ? formatDuration(value) : otherwise;
 }
 

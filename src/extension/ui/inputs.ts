@@ -8,6 +8,7 @@ import {
   type QuickPickItem,
 } from 'vscode';
 import { openDialog, shownItem } from './dialogs';
+import { t } from './l10n';
 import { shown } from './shown';
 
 /** A row to choose, and what it stands for. */
@@ -92,7 +93,7 @@ interface Earlier {
 
 type Answer = Said | 'back' | 'cancel';
 
-const openFile: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), tooltip: 'Choose a file' };
+const openFile: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), tooltip: t('Choose a file') };
 
 /** Shows one question and applies its answer. */
 export async function showStep(step: Step, place: Place, earlier: Earlier): Promise<Answer> {

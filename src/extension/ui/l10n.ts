@@ -3,8 +3,11 @@ type Value = string | number | bigint;
 
 type Translate = (message: string, ...values: string[]) => string;
 
-let translate: Translate = (message, ...values) =>
+/** Fills in the values, and translates nothing. */
+export const inEnglish: Translate = (message, ...values) =>
   message.replace(/\{(\d+)\}/g, (place, index: string) => values[Number(index)] ?? place);
+
+let translate = inEnglish;
 
 /**
  * A text in the language of VS Code. It stands between the texts and `vscode.l10n` so that what words a page or a row runs

@@ -1,5 +1,6 @@
 import { window, type Disposable, type LogOutputChannel } from 'vscode';
 import { isBackupError, messageOf, redact, visible } from '../../engine';
+import { t } from './l10n';
 import { shown } from './shown';
 
 /** The log channel "JetStream". Whatever passes through here is redacted. */
@@ -38,5 +39,6 @@ function describe(error: unknown): string {
   // The stack begins with the message, of which no part may look like a line of the log.
   const calls = error.stack?.slice(error.stack.indexOf(error.message) + error.message.length) ?? '';
   const described = `${visible(error.message)}${known ? ` (${error.code})` : calls}`;
-  return error.cause === undefined ? described : `${described}\n  caused by ${visible(messageOf(error.cause))}`;
+  if (error.cause === undefined) return described;
+  return `${described}\n  ${t('caused by {0}', visible(messageOf(error.cause)))}`;
 }

@@ -1,6 +1,7 @@
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
+import { t } from './l10n';
 import type { Log } from './log';
 import { shown } from './shown';
 
@@ -45,7 +46,7 @@ export class Notifier {
   }
 
   showLog(): Action {
-    return { title: 'Show Log', run: () => this.log.show() };
+    return { title: t('Show Log'), run: () => this.log.show() };
   }
 
   private offer(show: typeof window.showErrorMessage, message: string, actions: readonly Action[]): void {
@@ -59,9 +60,9 @@ export class Notifier {
   }
 }
 
-const addContext: Action = { title: 'Add Context', run: () => commands.executeCommand(commandId('addContext')) };
+const addContext: Action = { title: t('Add Context'), run: () => commands.executeCommand(commandId('addContext')) };
 
 function editContext(context: string): Action {
   const run = () => commands.executeCommand(commandId('editContext'), new ContextTarget(context));
-  return { title: 'Edit Context', run };
+  return { title: t('Edit Context'), run };
 }

@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { commands, ProgressLocation, StatusBarAlignment, window } from 'vscode';
 import type { RunProgress } from '../../engine';
 import { commandId, contextKeys, type CommandTarget } from '../ids';
+import { t } from './l10n';
 import type { Log } from './log';
 import { describeProgress, percentOf, quietAfter } from './progressText';
 import { shown, withoutIcons } from './shown';
@@ -93,8 +94,8 @@ async function inLog<T>(
   const item = window.createStatusBarItem(`jetstream.run${place}`, StatusBarAlignment.Left);
   item.name = 'JetStream';
   item.text = `$(sync~spin) ${withoutIcons(title)}`;
-  item.tooltip = 'Click to cancel';
-  item.command = { command: commandId('cancel'), title: 'Cancel', arguments: [new RunningWork(cancel)] };
+  item.tooltip = t('Click to cancel');
+  item.command = { command: commandId('cancel'), title: t('Cancel'), arguments: [new RunningWork(cancel)] };
   item.show();
   log.info(title);
   let lastLine = performance.now();
@@ -102,7 +103,7 @@ async function inLog<T>(
     return await redrawn((run, quiet) => {
       const percent = percentOf(run);
       item.text = `$(sync~spin) ${withoutIcons(title)}${percent === undefined ? '' : ` ${percent} %`}`;
-      item.tooltip = `${describeProgress(run, quiet)}\nClick to cancel`;
+      item.tooltip = `${describeProgress(run, quiet)}\n${t('Click to cancel')}`;
       if (performance.now() - lastLine < (quiet > 0 ? quietLogIntervalMs : logIntervalMs)) return;
       lastLine = performance.now();
       log.info(`${title}: ${describeProgress(run, quiet)}`);

@@ -1,4 +1,5 @@
 import { formatBytes, type Phase, type RunProgress } from '../../engine';
+import { t } from './l10n';
 import { shown } from './shown';
 import { countOf } from './format';
 
@@ -8,18 +9,18 @@ export const quietAfter = 3;
 /** About as many are transferred in the time that a stream takes without any. */
 const bytesPerStream = 256 * 1024;
 
-const phaseNames: Record<Phase, string> = {
-  wait: 'Another run has its turn before',
-  backup: 'Backing up',
-  verify: 'Verifying',
-  upload: 'Uploading',
-  recover: 'The server recovers',
-  extract: 'Extracting',
-  copy: 'Copying',
-  compare: 'Comparing',
-  read: 'Reading',
-  apply: 'Applying',
-  replicate: 'Waiting for the replicas of',
+const phaseTexts: Record<Phase, (streams: string) => string> = {
+  wait: (streams) => t('Another run has its turn before {0}', streams),
+  backup: (streams) => t('Backing up {0}', streams),
+  verify: (streams) => t('Verifying {0}', streams),
+  upload: (streams) => t('Uploading {0}', streams),
+  recover: (streams) => t('The server recovers {0}', streams),
+  extract: (streams) => t('Extracting {0}', streams),
+  copy: (streams) => t('Copying {0}', streams),
+  compare: (streams) => t('Comparing {0}', streams),
+  read: (streams) => t('Reading {0}', streams),
+  apply: (streams) => t('Applying {0}', streams),
+  replicate: (streams) => t('Waiting for the replicas of {0}', streams),
 };
 
 /**
@@ -32,21 +33,15 @@ export function describeProgress(progress: RunProgress, quiet = 0): string {
   const { phase, bytes, total, streamsDone, streamsTotal, active } = progress;
   const isMoving = phase !== 'recover' && phase !== 'wait' && quiet < quietAfter;
   const { bytesPerSecond, secondsLeft } = isMoving ? progress : { bytesPerSecond: 0, secondsLeft: undefined };
-  const since =
-    quiet < quietAfter
-      ? ''
-      : phase === 'recover' || phase === 'wait'
-        ? ` for ${describeSeconds(quiet)}`
-        : standsStill(quiet);
   const percent = percentOf(progress);
   const names = active.length > 2 ? countOf(active.length, 'stream') : active.join(', ');
   const parts = [
     percent === undefined ? '' : `${percent} %`,
-    total > 0 ? `${formatBytes(bytes)} of ${formatBytes(total)}` : '',
+    total > 0 ? t('{0} of {1}', formatBytes(bytes), formatBytes(total)) : '',
     bytesPerSecond > 0 ? `${formatBytes(bytesPerSecond)}/s` : '',
-    secondsLeft === undefined ? '' : `${describeSeconds(secondsLeft)} left`,
-    streamsTotal > 1 ? `${streamsDone} of ${countOf(streamsTotal, 'stream')}` : '',
-    names === '' ? '' : `${phaseNames[phase]} ${names}${since}`,
+    secondsLeft === undefined ? '' : t('{0} left', describeSeconds(secondsLeft)),
+    streamsTotal > 1 ? t('{0} of {1}', streamsDone, countOf(streamsTotal, 'stream')) : '',
+    names === '' ? '' : describePhase(phase, names, quiet),
   ];
   return shown(parts.filter((part) => part !== '').join(' · '));
 }
@@ -62,12 +57,16 @@ export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgre
   return total > 0 ? Math.min(99, Math.floor((done * 100) / all)) : undefined;
 }
 
-function standsStill(quiet: number): string {
-  return `, nothing new for ${describeSeconds(quiet)}`;
+function describePhase(phase: Phase, streams: string, quiet: number): string {
+  const doing = phaseTexts[phase](streams);
+  if (quiet < quietAfter) return doing;
+  return phase === 'recover' || phase === 'wait'
+    ? t('{0} for {1}', doing, describeSeconds(quiet))
+    : t('{0}, nothing new for {1}', doing, describeSeconds(quiet));
 }
 
 function describeSeconds(seconds: number): string {
-  if (seconds < 90) return `${Math.max(1, Math.round(seconds))} s`;
-  if (seconds < 90 * 60) return `${Math.round(seconds / 60)} min`;
-  return `${(seconds / 3600).toFixed(1)} h`;
+  if (seconds < 90) return t('{0} s', Math.max(1, Math.round(seconds)));
+  if (seconds < 90 * 60) return t('{0} min', Math.round(seconds / 60));
+  return t('{0} h', (seconds / 3600).toFixed(1));
 }

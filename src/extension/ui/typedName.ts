@@ -1,5 +1,6 @@
 import { visible } from '../../engine';
 import type { TextStep } from './ask';
+import { t } from './l10n';
 
 /** Has a person type a name, so that nobody agrees by habit. What cannot be seen cannot be typed: its visible form will do. */
 export function typedName(name: string, prompt: string): TextStep {
@@ -8,7 +9,7 @@ export function typedName(name: string, prompt: string): TextStep {
     kind: 'text',
     prompt,
     placeholder: seen,
-    validate: (text) => (text === name || text === seen ? undefined : `Type ${seen} to confirm, or press Escape.`),
+    validate: (text) => (text === name || text === seen ? undefined : t('Type {0} to confirm, or press Escape.', seen)),
     apply: () => undefined,
   };
 }
@@ -24,5 +25,5 @@ const mostTyped = 3;
  */
 export function typedNames(names: readonly string[], promptOf: (name: string) => string, all: string): TextStep[] {
   if (names.length <= mostTyped) return names.map((name) => typedName(name, promptOf(name)));
-  return [typedName(String(names.length), `${all} Type their number, ${names.length}, to confirm.`)];
+  return [typedName(String(names.length), t('{0} Type their number, {1}, to confirm.', all, names.length))];
 }

@@ -1,17 +1,18 @@
 import type { RecoveryVerdict, StreamRecovery } from '../../engine';
+import { t } from './l10n';
 
 /** Verdicts in words, the worst first. */
 export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
-  noWayBack: 'no way back',
-  behindBackup: 'has lost messages',
-  leftByRestore: 'perhaps left by a failed restore',
-  restoreFromBackup: 'restore from backup',
-  restoreFromMirror: 'restore from a mirror',
-  noFreeServer: 'no free server to heal on',
-  waitsForPeerRemoval: 'waits for a dead peer to be removed',
-  needsNewerServer: 'needs a newer server',
-  healsByItself: 'heals by itself',
-  healthy: 'healthy',
+  noWayBack: t('no way back'),
+  behindBackup: t('has lost messages'),
+  leftByRestore: t('perhaps left by a failed restore'),
+  restoreFromBackup: t('restore from backup'),
+  restoreFromMirror: t('restore from a mirror'),
+  noFreeServer: t('no free server to heal on'),
+  waitsForPeerRemoval: t('waits for a dead peer to be removed'),
+  needsNewerServer: t('needs a newer server'),
+  healsByItself: t('heals by itself'),
+  healthy: t('healthy'),
 };
 
 const ranks = Object.keys(verdictText) as RecoveryVerdict[];

@@ -24,6 +24,7 @@ const chains = new AsyncLocalStorage<Chain>();
 /** Thrown through the functions that ask, up to {@link withWayBack}. */
 class WentBack extends Error {
   constructor(readonly chain: Chain) {
+    // Not translated: it is caught, and never shown.
     super('The person went back to the question before.');
   }
 }

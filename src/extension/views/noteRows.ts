@@ -2,25 +2,26 @@ import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { BackupError, ErrorCode } from '../../engine';
 import type { CommandTarget } from '../ids';
 import { withLocalTimes } from '../ui/format';
+import { t } from '../ui/l10n';
 import { CleanMarkdown } from '../ui/markdown';
 import { Row } from './row';
 
 /** What failed, in the words of a row. */
 const titles: Partial<Record<ErrorCode, string>> = {
-  connectionRefused: 'Connection refused',
-  connectionLost: 'Connection lost',
-  unauthorized: 'Not authorised',
-  permissionDenied: 'Permission denied',
-  tlsFailed: 'TLS failed',
-  jetStreamNotEnabled: 'JetStream is not enabled',
-  serverError: 'Server error',
-  timeout: 'No answer in time',
-  invalidContext: 'Invalid context',
-  contextNotFound: 'The context is gone',
-  notSupported: 'Not supported',
-  archiveDamaged: 'Damaged',
-  fileAccess: 'Cannot be read',
-  notABackup: 'Not a backup',
+  connectionRefused: t('Connection refused'),
+  connectionLost: t('Connection lost'),
+  unauthorized: t('Not authorised'),
+  permissionDenied: t('Permission denied'),
+  tlsFailed: t('TLS failed'),
+  jetStreamNotEnabled: t('JetStream is not enabled'),
+  serverError: t('Server error'),
+  timeout: t('No answer in time'),
+  invalidContext: t('Invalid context'),
+  contextNotFound: t('The context is gone'),
+  notSupported: t('Not supported'),
+  archiveDamaged: t('Damaged'),
+  fileAccess: t('Cannot be read'),
+  notABackup: t('Not a backup'),
 };
 
 /** A branch that could not be had: says why, and offers to try again. */
@@ -40,7 +41,7 @@ export class ErrorRow extends Row {
   }
 
   get title(): string {
-    return this.needsConsent ? 'Wants to run a program' : (titles[this.error.code] ?? 'Error');
+    return this.needsConsent ? t('Wants to run a program') : (titles[this.error.code] ?? t('Error'));
   }
 
   override item(): TreeItem {
@@ -60,6 +61,7 @@ export class ErrorRow extends Row {
 
 /** What an error says, where it is plain which context it is about. */
 export function withoutContext(message: string, context: string | undefined): string {
+  // Not translated: the engine begins its errors so.
   const prefix = `Context "${context}": `;
   return message.startsWith(prefix) ? message.slice(prefix.length) : message;
 }

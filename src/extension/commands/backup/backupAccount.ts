@@ -1,4 +1,5 @@
 import type { Transfers } from '../../services/runs/transfers';
+import { t } from '../../ui/l10n';
 import { readBackupOptions, readToken } from '../options/backupOptions';
 import type { BackupPrompts } from './backupPrompts';
 import type { Command } from '../options/command';
@@ -16,7 +17,7 @@ export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Com
         const request = read({ ...options, context: contexts[0] });
         return await transfers.backup(request, prompts.title(request), readToken(options));
       }
-      if (options.streams !== undefined) throw invalidOption('streams', 'is for one context, and several are given');
+      if (options.streams !== undefined) throw invalidOption('streams', t('is for one context, and several are given'));
       const requests = contexts.map((context) => read({ ...options, context }));
       return await transfers.backupAccounts(requests, prompts.titleOfSeveral(requests), readToken(options));
     },

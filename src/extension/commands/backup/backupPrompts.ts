@@ -2,7 +2,6 @@ import { commands, Uri, workspace } from 'vscode';
 import {
   describeComparison,
   formatBytes,
-  joinNames,
   type BackupRequest,
   type BackupResult,
   type StreamBackupResult,
@@ -11,11 +10,12 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
 import { pickOne } from '../../ui/ask';
 import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/dialogs';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
-import { countOf, nameOrCount } from '../../ui/format';
+import { countOf, joinNames, joinWithAnd, nameOrCount } from '../../ui/format';
 
 /** What a person chooses of a backup. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
@@ -33,7 +33,7 @@ export class BackupPrompts {
   async selected({ contexts }: Selection): Promise<SelectedContext[] | undefined> {
     const selected: SelectedContext[] = [];
     for (const each of contexts.length === 0 ? [undefined] : contexts) {
-      const context = await this.contexts.contextToUse(each?.context, 'Back up from which context?');
+      const context = await this.contexts.contextToUse(each?.context, t('Back up from which context?'));
       if (context === undefined) return undefined;
       selected.push({ ...each, context });
     }
@@ -43,7 +43,7 @@ export class BackupPrompts {
   /** The accounts whose rows are selected, else the one or several that a person picks. */
   async accounts(selection: Selection): Promise<string[] | undefined> {
     if (selection.contexts.length > 0) return (await this.selected(selection))?.map(({ context }) => context);
-    const contexts = await this.contexts.oneOrSeveral('Back up which account?');
+    const contexts = await this.contexts.oneOrSeveral(t('Back up which account?'));
     for (const context of contexts ?? []) {
       if ((await this.contexts.contextToUse(context, '')) === undefined) return undefined;
     }
@@ -51,34 +51,43 @@ export class BackupPrompts {
   }
 
   streams(context: string): Promise<string[] | undefined> {
-    return this.contexts.streams(context, `Back up which streams of ${context}?`);
+    return this.contexts.streams(context, t('Back up which streams of {0}?', context));
   }
 
   async withData(contexts: readonly string[]): Promise<boolean | undefined> {
-    const title = `Back up the ${contexts.length === 1 ? 'account' : 'accounts'} of ${contexts.join(' and ')}`;
-    return await pickOne(title, 'What goes into the new backup set?', [
+    const title =
+      contexts.length === 1
+        ? t('Back up the account of {0}', joinWithAnd(contexts))
+        : t('Back up the accounts of {0}', joinWithAnd(contexts));
+    return await pickOne(title, t('What goes into the new backup set?'), [
       {
-        label: 'Configuration and data',
-        detail: 'To bring streams back: each with its messages and consumers, verified on the way.',
+        label: t('Configuration and data'),
+        detail: t('To bring streams back: each with its messages and consumers, verified on the way.'),
         value: true,
       },
       {
-        label: 'Configuration only',
-        detail: 'How streams are set up now. For files in git: "Back Up Configuration for Git".',
+        label: t('Configuration only'),
+        detail: t('How streams are set up now. For files in git: "Back Up Configuration for Git".'),
         value: false,
       },
     ]);
   }
 
   title({ context, streams, data }: BackupChoice): string {
-    const what = data ? '' : 'the configuration of ';
-    if (streams === undefined) return `Backing up ${what}account ${context}`;
-    return `Backing up ${what}${nameOrCount(streams)} of ${context}`;
+    if (streams === undefined) {
+      return data ? t('Backing up account {0}', context) : t('Backing up the configuration of account {0}', context);
+    }
+    const what = nameOrCount(streams);
+    return data
+      ? t('Backing up {0} of {1}', what, context)
+      : t('Backing up the configuration of {0} of {1}', what, context);
   }
 
   titleOfSeveral(choices: readonly BackupChoice[]): string {
-    const what = choices.some(({ data }) => data) ? '' : 'the configuration of ';
-    return `Backing up ${what}${choices.map(({ context }) => context).join(' and ')}`;
+    const contexts = joinWithAnd(choices.map(({ context }) => context));
+    return choices.some(({ data }) => data)
+      ? t('Backing up {0}', contexts)
+      : t('Backing up the configuration of {0}', contexts);
   }
 
   /** Backs up one context, or several in one run, each into a set of its own. */
@@ -112,15 +121,15 @@ export class BackupPrompts {
   async chooseFolder(): Promise<string | undefined> {
     const roots = workspace.workspaceFolders ?? [];
     if (roots.length > 1) {
-      const root = await showWorkspaceFolderPick('Write the backup into which folder?');
+      const root = await showWorkspaceFolderPick(t('Write the backup into which folder?'));
       return root === undefined ? undefined : this.transfers.backupFolder(undefined, root);
     }
     if (roots.length === 1 || this.transfers.hasBackupFolder()) return this.transfers.backupFolder();
     const chosen = await showOpenDialog({
-      title: 'No folder is open. Write the backup into which one?',
+      title: t('No folder is open. Write the backup into which one?'),
       canSelectFiles: false,
       canSelectFolders: true,
-      openLabel: 'Write the Backup Here',
+      openLabel: t('Write the Backup Here'),
     });
     if (chosen !== undefined) await this.sets.keep(chosen);
     return chosen;
@@ -135,7 +144,7 @@ export class BackupPrompts {
 
   private tell(result: BackupResult): void {
     const { directory, accounts = [], streams } = result;
-    const open = directory === undefined ? [] : [{ title: 'Open Folder', run: () => this.reveal(directory) }];
+    const open = directory === undefined ? [] : [{ title: t('Open Folder'), run: () => this.reveal(directory) }];
     const actions = [...open, this.notifier.showLog()];
     const summary = summarize(result);
     if (
@@ -162,15 +171,21 @@ export function summarize({ directory, accounts, streams, seconds }: BackupResul
   const messages = whole.reduce((sum, stream) => sum + stream.messages, 0);
   const parts = [
     whole.length > 0
-      ? `Backed up and verified ${countOf(whole.length, 'stream')}: ${countOf(messages, 'message')}, ${formatBytes(bytes)}, in ${seconds.toFixed(1)} s.`
+      ? t(
+          'Backed up and verified {0}: {1}, {2}, in {3} s.',
+          countOf(whole.length, 'stream'),
+          countOf(messages, 'message'),
+          formatBytes(bytes),
+          seconds.toFixed(1),
+        )
       : '',
-    configured.length > 0 ? `Saved the configuration of ${countOf(configured.length, 'stream')}.` : '',
+    configured.length > 0 ? t('Saved the configuration of {0}.', countOf(configured.length, 'stream')) : '',
     keptNothing(directory, accounts),
     writtenTo(directory, accounts),
     ...(accounts ?? []).flatMap(({ error }) => error?.message ?? []),
     ...streams.flatMap((stream) => {
       const told = troubleOf(stream).filter((text) => text !== '');
-      return stream.context === undefined || told.length === 0 ? told : [`In ${stream.context}:`, ...told];
+      return stream.context === undefined || told.length === 0 ? told : [t('In {0}:', stream.context), ...told];
     }),
   ];
   return parts.filter((part) => part !== '').join(' ');
@@ -178,8 +193,8 @@ export function summarize({ directory, accounts, streams, seconds }: BackupResul
 
 function troubleOf(stream: StreamBackupResult): string[] {
   const { name, error, outcome, missingConsumers, notRestorable } = stream;
-  const failure = error === undefined ? '' : outcome === 'cancelled' ? `${name} was cancelled.` : error.message;
-  const missing = `${name} without its consumers ${missingConsumers.join(', ')}: they are in the manifest.`;
+  const failure = error === undefined ? '' : outcome === 'cancelled' ? t('{0} was cancelled.', name) : error.message;
+  const missing = t('{0} without its consumers {1}: they are in the manifest.', name, missingConsumers.join(', '));
   return [
     describeComparison(stream) ?? '',
     notRestorable ?? '',
@@ -189,13 +204,15 @@ function troubleOf(stream: StreamBackupResult): string[] {
 }
 
 function keptNothing(directory: string | undefined, accounts: BackupResult['accounts']): string {
-  if (accounts === undefined) return directory === undefined ? 'Nothing was kept.' : '';
+  if (accounts === undefined) return directory === undefined ? t('Nothing was kept.') : '';
   const without = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
-  return without.length === 0 ? '' : `Nothing was kept of ${without.join(' and ')}.`;
+  return without.length === 0 ? '' : t('Nothing was kept of {0}.', joinWithAnd(without));
 }
 
 /** As a person of this workspace reads the paths. */
 function writtenTo(directory: string | undefined, accounts: BackupResult['accounts'] = []): string {
   const folders = [directory, ...accounts.map((account) => account.directory)].filter((each) => each !== undefined);
-  return folders.length === 0 ? '' : `Written to ${joinNames(folders.map((each) => workspace.asRelativePath(each)))}.`;
+  return folders.length === 0
+    ? ''
+    : t('Written to {0}.', joinNames(folders.map((each) => workspace.asRelativePath(each))));
 }

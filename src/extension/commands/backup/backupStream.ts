@@ -1,4 +1,5 @@
 import type { Transfers } from '../../services/runs/transfers';
+import { t } from '../../ui/l10n';
 import type { BackupPrompts } from './backupPrompts';
 import { readBackupOptions, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
@@ -20,7 +21,7 @@ export function backupStream(transfers: Transfers, prompts: BackupPrompts): Comm
   return {
     run: async (options) => {
       const request = readBackupOptions(options, known, (directory) => transfers.backupFolder(directory));
-      if (request.streams === undefined) throw invalidOption('streams', 'is missing');
+      if (request.streams === undefined) throw invalidOption('streams', t('is missing'));
       return await transfers.backup({ ...request, data: true }, prompts.title(request), readToken(options));
     },
     prompt: async (selection) => {

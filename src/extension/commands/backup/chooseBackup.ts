@@ -5,6 +5,7 @@ import { pickOne, type Choice } from '../../ui/ask';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
 import { showOpenDialog } from '../../ui/dialogs';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /** What a backup is chosen for: only its configuration, the data, or as the set that it is. */
 export type Wanted = 'configuration' | 'data' | 'set';
@@ -26,10 +27,10 @@ export async function chooseBackup(
   const listed = (await sets.listAll()).filter(({ path }) => without === undefined || !holds(path, without));
   const backups = context === undefined ? listed : listed.toSorted((a, b) => isOther(a) - isOther(b));
   const choices = backups.flatMap((backup) => choiceOf(backup, of));
-  if (choices.length === 0) return await chooseFolder(question, 'Choose');
-  const other: Choice<string> = { label: 'Choose a Folder…', value: '' };
-  const chosen = await pickOne('JetStream Backups', question, [...choices, other]);
-  return chosen === '' ? await chooseFolder(question, 'Choose') : chosen;
+  if (choices.length === 0) return await chooseFolder(question, t('Choose'));
+  const other: Choice<string> = { label: t('Choose a Folder…'), value: '' };
+  const chosen = await pickOne(t('JetStream Backups'), question, [...choices, other]);
+  return chosen === '' ? await chooseFolder(question, t('Choose')) : chosen;
 }
 
 /** Whether a path is this backup, or in it. */
@@ -45,9 +46,9 @@ function choiceOf(backup: ListedBackup, of: Wanted): Choice<string>[] {
         isSetFolderName(basename(backup.path)) ? '' : basename(backup.path),
         context,
         countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream'),
-        outcomes.backedUp === 0 ? 'configuration only' : formatBytes(backup.summary.bytes),
+        outcomes.backedUp === 0 ? t('configuration only') : formatBytes(backup.summary.bytes),
         describeAge(backup.time, Date.now()),
-        backup.condition.state === 'damaged' ? 'damaged' : '',
+        backup.condition.state === 'damaged' ? t('damaged') : '',
       );
       return [{ label: describeTime(backup.time), description, detail: backup.path, value: backup.path }];
     }
@@ -55,11 +56,11 @@ function choiceOf(backup: ListedBackup, of: Wanted): Choice<string>[] {
     case 'streamFolder':
     case 'flatFolder':
       if (of === 'set') return [];
-      return [{ label: basename(backup.path), description: 'nats CLI', detail: backup.path, value: backup.path }];
+      return [{ label: basename(backup.path), description: t('nats CLI'), detail: backup.path, value: backup.path }];
     case 'damaged':
-      return [{ label: basename(backup.path), description: 'damaged', detail: backup.path, value: backup.path }];
+      return [{ label: basename(backup.path), description: t('damaged'), detail: backup.path, value: backup.path }];
     case 'configurationFolder': {
-      const description = `configuration of ${countOf(backup.streams, 'stream')}`;
+      const description = t('configuration of {0}', countOf(backup.streams, 'stream'));
       return of !== 'configuration'
         ? []
         : [{ label: nameOfConfigurationFolder(backup.path), description, detail: backup.path, value: backup.path }];

@@ -4,7 +4,8 @@ import { visible, type BackupConfigurationResult, type GoneFile } from '../../..
 import type { Configurations } from '../../services/configuration/configurations';
 import { inTurn } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/ask';
-import { countOf } from '../../ui/format';
+import { countOf, firstNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Action, Notifier } from '../../ui/notify';
 import type { BackupPrompts } from './backupPrompts';
 import type { Selection } from '../options/selection';
@@ -44,19 +45,20 @@ export class ConfigurationBackupPrompts {
 
   /** What is gone when the answer comes may be more than what was asked about: only that is removed. */
   private async removeGone(request: FolderBackup, gone: readonly GoneFile[]): Promise<void> {
-    const question = `Remove ${countOf(gone.length, 'file')} of what is gone from ${request.context}?`;
+    const question = t('Remove {0} of what is gone from {1}?', countOf(gone.length, 'file'), request.context);
     const names = gone.map(({ name }) => visible(name)).join('\n');
-    if (await confirm(question, `${names}\n\nin ${request.directory}`, 'Remove')) await this.backUpOne(request, gone);
+    if (await confirm(question, `${names}\n\n${t('in {0}', request.directory)}`, t('Remove')))
+      await this.backUpOne(request, gone);
   }
 
   private tell(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
     const { directory, written, gone, failed } = result;
     const actions: Action[] = [
-      ...(written.length === 0 ? [] : [{ title: 'Open Changed Files', run: () => openFiles(directory, written) }]),
+      ...(written.length === 0 ? [] : [{ title: t('Open Changed Files'), run: () => openFiles(directory, written) }]),
       ...(isInGit() && written.length + result.removed.length > 0
-        ? [{ title: 'Show Source Control', run: () => commands.executeCommand('workbench.view.scm') }]
+        ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
-      ...(gone.length === 0 ? [] : [{ title: 'Remove Gone…', run: removeGone }]),
+      ...(gone.length === 0 ? [] : [{ title: t('Remove Gone…'), run: removeGone }]),
       ...(failed.length === 0 ? [] : [this.notifier.showLog()]),
     ];
     const summary = summarizeConfigurationBackup(context, result);
@@ -71,19 +73,27 @@ export function summarizeConfigurationBackup(context: string, result: BackupConf
   const folder = workspace.asRelativePath(directory);
   const parts = [
     written.length === 0
-      ? `The configuration of ${context} is as in its ${countOf(unchanged.length, 'file')} in ${folder}.`
-      : `Configuration of ${context}: ${countOf(written.length, 'file')} written, ${unchanged.length.toLocaleString('en')} unchanged, in ${folder}.`,
-    removed.length === 0 ? '' : `Removed ${countOf(removed.length, 'file')} of what is gone.`,
-    gone.length === 0 ? '' : `${countOf(gone.length, 'file')} of what is gone from the server: ${shortList(gone)}.`,
+      ? t('The configuration of {0} is as in its {1} in {2}.', context, countOf(unchanged.length, 'file'), folder)
+      : t(
+          'Configuration of {0}: {1} written, {2} unchanged, in {3}.',
+          context,
+          countOf(written.length, 'file'),
+          unchanged.length.toLocaleString('en'),
+          folder,
+        ),
+    removed.length === 0 ? '' : t('Removed {0} of what is gone.', countOf(removed.length, 'file')),
+    gone.length === 0
+      ? ''
+      : t('{0} of what is gone from the server: {1}.', countOf(gone.length, 'file'), shortList(gone)),
     ...failed.slice(0, 3).map(({ error }) => error.message),
-    failed.length > 3 ? `And ${countOf(failed.length - 3, 'more failure')}.` : '',
+    failed.length > 3 ? t('And {0}.', countOf(failed.length - 3, 'more failure')) : '',
   ];
   return parts.filter((part) => part !== '').join(' ');
 }
 
 function shortList(files: readonly GoneFile[]): string {
   const names = files.map(({ name }) => name);
-  return names.length <= 3 ? names.join(', ') : `${names.slice(0, 3).join(', ')} and ${names.length - 3} more`;
+  return firstNames(names, 3);
 }
 
 async function openFiles(directory: string, names: readonly string[]): Promise<void> {

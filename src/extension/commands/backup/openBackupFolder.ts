@@ -1,5 +1,6 @@
 import { isAbsolute } from 'node:path';
 import type { BackupSets } from '../../services/backups/backupSets';
+import { t } from '../../ui/l10n';
 import { chooseFolder } from './chooseBackup';
 import type { Command } from '../options/command';
 import { invalidOption, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
@@ -10,12 +11,12 @@ export function openBackupFolder(sets: BackupSets): Command<'openBackupFolder'> 
     run: async (options) => {
       refuseOthers(options, ['source']);
       const source = requiredText(rawOptions(options), 'source');
-      if (!isAbsolute(source)) throw invalidOption('source', 'must be an absolute path');
+      if (!isAbsolute(source)) throw invalidOption('source', t('must be an absolute path'));
       await sets.openFolder(source);
     },
     prompt: async ({ sources }) => {
-      const question = 'Open a backup set, a backup of the nats command line, or a folder of such';
-      const chosen = sources.length > 0 ? undefined : await chooseFolder(question, 'Open Backup Folder');
+      const question = t('Open a backup set, a backup of the nats command line, or a folder of such');
+      const chosen = sources.length > 0 ? undefined : await chooseFolder(question, t('Open Backup Folder'));
       const opened: string[] = [];
       for (const source of chosen === undefined ? sources.map((each) => each.source) : [chosen]) {
         opened.push(await sets.openFolder(source));

@@ -3,6 +3,7 @@ import { BackupError, filesOfStream, removeAbandoned } from '../../../engine';
 import type { BackupRowVerb } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { confirm } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
 
@@ -22,13 +23,13 @@ export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowVe
 
 /** One place at a time can be looked at. */
 function clicked({ paths: [path] }: Selection): Uri {
-  if (path === undefined) throw new BackupError('internal', 'The row has no path.');
+  if (path === undefined) throw new BackupError('internal', t('The row has no path.'));
   return Uri.file(path);
 }
 
 async function openConfigurations(sets: BackupSets, { sources }: Selection): Promise<void> {
   if (sources.some(({ streams }) => streams === undefined)) {
-    const text = 'A whole backup is selected too. Select only the streams whose configuration is to be opened.';
+    const text = t('A whole backup is selected too. Select only the streams whose configuration is to be opened.');
     throw new BackupError('invalidOption', text);
   }
   for (const { source, streams = [] } of sources) {
@@ -47,7 +48,7 @@ async function openConfiguration(
     files.find(({ kind, bytes }) => kind === 'streamConfiguration' && bytes !== undefined) ??
     files.find(({ kind }) => kind === 'backupJson');
   if (wanted === undefined)
-    throw new BackupError('fileAccess', `No file in ${source} holds the configuration of ${stream}.`);
+    throw new BackupError('fileAccess', t('No file in {0} holds the configuration of {1}.', source, stream));
   await commands.executeCommand('vscode.open', Uri.file(wanted.path), { preview: false });
 }
 
@@ -58,9 +59,12 @@ export async function removePartials(sets: BackupSets, selected: readonly string
   if (paths.length === 0) return false;
   const [question, detail] =
     paths.length === 1
-      ? ['Remove this abandoned backup?', 'The process that wrote it is gone, and it holds no complete backup.']
-      : [`Remove ${paths.length} abandoned backups?`, 'The processes that wrote them are gone. None is complete.'];
-  if (!(await confirm(question, `${paths.join('\n')}\n\n${detail}`, 'Remove'))) return true;
+      ? [t('Remove this abandoned backup?'), t('The process that wrote it is gone, and it holds no complete backup.')]
+      : [
+          t('Remove {0} abandoned backups?', paths.length),
+          t('The processes that wrote them are gone. None is complete.'),
+        ];
+  if (!(await confirm(question, `${paths.join('\n')}\n\n${detail}`, t('Remove')))) return true;
   for (const path of paths) await removeAbandoned(path);
   sets.refresh();
   return true;

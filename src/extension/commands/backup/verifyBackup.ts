@@ -4,6 +4,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { faults, type BackupVerifier } from '../../services/backups/verifier';
 import { inTurn } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import { chooseBackup } from './chooseBackup';
@@ -18,11 +19,11 @@ export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifie
     run: async (options) => {
       refuseOthers(options, ['source']);
       const source = requiredText(rawOptions(options), 'source');
-      if (!isAbsolute(source)) throw invalidOption('source', 'must be an absolute path');
+      if (!isAbsolute(source)) throw invalidOption('source', t('must be an absolute path'));
       return await verifier.verify(source, readToken(options));
     },
     prompt: async ({ sources }) => {
-      const chosen = sources.length === 0 ? await chooseBackup(sets, 'Verify which backup?', 'data') : undefined;
+      const chosen = sources.length === 0 ? await chooseBackup(sets, t('Verify which backup?'), 'data') : undefined;
       const selected = chosen === undefined ? sources.flatMap(placesOf) : [chosen];
       await inTurn(new Set(selected), async (source, token) => {
         const result = await verifier.verify(source, token);
@@ -43,7 +44,7 @@ async function nameOfVerified({ source, archives }: VerifyResult): Promise<strin
   const { path, set } = await knownSource(source);
   if (only === undefined || archives.length > 1 || set === undefined || set.path === path)
     return await nameOfSource(source);
-  return `${visible(only.stream)} in ${await nameOfSource(set.path)}`;
+  return t('{0} in {1}', visible(only.stream), await nameOfSource(set.path));
 }
 
 function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
@@ -52,30 +53,31 @@ function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
 
 function tell(result: VerifyResult, source: string, notifier: Notifier): void {
   const found = faults(problemsOf(result));
+  // Not translated: only the English article is known to be no part of a name.
   const name = source.replace(/^the /, 'The ');
   const odd = result.archives.flatMap(({ notRestorable }) => notRestorable ?? []);
   if (result.whole && odd.length > 0) {
-    notifier.warn([`${name} is ${describeWhole(result)}`, ...odd].join(' '), notifier.showLog());
+    notifier.warn([describeWhole(name, result), ...odd].join(' '), notifier.showLog());
   } else if (result.whole) {
-    notifier.info(`${name} is ${describeWhole(result)}`, notifier.showLog());
+    notifier.info(describeWhole(name, result), notifier.showLog());
   } else if (found[0] !== undefined) {
     const [{ code, file, message }] = [found[0]];
-    const more = found.length > 1 ? ` And ${countOf(found.length - 1, 'more problem')}.` : '';
-    notifier.error('verifyBackup', new BackupError(code, `${name} is not whole. ${file}: ${message}${more}`));
+    const more = found.length > 1 ? ` ${t('And {0}.', countOf(found.length - 1, 'more problem'))}` : '';
+    notifier.error('verifyBackup', new BackupError(code, t('{0} is not whole. {1}: {2}', name, file, message) + more));
   }
 }
 
-/** `whole: 3 streams, 560 messages`, and which streams it never held. */
-export function describeWhole({ archives, notBackedUp }: VerifyResult): string {
+/** `… is whole: 3 streams, 560 messages`, and which streams it never held. */
+export function describeWhole(name: string, { archives, notBackedUp }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =
     archives.length === 0
-      ? 'its configuration files'
+      ? t('its configuration files')
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
   const asked = archives.length + notBackedUp.length;
   const lost =
     notBackedUp.length === 0
       ? ''
-      : ` It is incomplete, ${archives.length} of ${countOf(asked, 'stream')}: the backup did not get ${notBackedUp.join(', ')}.`;
-  return `whole: ${figures}.${lost}`;
+      : ` ${t('It is incomplete, {0} of {1}: the backup did not get {2}.', archives.length, countOf(asked, 'stream'), notBackedUp.join(', '))}`;
+  return t('{0} is whole: {1}.', name, figures) + lost;
 }

@@ -3,7 +3,6 @@ import { basename, dirname } from 'node:path';
 import { window } from 'vscode';
 import {
   configurationFolderOf,
-  joinNames,
   knownSource,
   type BackupState,
   type ComparedConfiguration,
@@ -14,7 +13,8 @@ import {
 import type { BackupSets } from '../../services/backups/backupSets';
 import { isAlike, setTimeOf, sideName, type Comparisons } from '../../services/configuration/comparisons';
 import type { FileContexts } from '../../services/configuration/fileContexts';
-import { countOf } from '../../ui/format';
+import { countOf, joinNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { chooseBackup, holds } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -36,7 +36,7 @@ export class ComparisonPrompts {
     const selected = onlyContext(selection);
     const [first, ...also] = selection.sources;
     if (also.length > 0 && !areFilesOfOneFolder(selection)) {
-      const next = 'Compare one at a time with live, or two with each other.';
+      const next = t('Compare one at a time with live, or two with each other.');
       throw await tooManySources(pathsOf(selection), next);
     }
     const source = first?.source ?? (await this.sourceFor(selected));
@@ -44,7 +44,7 @@ export class ComparisonPrompts {
     const known = selected ?? (await this.fileContexts.byFolder(source));
     const context = await this.contexts.contextToUse(
       known,
-      `Compare ${await nameOfSource(source)} with which context?`,
+      t('Compare {0} with which context?', await nameOfSource(source)),
     );
     if (context === undefined) return;
     const streams = namesOf(first) ?? selection.contexts[0]?.streams;
@@ -58,18 +58,18 @@ export class ComparisonPrompts {
     const comparison = await this.comparisons.withLive(request);
     const compared = comparison.pairs.map((pair) => pair.compared);
     const left = await sideName(also.length === 0 ? source : comparison.source.path);
-    this.tell(compared, comparison.problems, left, `live in ${context}`);
+    this.tell(compared, comparison.problems, left, t('live in {0}', context));
   }
 
   async ofBackups(selection: Selection): Promise<void> {
     const sides = sidesOf(selection);
-    if (sides.length > 2) throw await tooManySources(pathsOf(selection), 'Select two to compare.');
+    if (sides.length > 2) throw await tooManySources(pathsOf(selection), t('Select two to compare.'));
     while (sides.length < 2) {
       const [first] = sides;
       const question =
         first === undefined
-          ? 'Compare which backup?'
-          : `Compare ${await nameOfSource(first.source)} with which backup?`;
+          ? t('Compare which backup?')
+          : t('Compare {0} with which backup?', await nameOfSource(first.source));
       const source = await chooseBackup(this.sets, question, 'configuration', undefined, first?.source);
       if (source === undefined) return;
       sides.push({ ...first, source });
@@ -101,7 +101,12 @@ export class ComparisonPrompts {
   private async sourceFor(context: string | undefined): Promise<string | undefined> {
     const said = context === undefined ? openFile() : await this.folderOf(context);
     return (
-      said ?? (await chooseBackup(this.sets, `Compare which backup with ${context ?? 'a server'}?`, 'configuration'))
+      said ??
+      (await chooseBackup(
+        this.sets,
+        context === undefined ? t('Compare which backup with a server?') : t('Compare which backup with {0}?', context),
+        'configuration',
+      ))
     );
   }
 
@@ -121,16 +126,16 @@ export class ComparisonPrompts {
   ): void {
     const [first] = problems;
     if (first !== undefined) {
-      const more = problems.length > 1 ? ` And ${countOf(problems.length - 1, 'more problem')}.` : '';
-      this.notifier.warn(`Not all could be compared. ${first.message}${more}`, this.notifier.showLog());
+      const more = problems.length > 1 ? ` ${t('And {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
+      this.notifier.warn(t('Not all could be compared. {0}', first.message) + more, this.notifier.showLog());
     }
     if (compared.length === 0) {
       if (first !== undefined) return;
-      this.notifier.info(`Nothing to compare: neither ${left} nor ${right} has any of it.`);
+      this.notifier.info(t('Nothing to compare: neither {0} nor {1} has any of it.', left, right));
     } else if (compared.every(isAlike)) {
       const same = compared.filter(({ state }) => state === 'same');
       if (same.length > 0) {
-        this.notifier.info(`No difference in configuration: ${left} ↔ ${right}, ${countsOf(same)}.`);
+        this.notifier.info(t('No difference in configuration: {0} ↔ {1}, {2}.', left, right, countsOf(same)));
       }
     }
   }
@@ -144,7 +149,7 @@ export class ComparisonPrompts {
     const names = [...new Set(compared.filter((each) => each.state === state).map(({ stream }) => stream))];
     if (names.length === 0) return;
     const told = names.length <= 5 ? joinNames(names) : countOf(names.length, 'stream');
-    this.notifier.info(`Not compared: ${told}, of which ${backup} says nothing: it was made without them.`);
+    this.notifier.info(t('Not compared: {0}, of which {1} says nothing: it was made without them.', told, backup));
   }
 }
 
@@ -190,7 +195,7 @@ function countsOf(compared: ComparedConfiguration<string>[]): string {
   const consumers = compared.length - streams;
   if (consumers === 0) return countOf(streams, 'stream');
   if (streams === 0) return countOf(consumers, 'consumer');
-  return `${countOf(streams, 'stream')} and ${countOf(consumers, 'consumer')}`;
+  return t('{0} and {1}', countOf(streams, 'stream'), countOf(consumers, 'consumer'));
 }
 
 async function exists(path: string): Promise<boolean> {

@@ -3,6 +3,7 @@ import { BackupError } from '../../../engine';
 import type { KnownContext } from '../../services/runs/contextAccess';
 import type { Choice } from '../../ui/ask';
 import { phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /**
  * Contexts to choose from: the selected one first, whatever its state, since Enter takes the first; last the others that
@@ -12,7 +13,7 @@ import { phrase } from '../../ui/format';
  */
 export function contextChoices(known: readonly KnownContext[]): Choice<string>[] {
   if (known.length === 0) {
-    throw new BackupError('contextNotFound', 'There is no context yet. Add one, and run this again.');
+    throw new BackupError('contextNotFound', t('There is no context yet. Add one, and run this again.'));
   }
   const rank = (context: KnownContext) => (context.isSelected ? 0 : isUsable(context) ? 1 : 2);
   return known.toSorted((a, b) => rank(a) - rank(b)).map(choiceOf);
@@ -21,11 +22,11 @@ export function contextChoices(known: readonly KnownContext[]): Choice<string>[]
 function choiceOf(context: KnownContext): Choice<string> {
   const { name, isSelected, address, connection, protection } = context;
   const trouble = troubleOf(context);
-  const guarded = { none: '', protected: 'protected', readOnly: 'read-only' }[protection];
-  const state = trouble ?? (connection === 'connected' ? 'connected' : '');
+  const guarded = { none: '', protected: t('protected'), readOnly: t('read-only') }[protection];
+  const state = trouble ?? (connection === 'connected' ? t('connected') : '');
   return {
     label: name,
-    description: phrase(isSelected ? 'selected' : '', guarded, state, address),
+    description: phrase(isSelected ? t('selected') : '', guarded, state, address),
     iconPath: new ThemeIcon(trouble !== undefined ? 'warning' : protection === 'none' ? 'plug' : 'lock'),
     value: name,
   };
@@ -37,7 +38,7 @@ export function isUsable(context: KnownContext): boolean {
 
 /** Why a context cannot be used, by what was seen last. */
 function troubleOf({ address, connection }: KnownContext): string | undefined {
-  if (address === undefined) return 'damaged file';
-  if (connection === 'failed') return 'not connected';
-  return connection === 'disconnected' ? 'connection lost' : undefined;
+  if (address === undefined) return t('damaged file');
+  if (connection === 'failed') return t('not connected');
+  return connection === 'disconnected' ? t('connection lost') : undefined;
 }

@@ -13,6 +13,7 @@ import type { Connections } from '../../services/contexts/connections';
 import type { Contexts } from '../../services/contexts/contexts';
 import { confirm } from '../../ui/ask';
 import { describeAccount } from '../../ui/describeAccount';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 
@@ -38,9 +39,13 @@ export class ContextConnection {
 
   private async mayRun(context: string, programs: readonly string[]): Promise<boolean> {
     if (programs.length === 0) return true;
-    const question = `May context "${context}" run ${programs.length === 1 ? 'a program' : 'programs'} to read its credentials?`;
-    const detail = `${programs.map(visible).join('\n')}\n\nThis is asked once, and again when the context asks for something else.`;
-    if (!(await confirm(question, detail, 'Allow'))) return false;
+    const question =
+      programs.length === 1
+        ? t('May context "{0}" run a program to read its credentials?', context)
+        : t('May context "{0}" run programs to read its credentials?', context);
+    const once = t('This is asked once, and again when the context asks for something else.');
+    const detail = `${programs.map(visible).join('\n')}\n\n${once}`;
+    if (!(await confirm(question, detail, t('Allow')))) return false;
     await this.contexts.consent.allow(this.contexts.store.path(context), programs);
     return true;
   }
@@ -57,9 +62,12 @@ export class ContextConnection {
     try {
       if (!(await this.allowPrograms(context))) return;
       const found = await withViewProgress(viewIds.contexts, () => this.connections.use(context, describeServer));
-      this.notifier.info(`Context "${context}" works: ${found}.`);
+      this.notifier.info(t('Context "{0}" works: {1}.', context, found));
     } catch (error) {
-      this.notifier.error(`testing context ${context}`, error, { title: 'Retry', run: () => this.test(context) });
+      this.notifier.error(t('testing context {0}', context), error, {
+        title: t('Retry'),
+        run: () => this.test(context),
+      });
     }
   }
 
@@ -74,7 +82,7 @@ export class ContextConnection {
       const found = await JetStreamApi.open(connection)
         .then(describeServer)
         .finally(() => connection.close());
-      this.notifier.info(`Context "${context}" works as it is typed: ${found}.`);
+      this.notifier.info(t('Context "{0}" works as it is typed: {1}.', context, found));
     } catch (error) {
       // The form is still open, and nothing else can be edited beside it.
       if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLog());
@@ -85,5 +93,5 @@ export class ContextConnection {
 async function describeServer(api: JetStreamApi): Promise<string> {
   const { version, serverName } = api.connection.info;
   const name = serverIdentity.test(serverName) ? '' : ` (${serverName})`;
-  return `nats-server ${version}${name}, ${describeAccount(await api.accountInfo())}`;
+  return `${t('nats-server {0}', version)}${name}, ${describeAccount(await api.accountInfo())}`;
 }

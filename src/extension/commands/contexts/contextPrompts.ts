@@ -2,6 +2,7 @@ import { formatBytes, visible, type StreamInfo, type StreamListing } from '../..
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { pickMany, pickOne, type Choice } from '../../ui/ask';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { withWaiting } from '../../ui/progress';
 import { contextChoices, isUsable } from './contextChoices';
 import type { ContextConnection } from './contextConnection';
@@ -28,7 +29,7 @@ export class ContextPrompts {
   async context(
     known: string | undefined,
     title: string,
-    prompt = 'Which context?',
+    prompt = t('Which context?'),
     likely?: string,
   ): Promise<string | undefined> {
     if (known !== undefined) return known;
@@ -46,9 +47,9 @@ export class ContextPrompts {
   async oneOrSeveral(title: string): Promise<string[] | undefined> {
     const choices = contextChoices(await this.access.known());
     if (choices.length === 1) return choices.map(({ value }) => value);
-    const several = { label: 'Several contexts…', value: '' };
-    const picked = await pickOne(title, 'Which context?', [...choices, several]);
-    if (picked === several.value) return await pickMany(title, 'Which contexts?', choices);
+    const several = { label: t('Several contexts…'), value: '' };
+    const picked = await pickOne(title, t('Which context?'), [...choices, several]);
+    if (picked === several.value) return await pickMany(title, t('Which contexts?'), choices);
     return picked === undefined ? undefined : [picked];
   }
 
@@ -60,18 +61,18 @@ export class ContextPrompts {
   /** The same, with the names of those that no server answers for. */
   async listAll(context: string): Promise<StreamListing> {
     // A cluster with a stream that is lost takes seconds to answer.
-    return await withWaiting(`Reading the streams of ${context}`, this.access.listAll(context));
+    return await withWaiting(t('Reading the streams of {0}', context), this.access.listAll(context));
   }
 
   /** One or more streams of a context; undefined if the person gave up or picked none. */
   async streams(context: string, title: string): Promise<string[] | undefined> {
     const choices = this.access.listStreams(context).then((streams) => streams.map(choiceOf));
-    return await pickMany(title, 'Which streams?', choices);
+    return await pickMany(title, t('Which streams?'), choices);
   }
 }
 
 function choiceOf({ config, state }: StreamInfo): Choice<string> {
-  const memory = config.storage === 'memory' ? ', in memory' : '';
+  const memory = config.storage === 'memory' ? `, ${t('in memory')}` : '';
   const description = `${countOf(state.messages, 'message')}, ${formatBytes(state.bytes)}${memory}`;
   return { label: visible(config.name), description, value: config.name };
 }

@@ -7,6 +7,7 @@ import {
   type ContextFile,
 } from '../../../engine';
 import { askSteps, type Choice, type Step, type StepButton, type TextStep } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { ContextDraft, CredentialsKind, Extra } from './draft';
 
 /**
@@ -22,11 +23,11 @@ export function askContext(
   test: () => Promise<void>,
   taken?: ReadonlySet<string>,
 ): Promise<boolean> {
-  const buttons: StepButton[] = [{ icon: 'plug', title: 'Test Connection', run: test }];
+  const buttons: StepButton[] = [{ icon: 'plug', title: t('Test Connection'), run: test }];
   const testable = (step: Step): Step => ({ ...step, buttons });
   return askSteps(title, () => [
     ...(taken === undefined ? [] : [nameStep(draft, taken)]),
-    text(draft, 'url', 'Addresses of the servers, separated by commas; this machine if empty', {
+    text(draft, 'url', t('Addresses of the servers, separated by commas; this machine if empty'), {
       placeholder: 'nats://127.0.0.1:4222',
       validate: (url) => problemOf(draft, { url }),
     }),
@@ -39,32 +40,32 @@ export function askContext(
 function nameStep(draft: ContextDraft, taken: ReadonlySet<string>): TextStep {
   return {
     kind: 'text',
-    prompt: 'Name of the context, as the nats command line shows it',
+    prompt: t('Name of the context, as the nats command line shows it'),
     placeholder: 'production',
     value: draft.name,
     validate: (name) => {
       const problem = contextNameProblem(name);
-      if (problem !== undefined) return name === '' ? 'A name is needed.' : `The name ${problem}.`;
-      return taken.has(name) ? `A context "${name}" exists already.` : undefined;
+      if (problem !== undefined) return name === '' ? t('A name is needed.') : t('The name {0}.', problem);
+      return taken.has(name) ? t('A context "{0}" exists already.', name) : undefined;
     },
     apply: (name) => (draft.name = name),
   };
 }
 
 const kinds: readonly Choice<CredentialsKind>[] = [
-  { value: 'none', label: 'None', description: 'the server lets everyone in, or the address says who' },
-  { value: 'user', label: 'User and password' },
-  { value: 'token', label: 'Token' },
-  { value: 'creds', label: 'Credentials file', description: '"creds": a file with JWT and seed' },
-  { value: 'nkey', label: 'NKEY file', description: '"nkey": a file with an NKEY seed' },
-  { value: 'jwt', label: 'JWT and seed', description: '"user_jwt" and "user_seed", typed in' },
+  { value: 'none', label: t('None'), description: t('the server lets everyone in, or the address says who') },
+  { value: 'user', label: t('User and password') },
+  { value: 'token', label: t('Token') },
+  { value: 'creds', label: t('Credentials file'), description: t('"creds": a file with JWT and seed') },
+  { value: 'nkey', label: t('NKEY file'), description: t('"nkey": a file with an NKEY seed') },
+  { value: 'jwt', label: t('JWT and seed'), description: t('"user_jwt" and "user_seed", typed in') },
 ];
 
 function kindStep(draft: ContextDraft): Step {
   const other: Choice<CredentialsKind> = { value: 'other', label: 'nsc', description: draft.text('nsc') };
   return {
     kind: 'pick',
-    prompt: 'How does the server know you?',
+    prompt: t('How does the server know you?'),
     choices: draft.text('nsc') === '' ? kinds : [other, ...kinds],
     active: draft.kind,
     apply: (kind: CredentialsKind) => (draft.kind = kind),
@@ -77,19 +78,22 @@ function credentialSteps(draft: ContextDraft): Step[] {
     case 'other':
       return [];
     case 'user':
-      return [text(draft, 'user', 'User', { validate: needed }), text(draft, 'password', 'Password', { secret: true })];
+      return [
+        text(draft, 'user', t('User'), { validate: needed }),
+        text(draft, 'password', t('Password'), { secret: true }),
+      ];
     case 'token':
-      return [text(draft, 'token', 'Token', { secret: true, validate: needed })];
+      return [text(draft, 'token', t('Token'), { secret: true, validate: needed })];
     case 'creds':
-      return [file(draft, 'creds', 'Credentials file', '~/.nats/user.creds')];
+      return [file(draft, 'creds', t('Credentials file'), '~/.nats/user.creds')];
     case 'nkey':
-      return [file(draft, 'nkey', 'File with the NKEY seed', '~/.nats/user.nk')];
+      return [file(draft, 'nkey', t('File with the NKEY seed'), '~/.nats/user.nk')];
     case 'jwt':
       return [
-        text(draft, 'user_jwt', 'User JWT', {
+        text(draft, 'user_jwt', t('User JWT'), {
           validate: (user_jwt) => needed(user_jwt) ?? usable(draft, { user_jwt }),
         }),
-        text(draft, 'user_seed', 'NKEY seed', {
+        text(draft, 'user_seed', t('NKEY seed'), {
           secret: true,
           validate: (user_seed) => needed(user_seed) ?? usable(draft, { user_jwt: draft.text('user_jwt'), user_seed }),
         }),
@@ -100,14 +104,18 @@ function credentialSteps(draft: ContextDraft): Step[] {
 function keepStep(draft: ContextDraft): Step {
   return {
     kind: 'pick',
-    prompt: 'Where to keep the secret?',
+    prompt: t('Where to keep the secret?'),
     choices: [
       {
         value: true,
-        label: 'In the context file',
-        description: 'only you can read it; the nats command line uses it too',
+        label: t('In the context file'),
+        description: t('only you can read it; the nats command line uses it too'),
       },
-      { value: false, label: 'In this VS Code only', description: 'the nats command line then cannot use the context' },
+      {
+        value: false,
+        label: t('In this VS Code only'),
+        description: t('the nats command line then cannot use the context'),
+      },
     ],
     active: draft.keepInFile,
     apply: (inFile: boolean) => (draft.keepInFile = inFile),
@@ -117,25 +125,29 @@ function keepStep(draft: ContextDraft): Step {
 const extras: readonly Choice<Extra>[] = [
   {
     value: 'ca',
-    label: 'Certificate authority',
-    description: '"ca": a PEM file, where the system does not trust the server',
+    label: t('Certificate authority'),
+    description: t('"ca": a PEM file, where the system does not trust the server'),
   },
-  { value: 'clientCert', label: 'Client certificate and key', description: '"cert" and "key": two PEM files' },
-  { value: 'tlsFirst', label: 'TLS handshake first', description: '"tls_first": before the server says anything' },
-  { value: 'domain', label: 'JetStream domain', description: '"jetstream_domain"' },
+  { value: 'clientCert', label: t('Client certificate and key'), description: t('"cert" and "key": two PEM files') },
+  {
+    value: 'tlsFirst',
+    label: t('TLS handshake first'),
+    description: t('"tls_first": before the server says anything'),
+  },
+  { value: 'domain', label: t('JetStream domain'), description: '"jetstream_domain"' },
   {
     value: 'apiPrefix',
-    label: 'JetStream API prefix',
-    description: '"jetstream_api_prefix": for an account that imports the API',
+    label: t('JetStream API prefix'),
+    description: t('"jetstream_api_prefix": for an account that imports the API'),
   },
-  { value: 'inboxPrefix', label: 'Inbox prefix', description: '"inbox_prefix": instead of _INBOX' },
-  { value: 'description', label: 'Description' },
+  { value: 'inboxPrefix', label: t('Inbox prefix'), description: t('"inbox_prefix": instead of _INBOX') },
+  { value: 'description', label: t('Description') },
 ];
 
 function extrasStep(draft: ContextDraft): Step {
   return {
     kind: 'tick',
-    prompt: 'Is anything else needed? Mostly not: press Enter.',
+    prompt: t('Is anything else needed? Mostly not: press Enter.'),
     choices: extras,
     ticked: [...draft.extras],
     apply: (chosen: Extra[]) => (draft.extras = new Set(chosen)),
@@ -144,16 +156,16 @@ function extrasStep(draft: ContextDraft): Step {
 
 function extraSteps(draft: ContextDraft): Step[] {
   const steps: Readonly<Record<Extra, () => Step[]>> = {
-    ca: () => [file(draft, 'ca', 'PEM file of the certificate authority', '~/certs/ca.pem')],
+    ca: () => [file(draft, 'ca', t('PEM file of the certificate authority'), '~/certs/ca.pem')],
     clientCert: () => [
-      file(draft, 'cert', 'PEM file of your certificate', '~/certs/client.pem', 'key'),
-      file(draft, 'key', 'PEM file of its key', '~/certs/client-key.pem', 'cert'),
+      file(draft, 'cert', t('PEM file of your certificate'), '~/certs/client.pem', 'key'),
+      file(draft, 'key', t('PEM file of its key'), '~/certs/client-key.pem', 'cert'),
     ],
     tlsFirst: () => [],
-    domain: () => [subject(draft, 'jetstream_domain', 'JetStream domain', 'hub')],
-    apiPrefix: () => [subject(draft, 'jetstream_api_prefix', 'Prefix of the JetStream API', '$JS.hub.API')],
-    inboxPrefix: () => [subject(draft, 'inbox_prefix', 'Prefix of inboxes', '_INBOX_joe')],
-    description: () => [text(draft, 'description', 'Description')],
+    domain: () => [subject(draft, 'jetstream_domain', t('JetStream domain'), 'hub')],
+    apiPrefix: () => [subject(draft, 'jetstream_api_prefix', t('Prefix of the JetStream API'), '$JS.hub.API')],
+    inboxPrefix: () => [subject(draft, 'inbox_prefix', t('Prefix of inboxes'), '_INBOX_joe')],
+    description: () => [text(draft, 'description', t('Description'))],
   };
   return extras.filter(({ value }) => draft.extras.has(value)).flatMap(({ value }) => steps[value]());
 }
@@ -178,7 +190,7 @@ function subject(draft: ContextDraft, field: string, prompt: string, placeholder
 }
 
 function needed(value: string): string | undefined {
-  return value === '' ? 'This is needed.' : undefined;
+  return value === '' ? t('This is needed.') : undefined;
 }
 
 function problemOf(draft: ContextDraft, file: ContextFile): string | undefined {

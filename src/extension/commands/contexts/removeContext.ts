@@ -1,6 +1,7 @@
 import { BackupError } from '../../../engine';
 import type { ContextEditor } from '../../services/contexts/contextEditor';
 import { confirm } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
 import { optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
@@ -11,20 +12,23 @@ export function removeContext(editor: ContextEditor, prompts: ContextPrompts): C
       refuseOthers(options, ['name', 'confirm']);
       const name = requiredText(rawOptions(options), 'name');
       if (optionalText(rawOptions(options), 'confirm') !== name) {
-        const message = `Removing context "${name}" needs the option "confirm" with this name.`;
+        const message = t('Removing context "{0}" needs the option "confirm" with this name.', name);
         throw new BackupError('confirmationRequired', message, { option: 'confirm' });
       }
       await editor.remove(name);
     },
     prompt: async ({ contexts }) => {
       const [first, ...others] = contexts.map(({ context }) => context);
-      const name = await prompts.context(first, 'Remove which context?');
+      const name = await prompts.context(first, t('Remove which context?'));
       if (name === undefined) return;
       const names = [name, ...others];
-      const [what, whose] = others.length === 0 ? ['context', 'Its file is'] : ['contexts', 'Their files are'];
-      const question = `Remove ${what} ${names.map((each) => `"${each}"`).join(', ')}?`;
-      const detail = `${whose} deleted, so the nats command line loses ${others.length === 0 ? 'it' : 'them'} too. Nothing on a server changes.`;
-      if (!(await confirm(question, detail, 'Remove'))) return;
+      const quoted = names.map((each) => `"${each}"`).join(', ');
+      const question = others.length === 0 ? t('Remove context {0}?', quoted) : t('Remove contexts {0}?', quoted);
+      const detail =
+        others.length === 0
+          ? t('Its file is deleted, so the nats command line loses it too. Nothing on a server changes.')
+          : t('Their files are deleted, so the nats command line loses them too. Nothing on a server changes.');
+      if (!(await confirm(question, detail, t('Remove')))) return;
       for (const each of names) await editor.remove(each);
     },
   };

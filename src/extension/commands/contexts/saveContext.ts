@@ -2,6 +2,7 @@ import { commands, Uri } from 'vscode';
 import { BackupError } from '../../../engine';
 import type { ContextEditor } from '../../services/contexts/contextEditor';
 import type { Contexts } from '../../services/contexts/contexts';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { Command } from '../options/command';
 import type { ContextConnection } from './contextConnection';
@@ -30,7 +31,7 @@ export function addContext({ contexts, editor, connection, notifier }: ContextTo
       const { entries, selected } = await contexts.list();
       const draft = new ContextDraft('');
       const taken = new Set(entries.map((entry) => entry.name));
-      if (!(await askContext('Add Context', draft, testOf(draft, connection), taken))) return;
+      if (!(await askContext(t('Add Context'), draft, testOf(draft, connection), taken))) return;
       const { file, kept } = draft.result();
       await editor.save(draft.name, file, { mustBeNew: true, kept });
       // The first context is the one that is meant.
@@ -47,13 +48,13 @@ export function editContext({ contexts, editor, prompts, connection, notifier }:
       await editor.save(name, { ...(await editor.read(name)), ...given });
     },
     prompt: async (selection) => {
-      const name = await prompts.context(onlyContext(selection), 'Edit which context?');
+      const name = await prompts.context(onlyContext(selection), t('Edit which context?'));
       if (name === undefined) return;
       const entry = (await contexts.list()).entries.find((each) => each.name === name);
-      if (entry === undefined) throw new BackupError('contextNotFound', `There is no context "${name}" any more.`);
+      if (entry === undefined) throw new BackupError('contextNotFound', t('There is no context "{0}" any more.', name));
       if (entry.file === undefined) return void (await commands.executeCommand('vscode.open', Uri.file(entry.path)));
       const draft = new ContextDraft(name, entry.file, await editor.keptSecrets(name, entry.file));
-      if (!(await askContext(`Edit Context ${name}`, draft, testOf(draft, connection)))) return;
+      if (!(await askContext(t('Edit Context {0}', name), draft, testOf(draft, connection)))) return;
       const { file, kept } = draft.result();
       await editor.save(name, file, { kept });
       offerTest(notifier, connection, name);
@@ -69,5 +70,5 @@ function testOf(draft: ContextDraft, connection: ContextConnection): () => Promi
 }
 
 function offerTest(notifier: Notifier, connection: ContextConnection, name: string): void {
-  notifier.info(`Context "${name}" is saved.`, { title: 'Test Connection', run: () => connection.test(name) });
+  notifier.info(t('Context "{0}" is saved.', name), { title: t('Test Connection'), run: () => connection.test(name) });
 }

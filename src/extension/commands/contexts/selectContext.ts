@@ -1,4 +1,5 @@
 import type { ContextEditor } from '../../services/contexts/contextEditor';
+import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
@@ -11,7 +12,7 @@ export function selectContext(editor: ContextEditor, prompts: ContextPrompts): C
       await editor.select(requiredText(rawOptions(options), 'name'));
     },
     prompt: async (selection) => {
-      const name = await prompts.context(onlyContext(selection), 'Select which context?');
+      const name = await prompts.context(onlyContext(selection), t('Select which context?'));
       if (name !== undefined) await editor.select(name);
     },
   };

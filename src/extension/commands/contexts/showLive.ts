@@ -2,6 +2,7 @@ import { window, workspace, type Uri } from 'vscode';
 import { BackupError } from '../../../engine';
 import { informationUri, liveUri, type LiveConfiguration } from '../../services/documents/uris';
 import type { ContextAccess } from '../../services/runs/contextAccess';
+import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { checkedNames } from '../options/backupOptions';
 import { optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
@@ -13,20 +14,33 @@ const mostAtOnce = 10;
 
 type Shown = Pick<LiveConfiguration, 'context' | 'stream' | 'consumer'>;
 
+interface Titles {
+  whichContext: string;
+  whichStreams(context: string): string;
+}
+
 /** The configuration of a stream or consumer as the server has it, as a document that follows the server. */
 export function showConfiguration(access: ContextAccess, prompts: ContextPrompts): Command<'showConfiguration'> {
-  return showLive(access, prompts, 'Show the configuration', (live) => open(liveUri(live)));
+  const titles: Titles = {
+    whichContext: t('Show the configuration of a stream of which context?'),
+    whichStreams: (context) => t('Show the configuration of {0}', context),
+  };
+  return showLive(access, prompts, titles, (live) => open(liveUri(live)));
 }
 
 /** All that the server says of a stream or consumer, in words. */
 export function showInformation(access: ContextAccess, prompts: ContextPrompts): Command<'showInformation'> {
-  return showLive(access, prompts, 'Show information', (live) => open(informationUri(live)));
+  const titles: Titles = {
+    whichContext: t('Show information of a stream of which context?'),
+    whichStreams: (context) => t('Show information of {0}', context),
+  };
+  return showLive(access, prompts, titles, (live) => open(informationUri(live)));
 }
 
 function showLive(
   access: ContextAccess,
   prompts: ContextPrompts,
-  title: string,
+  titles: Titles,
   show: (live: Shown) => Promise<void>,
 ): Command<'showConfiguration' | 'showInformation'> {
   return {
@@ -41,7 +55,7 @@ function showLive(
       await show(live);
     },
     prompt: async (selection) => {
-      for (const live of await chosen(selection, prompts, title)) {
+      for (const live of await chosen(selection, prompts, titles)) {
         await access.assertThere(live);
         await show(live);
       }
@@ -49,12 +63,13 @@ function showLive(
   };
 }
 
-async function chosen(selection: Selection, prompts: ContextPrompts, title: string): Promise<Shown[]> {
-  const context = await prompts.contextToUse(onlyContext(selection), `${title} of a stream of which context?`);
+async function chosen(selection: Selection, prompts: ContextPrompts, titles: Titles): Promise<Shown[]> {
+  const context = await prompts.contextToUse(onlyContext(selection), titles.whichContext);
   if (context === undefined) return [];
-  const streams = selection.contexts[0]?.streams ?? (await prompts.streams(context, `${title} of ${context}`)) ?? [];
+  const streams =
+    selection.contexts[0]?.streams ?? (await prompts.streams(context, titles.whichStreams(context))) ?? [];
   if (streams.length > mostAtOnce) {
-    const text = `Each stream opens an editor, and ${streams.length} are chosen. Choose ${mostAtOnce} at most.`;
+    const text = t('Each stream opens an editor, and {0} are chosen. Choose {1} at most.', streams.length, mostAtOnce);
     throw new BackupError('invalidOption', text);
   }
   const { consumer } = selection;

@@ -1,4 +1,5 @@
 import type { Connections } from '../../services/contexts/connections';
+import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import type { ContextConnection } from './contextConnection';
@@ -19,7 +20,7 @@ export function testContext(
     },
     prompt: async ({ contexts }) => {
       const names = contexts.map(({ context }) => context);
-      const name = names[0] ?? (await prompts.context(undefined, 'Test Connection'));
+      const name = names[0] ?? (await prompts.context(undefined, t('Test Connection')));
       if (name === undefined) return;
       await Promise.all([name, ...names.slice(1)].map((each) => connection.test(each)));
     },

@@ -1,5 +1,6 @@
 import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
 import { askSteps } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import { typedName } from '../../ui/typedName';
 
 /** What a person is asked before something is written to a context. */
@@ -20,8 +21,8 @@ export class WritePrompts {
    */
   async permit(context: string, what: string): Promise<WritePermit | undefined> {
     if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
-    const prompt = `Context ${context} is protected. Type its name to confirm.`;
-    const typed = await askSteps(`${what} in ${context}`, () => [typedName(context, prompt)]);
+    const prompt = t('Context {0} is protected. Type its name to confirm.', context);
+    const typed = await askSteps(t('{0} in {1}', what, context), () => [typedName(context, prompt)]);
     return typed ? this.guard.permit(context, context) : undefined;
   }
 }

@@ -1,5 +1,6 @@
 import { BackupError, type RestoreResult } from '../../../engine';
 import type { Copies } from '../../services/runs/copies';
+import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { SelectedContext, Selection } from '../options/selection';
@@ -19,15 +20,15 @@ export class CopyPrompts {
   async copy({ contexts }: Selection): Promise<void> {
     const { from: selected, to: target } = fromAndTo(contexts);
     if (target !== undefined) this.writes.assertWritable(target);
-    const from = await this.contexts.contextToUse(selected?.context, 'Copy streams of which context?');
+    const from = await this.contexts.contextToUse(selected?.context, t('Copy streams of which context?'));
     if (from === undefined) return;
-    const streams = selected?.streams ?? (await this.contexts.streams(from, `Copy which streams of ${from}?`));
+    const streams = selected?.streams ?? (await this.contexts.streams(from, t('Copy which streams of {0}?', from)));
     if (streams === undefined) return;
     const other = await this.contexts.another(from);
     const to = await this.contexts.contextToUse(
       target,
-      `Copy ${nameOrCount(streams)} of ${from}`,
-      'Into which context?',
+      t('Copy {0} of {1}', nameOrCount(streams), from),
+      t('Into which context?'),
       other,
     );
     if (to === undefined) return;
@@ -56,7 +57,7 @@ export class CopyPrompts {
     return await this.copies.through({ from, streams }, async ({ directory, streams: saved }) => {
       const lost = saved.find(({ outcome }) => outcome !== 'backedUp');
       if (directory === undefined || lost !== undefined) throw notReadable(from, lost);
-      return await restore({ source: directory, name: `${from}, as it is now`, streams, passing: true });
+      return await restore({ source: directory, name: t('{0}, as it is now', from), streams, passing: true });
     });
   }
 }
@@ -64,7 +65,7 @@ export class CopyPrompts {
 /** Streams of one context, and where they were dropped. */
 function fromAndTo([from, to, ...others]: readonly SelectedContext[]): { from?: SelectedContext; to?: string } {
   if (others.length > 0 || to?.streams !== undefined) {
-    throw new BackupError('invalidOption', 'Selected are streams of several contexts. Select those of one.');
+    throw new BackupError('invalidOption', t('Selected are streams of several contexts. Select those of one.'));
   }
   return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to: to.context }) };
 }
@@ -73,7 +74,7 @@ function notReadable(
   from: string,
   lost?: { name: string; error?: { code: BackupError['code']; message: string } },
 ): Error {
-  const { name = 'The stream', error } = lost ?? {};
-  const text = error?.message ?? `${name} cannot be backed up with its messages.`;
-  return new BackupError(error?.code ?? 'notSupported', `${text} Nothing of ${from} was copied.`);
+  const { name = t('The stream'), error } = lost ?? {};
+  const text = error?.message ?? t('{0} cannot be backed up with its messages.', name);
+  return new BackupError(error?.code ?? 'notSupported', t('{0} Nothing of {1} was copied.', text, from));
 }

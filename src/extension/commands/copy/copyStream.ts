@@ -1,5 +1,6 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Copies } from '../../services/runs/copies';
+import { t } from '../../ui/l10n';
 import { checkedStreams, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
@@ -34,7 +35,7 @@ export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPro
       refuseOthers(options, known);
       const raw = rawOptions(options);
       const streams = checkedStreams(raw);
-      if (streams === undefined) throw invalidOption('streams', 'is missing');
+      if (streams === undefined) throw invalidOption('streams', t('is missing'));
       const renameTo = readNames(raw['renameTo']);
       const request = {
         from: requiredText(raw, 'from'),
@@ -53,5 +54,5 @@ export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPro
 function readExistingOfCopy(raw: RawOptions): 'fail' | 'replace' {
   const value = optionalText(raw, 'existing') ?? 'fail';
   if (value === 'fail' || value === 'replace') return value;
-  throw invalidOption('existing', 'must be "fail" or "replace"');
+  throw invalidOption('existing', t('must be "fail" or "replace"'));
 }

@@ -1,6 +1,7 @@
 import { window, workspace } from 'vscode';
 import { visible, type GuidedStep } from '../../../engine';
 import { pickOne, type Choice } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
 /**
@@ -18,8 +19,8 @@ export async function guide(
     const choices = steps.map(({ text, why = '' }, index): Choice<number> => {
       return { label: `${done.has(index) ? '✓' : `${index + 1}.`} ${text}`, detail: why, value: index };
     });
-    const read = { label: 'Read all of this in an editor', value: steps.length };
-    const chosen = await pickOne(title, 'What is next?', [...choices, read], next);
+    const read = { label: t('Read all of this in an editor'), value: steps.length };
+    const chosen = await pickOne(title, t('What is next?'), [...choices, read], next);
     const step = chosen === undefined ? undefined : steps[chosen];
     if (chosen === read.value) return await openSteps(title, steps);
     if (chosen === undefined || step === undefined) return;
@@ -28,8 +29,8 @@ export async function guide(
     const following = chosen + 1;
     if (following === steps.length) return;
     if (step.command === undefined) return await goOn(following);
-    const text = `${title}: step ${following} of ${steps.length} is done.`;
-    notifier.info(text, { title: 'Next Step…', run: () => goOn(following) });
+    const text = t('{0}: step {1} of {2} is done.', title, following, steps.length);
+    notifier.info(text, { title: t('Next Step…'), run: () => goOn(following) });
   };
   await goOn(0);
 }

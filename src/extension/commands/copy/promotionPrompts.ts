@@ -12,6 +12,7 @@ import {
 } from '../../../engine';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
 import { askSteps, pickOne, type Choice, type Step } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { typedName } from '../../ui/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
@@ -44,7 +45,10 @@ export class PromotionPrompts {
   ) {}
 
   async promote(selection: Selection): Promise<void> {
-    const context = await this.contexts.contextToUse(onlyContext(selection), 'Work on with a mirror of which context?');
+    const context = await this.contexts.contextToUse(
+      onlyContext(selection),
+      t('Work on with a mirror of which context?'),
+    );
     if (context === undefined) return;
     this.writes.assertWritable(context);
     const chosen = await this.choose(context, selection.contexts[0]?.streams);
@@ -54,13 +58,13 @@ export class PromotionPrompts {
     const as = await askName(seen);
     if (as === undefined) return;
     const run = (step: GuidedStep) => this.run(step, context, seen);
-    await guide(`Work on with ${seen.name} of ${context}`, promotionSteps(seen, as), run, this.notifier);
+    await guide(t('Work on with {0} of {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
   }
 
   /** Of a stream that is lost its mirrors count. */
   private async choose(context: string, selected: readonly string[] = []): Promise<Chosen | undefined> {
     const [only, ...more] = selected;
-    if (more.length > 0) throw new BackupError('invalidOption', 'Several streams are selected. Select one.');
+    if (more.length > 0) throw new BackupError('invalidOption', t('Several streams are selected. Select one.'));
     const { streams } = await this.contexts.listAll(context);
     const mirrors = streams.filter(({ config }) => config.mirror !== undefined);
     const isMeant = ({ config: { name, mirror } }: StreamInfo) =>
@@ -70,28 +74,32 @@ export class PromotionPrompts {
       .past(context)
       .filter(({ as }) => names.has(as) && (only === undefined || only === as))
       .map((each): Choice<Chosen> => {
-        const label = `Go back from ${each.as}`;
-        return { label, detail: `It took the place of ${each.mirror.origin}.`, value: { past: each } };
+        const label = t('Go back from {0}', each.as);
+        return { label, detail: t('It took the place of {0}.', each.mirror.origin), value: { past: each } };
       });
     const present = mirrors.filter(isMeant).map(({ config }): Choice<Chosen> => {
-      const description = `mirrors ${relatedStreamName({ kind: 'stream', config })}`;
+      const description = t('mirrors {0}', relatedStreamName({ kind: 'stream', config }) ?? '');
       return { label: config.name, description, value: { mirror: config.name } };
     });
     const choices = [...present, ...past];
     if (choices.length === 0) throw noMirror(context, only);
     if (choices.length === 1) return choices[0]?.value;
-    return await pickOne(`Work on with a mirror of ${context}`, 'Which mirror?', choices);
+    return await pickOne(t('Work on with a mirror of {0}', context), t('Which mirror?'), choices);
   }
 
   private async goBack({ context, as, mirror }: PastPromotion): Promise<void> {
     let home: string | undefined;
     if (mirror.originIs === 'elsewhere') {
-      const title = `Go back from ${as} of ${context}`;
-      home = await this.contexts.contextToUse(undefined, title, `Which context has the servers of ${mirror.origin}?`);
+      const title = t('Go back from {0} of {1}', as, context);
+      home = await this.contexts.contextToUse(
+        undefined,
+        title,
+        t('Which context has the servers of {0}?', mirror.origin),
+      );
       if (home === undefined) return;
     }
     const run = (step: GuidedStep) => this.run(step, context, mirror, home);
-    await guide(`Go back from ${as} to ${mirror.origin}`, failBackSteps(mirror, as), run, this.notifier);
+    await guide(t('Go back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
   }
 
   /** @returns whether it was done */
@@ -128,7 +136,7 @@ export class PromotionPrompts {
   private async takePlace(context: string, seen: SeenMirror, as: string): Promise<boolean> {
     const { name, origin, originIs } = seen;
     let { subjects } = seen;
-    const title = `${name} in the place of ${origin}`;
+    const title = t('{0} in the place of {1}', name, origin);
     // What is asked for below: an origin that is lost only later is not given up by it.
     const confirmed = originIs === 'lost' ? [name, origin] : [name];
     // Says what is against it before anything is asked.
@@ -136,9 +144,11 @@ export class PromotionPrompts {
     const asked: Step[] = [otherSubjectsStep(subjects, (chosen) => (subjects = chosen), askForSubjects(seen))];
     if (way === 'update') {
       if (originIs === 'lost') {
-        asked.push(typedName(origin, `What the servers of ${origin} have is given up. Type ${origin} to confirm.`));
+        asked.push(typedName(origin, t('What the servers of {0} have is given up. Type {0} to confirm.', origin)));
       }
-      asked.push(typedName(name, `${name} stops mirroring for good, and takes messages. Type its name to confirm.`));
+      asked.push(
+        typedName(name, t('{0} stops mirroring for good, and takes messages. Type its name to confirm.', name)),
+      );
     }
     if (!(await askSteps(title, () => asked))) return false;
     const wanted = { as, subjects, confirmed };
@@ -148,15 +158,15 @@ export class PromotionPrompts {
       const ends = { from: context, to: context, stream: name };
       if (!(await this.prompts.copies.copyAs(ends, { renameTo: as, overrides }))) return false;
     } else {
-      const permit = await this.writes.permit(context, `Put ${name} in the place of ${origin}`);
+      const permit = await this.writes.permit(context, t('Put {0} in the place of {1}', name, origin));
       if (permit === undefined) return false;
       await this.promotions.promote(permit, seen, wanted);
     }
     const past = { context, as, mirror: { ...seen, subjects } };
     if (as === name || originIs === 'elsewhere') await this.promotions.remember(past);
     if (promotion.way === 'update') {
-      const text = `${name} of ${context} is no mirror any more, and takes ${subjects.join(', ')}.`;
-      this.notifier.info(text, { title: 'How to Go Back', run: () => this.goBack(past) });
+      const text = t('{0} of {1} is no mirror any more, and takes {2}.', name, context, subjects.join(', '));
+      this.notifier.info(text, { title: t('How to Go Back'), run: () => this.goBack(past) });
     }
     return true;
   }
@@ -168,8 +178,9 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
 
 /** Nobody who answers may know the subjects of a stream that is lost. */
 function askForSubjects({ origin, subjectsAreKnown }: SeenMirror): string {
-  const how = subjectsAreKnown ? 'as it is configured' : 'as its messages have them: look whether these are all';
-  return `The subjects of ${origin}, ${how}. Commas between them.`;
+  return subjectsAreKnown
+    ? t('The subjects of {0}, as it is configured. Commas between them.', origin)
+    : t('The subjects of {0}, as its messages have them: look whether these are all. Commas between them.', origin);
 }
 
 /** Under which name work goes on; the first choice is what costs others the least. */
@@ -182,13 +193,13 @@ async function askName(seen: SeenMirror): Promise<string | undefined> {
       promotionSteps(seen, as).find(({ command }) => command?.id === 'promoteMirror') ?? {};
     return [{ label: text, detail: why, value: as }];
   });
-  return await pickOne(`Work on with ${name}`, `${origin} is lost. How is work to go on?`, choices);
+  return await pickOne(t('Work on with {0}', name), t('{0} is lost. How is work to go on?', origin), choices);
 }
 
 function noMirror(context: string, stream: string | undefined): BackupError {
   const text =
     stream === undefined
-      ? `No stream of ${context} is a mirror.`
-      : `${stream} is no mirror, and nothing in ${context} mirrors it.`;
+      ? t('No stream of {0} is a mirror.', context)
+      : t('{0} is no mirror, and nothing in {1} mirrors it.', stream, context);
   return new BackupError('streamNotFound', text);
 }

@@ -6,6 +6,7 @@ import {
   type GoneFile,
 } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
+import { t } from '../../ui/l10n';
 import { checkedStreams } from './backupOptions';
 import {
   flag,
@@ -43,7 +44,7 @@ function readGone(value: unknown): GoneFile[] {
     isObject(file) && typeof file['name'] === 'string' && typeof file['sha256'] === 'string';
   if (value === undefined) return [];
   if (Array.isArray(value) && value.every(isGoneFile)) return value;
-  throw invalidOption('removeGone', 'must be a list of files as an earlier result has them in "gone"');
+  throw invalidOption('removeGone', t('must be a list of files as an earlier result has them in "gone"'));
 }
 
 /** Reads the options of `jetstream.restoreConfiguration`. */

@@ -1,4 +1,5 @@
 import { emptyContextFile, type ContextFile, type JsonValue } from '../../../engine';
+import { t } from '../../ui/l10n';
 import { invalidOption, rawOptions, refuseOthers, requiredText } from './readOptions';
 
 /** Fields of a context file that may be given; `name` is the context's. */
@@ -25,10 +26,10 @@ export function readContextOptions(options: object): { name: string; given: Cont
 function checked(field: string, value: unknown): JsonValue {
   if (field === 'windows_ca_certs_match') {
     if (value === null || (Array.isArray(value) && value.every((each) => typeof each === 'string'))) return value;
-    throw invalidOption(field, 'must be a list of texts');
+    throw invalidOption(field, t('must be a list of texts'));
   }
   const wanted = typeof emptyContextFile[field];
   if (typeof value !== wanted)
-    throw invalidOption(field, wanted === 'boolean' ? 'must be true or false' : 'must be a text');
+    throw invalidOption(field, wanted === 'boolean' ? t('must be true or false') : t('must be a text'));
   return value as JsonValue;
 }

@@ -1,6 +1,7 @@
 import { isAbsolute, join } from 'node:path';
 import { workspace } from 'vscode';
 import { isObject, type JsonObject, type RestoreOverrides, type RestoreRequest } from '../../../engine';
+import { t } from '../../ui/l10n';
 import { checkedStreams } from './backupOptions';
 import {
   invalidOption,
@@ -49,7 +50,7 @@ export function readNames(value: unknown): RestoreRequest['renameTo'] {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value;
   const isNames = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
   if (isNames) return value as Record<string, string>;
-  throw invalidOption('renameTo', 'must be a name, or an object with the new name of each stream by its old one');
+  throw invalidOption('renameTo', t('must be a name, or an object with the new name of each stream by its old one'));
 }
 
 /** Relative paths are of the first workspace folder. */
@@ -57,13 +58,13 @@ export function absolutePath(path: string, option = 'source'): string {
   if (isAbsolute(path)) return path;
   const root = workspace.workspaceFolders?.[0];
   if (root !== undefined) return join(root.uri.fsPath, path);
-  throw invalidOption(option, `is "${path}", which is nowhere while no folder is open: give the whole path`);
+  throw invalidOption(option, t('is "{0}", which is nowhere while no folder is open: give the whole path', path));
 }
 
 function readExisting(raw: RawOptions): ContextRequest<RestoreRequest>['existing'] {
   const value = optionalText(raw, 'existing') ?? 'fail';
   if (value === 'fail' || value === 'skip' || value === 'update' || value === 'replace') return value;
-  throw invalidOption('existing', 'must be "fail", "skip", "update" or "replace"');
+  throw invalidOption('existing', t('must be "fail", "skip", "update" or "replace"'));
 }
 
 /** What a stream gets instead of its own configuration: placement, and any other fields. */
@@ -84,8 +85,8 @@ export function readOverrides(raw: RawOptions): RestoreOverrides {
 export function readConfig(value: unknown): JsonObject | undefined {
   if (value === undefined) return undefined;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw invalidOption('config', 'must be an object with fields of a stream configuration');
+    throw invalidOption('config', t('must be an object with fields of a stream configuration'));
   }
-  if ('name' in value) throw invalidOption('config', 'must not name the stream');
+  if ('name' in value) throw invalidOption('config', t('must not name the stream'));
   return value as JsonObject;
 }

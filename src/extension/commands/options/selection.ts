@@ -1,5 +1,6 @@
 import { BackupError } from '../../../engine';
 import { uriSchemes, type CommandTarget } from '../../ids';
+import { t } from '../../ui/l10n';
 
 /** A stream of a backup. */
 export interface SelectedStream {
@@ -61,8 +62,9 @@ export function selectionOf(args: readonly unknown[]): Selection {
   const selected = args.length === 1 ? toTarget(clicked)?.selectedWith?.() : args[1];
   const rows = Array.isArray(selected) ? [clicked, ...(selected as unknown[])] : args.length > 1 ? [clicked] : [];
   if (rows.some((row) => row === undefined || row === null)) {
-    const text =
-      'The view was being read again, and VS Code lost what was selected. Nothing was done: choose it again.';
+    const text = t(
+      'The view was being read again, and VS Code lost what was selected. Nothing was done: choose it again.',
+    );
     throw new BackupError('changedMeanwhile', text);
   }
   const target = toTarget(clicked);
@@ -92,7 +94,7 @@ export function selectionOf(args: readonly unknown[]): Selection {
 export function onlyContext({ contexts }: Selection): string | undefined {
   const names = contexts.map(({ context }) => context);
   if (names.length <= 1) return names[0];
-  throw new BackupError('invalidOption', `Selected are rows of ${names.join(', ')}. Select rows of one context.`);
+  throw new BackupError('invalidOption', t('Selected are rows of {0}. Select rows of one context.', names.join(', ')));
 }
 
 /** A row of the whole counts for all of its streams. */

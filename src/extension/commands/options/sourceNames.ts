@@ -1,6 +1,8 @@
 import { workspace } from 'vscode';
 import { BackupError, knownSource } from '../../../engine';
 import { describeSource } from '../../ui/describeSource';
+import { andMore } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /** What a question or a title calls something that is restored from: a set by its context, date and time. */
 export async function nameOfSource(path: string): Promise<string> {
@@ -10,6 +12,6 @@ export async function nameOfSource(path: string): Promise<string> {
 /** Says which backups were selected, where a command cannot take several. @param next what to do instead */
 export async function tooManySources(paths: readonly string[], next: string): Promise<BackupError> {
   const names = await Promise.all(paths.slice(0, 5).map(nameOfSource));
-  const more = paths.length > names.length ? ` and ${paths.length - names.length} more` : '';
-  return new BackupError('invalidOption', `Selected are ${names.join('; ')}${more}. ${next}`);
+  const listed = andMore(names.join('; '), paths.length - names.length);
+  return new BackupError('invalidOption', t('Selected are {0}. {1}', listed, next));
 }

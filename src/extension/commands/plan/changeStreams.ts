@@ -3,6 +3,7 @@ import type { Configurations } from '../../services/configuration/configurations
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Drafts } from '../../services/documents/drafts';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { checkedStreams, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -28,7 +29,7 @@ export function changeStreams(
       refuseOthers(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
       const streams = checkedStreams(raw);
-      if (streams === undefined) throw invalidOption('streams', 'is missing');
+      if (streams === undefined) throw invalidOption('streams', t('is missing'));
       const request = { context: requiredText(raw, 'context'), streams, change: readChange(raw['change']) };
       const [dryRun, confirmed] = [flag(raw, 'dryRun', false), optionalTexts(raw, 'confirm') ?? []];
       const permit = dryRun ? undefined : readPermit(guard, options);
@@ -38,18 +39,18 @@ export function changeStreams(
       return { plan: plan.items.map(({ change }) => change), problems: [], applied: [], failed: [] };
     },
     prompt: async (selection) => {
-      const context = await contexts.contextToUse(onlyContext(selection), 'Change streams of which context?');
+      const context = await contexts.contextToUse(onlyContext(selection), t('Change streams of which context?'));
       if (context === undefined) return;
       const listed = new Map((await contexts.listStreams(context)).map(({ config }) => [config.name, config]));
       const selected = selection.contexts[0]?.streams;
-      const chosen = selected ?? (await contexts.streams(context, `Change which streams of ${context}?`));
+      const chosen = selected ?? (await contexts.streams(context, t('Change which streams of {0}?', context)));
       const configs = chosen?.toSorted().flatMap((name) => listed.get(name) ?? []) ?? [];
       if (configs.length === 0) return;
       const streams = configs.map(({ name }) => name);
       await drafts.begin(beginningOfChange(context, configs), {
         kind: 'change',
-        name: `Change ${countOf(configs.length, 'stream')} of ${context}`,
-        title: `Plan the Change of ${countOf(configs.length, 'Stream')} of ${context}`,
+        name: t('Change {0} of {1}', countOf(configs.length, 'stream'), context),
+        title: t('Plan the Change of {0} of {1}', countOf(configs.length, 'Stream'), context),
         request: { context, streams } satisfies ChangeOfStreams,
       });
     },
@@ -66,5 +67,5 @@ export function planChangeOfStreams(prompts: ConfigurationPrompts): PlanDraft {
 
 function readChange(value: unknown): JsonObject {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as JsonObject;
-  throw invalidOption('change', 'must be an object with fields of a stream configuration');
+  throw invalidOption('change', t('must be an object with fields of a stream configuration'));
 }

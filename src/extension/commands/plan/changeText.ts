@@ -1,5 +1,6 @@
 import { stringifyJson, visible, type JsonValue, type StreamConfig } from '../../../engine';
-import { countOf } from '../../ui/format';
+import { countOf, firstNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /** What is most often changed in many streams; others may be written too. */
 const offered = ['num_replicas', 'placement', 'max_age', 'max_bytes', 'max_msgs', 'max_msgs_per_subject'] as const;
@@ -7,13 +8,15 @@ const offered = ['num_replicas', 'placement', 'max_age', 'max_bytes', 'max_msgs'
 /** The document in which a change of several streams is written, with their present values as a beginning. */
 export function beginningOfChange(context: string, configs: readonly StreamConfig[]): string {
   const names = configs.map(({ name }) => visible(name));
-  const listed = names.length <= 8 ? names.join(', ') : `${names.slice(0, 8).join(', ')} and ${names.length - 8} more`;
+  const listed = firstNames(names, 8);
+  const help = t(
+    'Durations are nanoseconds, sizes bytes. Save this to see in a plan what\nwould happen, stream by stream. Nothing is sent before you apply that.',
+  );
   return [
-    `// What to change in ${countOf(names.length, 'stream')} of ${context}:`,
+    `// ${t('What to change in {0} of {1}:', countOf(names.length, 'stream'), context)}`,
     `// ${listed}`,
-    '// Only the fields that stand here are changed; null takes one away.',
-    '// Durations are nanoseconds, sizes bytes. Save this to see in a plan what',
-    '// would happen, stream by stream. Nothing is sent before you apply that.',
+    `// ${t('Only the fields that stand here are changed; null takes one away.')}`,
+    ...help.split('\n').map((line) => `// ${line}`),
     '{',
     ...offered.map((field) => `  // "${field}": ${presentValue(configs, field)},`),
     '}',

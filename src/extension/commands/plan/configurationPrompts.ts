@@ -14,6 +14,7 @@ import type { PlanPage, PlanPages } from '../../services/documents/planPages';
 import { showOpenDialog } from '../../ui/dialogs';
 import { describeSources } from '../../ui/describeSource';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Action, Notifier } from '../../ui/notify';
 import type { ConfigurationSources } from './configurationSources';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -36,11 +37,12 @@ export class ConfigurationPrompts {
 
   /** What is selected, of however many backups, is one plan that names each. */
   async restore(selection: Selection): Promise<void> {
-    const title = 'Restore configuration to which context?';
+    const title = t('Restore configuration to which context?');
     const context = await this.contexts.contextToUse(onlyContext(selection), title);
     if (context === undefined) return;
     const [first, ...also] = selection.sources.map(choiceOf);
-    const source = first?.source ?? (await this.sources.choose(context, `Restore which configuration to ${context}?`));
+    const source =
+      first?.source ?? (await this.sources.choose(context, t('Restore which configuration to {0}?', context)));
     if (source === undefined) return;
     const request = { context, ...first, source, updateStreams: false, confirmed: [] };
     await this.review(also.length === 0 ? request : { ...request, also });
@@ -48,7 +50,10 @@ export class ConfigurationPrompts {
 
   /** Brings some streams, and their consumers, to what a source has of them that a person chooses. */
   async restoreOnly(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
-    const source = await this.sources.choose(context, `Restore the configuration of ${streams.join(', ')} from where?`);
+    const source = await this.sources.choose(
+      context,
+      t('Restore the configuration of {0} from where?', streams.join(', ')),
+    );
     if (source === undefined) return undefined;
     return await this.review({ context, source, streams, updateStreams: true, confirmed: [] });
   }
@@ -72,7 +77,7 @@ export class ConfigurationPrompts {
   /** Plans the way back from an applied plan; nothing is sent before that plan is decided on too. */
   async undo(page: PlanPage): Promise<void> {
     const saved = page.result?.saved;
-    if (saved === undefined) throw new BackupError('internal', 'Nothing was saved before this plan.');
+    if (saved === undefined) throw new BackupError('internal', t('Nothing was saved before this plan.'));
     await this.review({ context: page.plan.context, source: saved, updateStreams: true, confirmed: [] });
   }
 
@@ -81,8 +86,9 @@ export class ConfigurationPrompts {
     const source = sourceOf(plan);
     if (plan.problems.length === 0 && plan.items.every(({ change }) => change.action === 'unchanged')) {
       const count = countOf(plan.items.length, 'configuration');
-      if (plan.items.length > 0) this.notifier.info(`Nothing to apply: ${context} has ${count} just as in ${source}.`);
-      else this.notifier.warn(`Nothing to apply: ${source} holds no configuration of what was asked for.`);
+      if (plan.items.length > 0)
+        this.notifier.info(t('Nothing to apply: {0} has {1} just as in {2}.', context, count, source));
+      else this.notifier.warn(t('Nothing to apply: {0} holds no configuration of what was asked for.', source));
       return undefined;
     }
     const { page, decision } = await this.pages.open(withSomethingToApply(plan));
@@ -106,10 +112,10 @@ export class ConfigurationPrompts {
       this.writes.assertWritable(plan.context);
       const confirmed = await this.deletions.confirm(plan, source);
       const place = confirmed && (await this.undoPlace(plan));
-      const permit = place && (await this.writes.permit(plan.context, 'Change configuration'));
+      const permit = place && (await this.writes.permit(plan.context, t('Change configuration')));
       return permit && { permit, request: { confirmed, ...place } };
     } catch (error) {
-      this.notifier.error('applying a plan', error);
+      this.notifier.error(t('applying a plan'), error);
       return undefined;
     }
   }
@@ -117,8 +123,8 @@ export class ConfigurationPrompts {
   /** Asks for a folder only where there is none to save in what will change; undefined where the person gave up. */
   private async undoPlace(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
     if (!(await this.configurations.lacksUndoPlace(plan))) return {};
-    const title = `Save the configuration of ${plan.context} as it is now in which folder?`;
-    const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: 'Save It Here' };
+    const title = t('Save the configuration of {0} as it is now in which folder?', plan.context);
+    const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: t('Save It Here') };
     const backupFolder = await showOpenDialog({ title, ...choice });
     return backupFolder === undefined ? undefined : { backupFolder };
   }
@@ -135,7 +141,7 @@ export class ConfigurationPrompts {
     try {
       result = await this.configurations.apply(permit, request, plan);
     } catch (error) {
-      this.notifier.error('applying a plan', error);
+      this.notifier.error(t('applying a plan'), error);
       return undefined;
     }
     if (result.applied.length > 0) this.pages.finish(page, result);
@@ -148,7 +154,7 @@ export class ConfigurationPrompts {
       ...(result.saved === undefined || result.applied.length === 0
         ? []
         : [{ title: undoTitle(result), run: () => this.undo(page) }]),
-      { title: 'Show Plan', run: () => this.pages.show(page) },
+      { title: t('Show Plan'), run: () => this.pages.show(page) },
       ...(result.failed.length === 0 ? [] : [this.notifier.showLog()]),
     ];
     const summary = summarizeApplied(context, result);
@@ -166,13 +172,13 @@ function choiceOf({
 }
 
 function sourceOf({ sources, changed }: ConfigurationPlan): string {
-  if (changed !== undefined) return `the change of ${changed.join(', ')}`;
+  if (changed !== undefined) return t('the change of {0}', changed.join(', '));
   return describeSources(sources, (path) => workspace.asRelativePath(path));
 }
 
 /** What was created stays: nothing is ever deleted. */
 function undoTitle({ applied }: RestoreConfigurationResult): string {
-  return applied.some(({ action }) => action === 'create') ? 'Undo Updates' : 'Undo';
+  return applied.some(({ action }) => action === 'create') ? t('Undo Updates') : t('Undo');
 }
 
 /** Where all of it exists, updating is what was asked for: the switch is on then. */
@@ -192,17 +198,17 @@ export function summarizeApplied(context: string, { applied, failed }: RestoreCo
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
   const dropped = applied.filter(({ differences }) => differences.length > 0);
-  const done = [created > 0 ? `${created} created` : '', updated > 0 ? `${updated} updated` : ''];
+  const done = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
   const parts = [
     applied.length === 0
-      ? `Nothing was changed on ${context}.`
-      : `Configuration of ${context}: ${done.filter((part) => part !== '').join(', ')}.`,
+      ? t('Nothing was changed on {0}.', context)
+      : t('Configuration of {0}: {1}.', context, done.filter((part) => part !== '').join(', ')),
     ...dropped.map(({ stream, consumer, differences }) => {
       const fields = differences.map(({ field }) => field).join(', ');
-      return `The server stored ${fields} of ${consumer ?? stream} otherwise than it was sent.`;
+      return t('The server stored {0} of {1} otherwise than it was sent.', fields, consumer ?? stream);
     }),
     ...failed.slice(0, 3).map(({ error }) => error.message),
-    failed.length > 3 ? `And ${countOf(failed.length - 3, 'more failure')}.` : '',
+    failed.length > 3 ? t('And {0}.', countOf(failed.length - 3, 'more failure')) : '',
   ];
   return parts.filter((part) => part !== '').join(' ');
 }

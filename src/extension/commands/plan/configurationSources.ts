@@ -5,6 +5,7 @@ import type { Configurations } from '../../services/configuration/configurations
 import { pickOne, type Choice } from '../../ui/ask';
 import { showOpenDialog } from '../../ui/dialogs';
 import { countOf, describeTime } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /** Where configuration can be taken from: the folder kept in git, backup sets, and whatever a person points at. */
 export class ConfigurationSources {
@@ -19,8 +20,8 @@ export class ConfigurationSources {
     const listed = await this.sets.listAll();
     const choices = [...kept, ...listed.flatMap((backup) => choiceOf(backup, context))];
     if (choices.length === 0) return await chooseAny(question);
-    const other: Choice<string> = { label: 'Choose a Folder or File…', value: '' };
-    const chosen = await pickOne('Configuration', question, [...choices, other]);
+    const other: Choice<string> = { label: t('Choose a Folder or File…'), value: '' };
+    const chosen = await pickOne(t('Configuration'), question, [...choices, other]);
     return chosen === '' ? await chooseAny(question) : chosen;
   }
 
@@ -31,7 +32,12 @@ export class ConfigurationSources {
     const found = await stat(path).catch(() => undefined);
     if (found?.isDirectory() !== true) return [];
     return [
-      { label: `Configuration files of ${context}`, description: 'kept in the workspace', detail: path, value: path },
+      {
+        label: t('Configuration files of {0}', context),
+        description: t('kept in the workspace'),
+        detail: path,
+        value: path,
+      },
     ];
   }
 }
@@ -42,10 +48,12 @@ function choiceOf(backup: ListedBackup, context: string): Choice<string>[] {
   const { outcomes, context: from } = backup.summary;
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
   const description = from === context ? streams : `${from}, ${streams}`;
-  return [{ label: `Backup of ${describeTime(backup.time)}`, description, detail: backup.path, value: backup.path }];
+  return [
+    { label: t('Backup of {0}', describeTime(backup.time)), description, detail: backup.path, value: backup.path },
+  ];
 }
 
 async function chooseAny(title: string): Promise<string | undefined> {
-  const options = { title, openLabel: 'Choose', canSelectFiles: true, canSelectFolders: true };
+  const options = { title, openLabel: t('Choose'), canSelectFiles: true, canSelectFolders: true };
   return await showOpenDialog(options);
 }

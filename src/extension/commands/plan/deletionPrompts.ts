@@ -2,6 +2,7 @@ import { visible, type ConfigurationPlan } from '../../../engine';
 import { askSteps, type Step } from '../../ui/ask';
 import { showModal } from '../../ui/dialogs';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { lossByStream, type StreamLoss } from '../../ui/lossByStream';
 import { typedNames } from '../../ui/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
@@ -23,20 +24,26 @@ export class DeletionPrompts {
     if (atStake.length === 0) return [];
     if (!(await this.warn(plan.context, source, atStake))) return undefined;
     const steps = confirmationsOf(atStake);
-    return (await askSteps(`Changes that delete messages in ${plan.context}`, () => steps))
+    return (await askSteps(t('Changes that delete messages in {0}', plan.context), () => steps))
       ? atStake.map(({ stream }) => stream)
       : undefined;
   }
 
   private async warn(context: string, source: string, atStake: readonly StreamLoss[]): Promise<boolean> {
-    const backUp = 'Back Up First';
-    const goOn = 'Delete Messages…';
+    const backUp = t('Back Up First');
+    const goOn = t('Delete Messages…');
     const listed = atStake.slice(0, mostListed);
     const lines = listed.map((loss) => visible(`${loss.stream}: ${describe(loss)}. ${reasonsOf(loss)}`));
     const others = atStake.slice(mostListed);
-    if (others.length > 0) lines.push(`… and ${countOf(others.length, 'more stream')}: ${describe(sumOf(others))}`);
-    const question = `Applying this deletes messages in ${context}.`;
-    const detail = `From ${source}:\n${lines.join('\n')}\n\nUndo brings the configuration back, not the messages.`;
+    if (others.length > 0)
+      lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describe(sumOf(others))));
+    const question = t('Applying this deletes messages in {0}.', context);
+    const detail = [
+      t('From {0}:', source),
+      lines.join('\n'),
+      '',
+      t('Undo brings the configuration back, not the messages.'),
+    ].join('\n');
     const answer = await showModal('warning', question, detail, backUp, goOn);
     if (answer === goOn) return true;
     if (answer !== backUp) return false;
@@ -55,8 +62,8 @@ export class DeletionPrompts {
 function confirmationsOf(atStake: readonly StreamLoss[]): Step[] {
   const losses = new Map(atStake.map((loss) => [loss.stream, describe(loss)]));
   const promptOf = (stream: string) =>
-    `${visible(stream)} loses ${losses.get(stream)}. Type the name of the stream to confirm.`;
-  const all = `${countOf(atStake.length, 'stream')} lose ${describe(sumOf(atStake))}.`;
+    t('{0} loses {1}. Type the name of the stream to confirm.', visible(stream), losses.get(stream) ?? '');
+  const all = t('{0} lose {1}.', countOf(atStake.length, 'stream'), describe(sumOf(atStake)));
   return typedNames([...losses.keys()], promptOf, all);
 }
 
@@ -67,10 +74,11 @@ function sumOf(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'ex
 
 /** A dialog has no room for those of a thousand consumers; the plan beside it shows each. */
 function reasonsOf({ reasons }: StreamLoss): string {
-  const more = reasons.length > 3 ? [`and ${countOf(reasons.length - 3, 'more change')}`] : [];
+  const more = reasons.length > 3 ? [t('and {0}', countOf(reasons.length - 3, 'more change'))] : [];
   return [...reasons.slice(0, 3), ...more].join('; ');
 }
 
 function describe({ messages, exact }: Pick<StreamLoss, 'messages' | 'exact'>): string {
-  return `${exact ? '' : 'about '}${countOf(messages, 'message')}`;
+  const count = countOf(messages, 'message');
+  return exact ? count : t('about {0}', count);
 }

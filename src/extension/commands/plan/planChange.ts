@@ -9,6 +9,7 @@ import {
   type JsonValue,
 } from '../../../engine';
 import type { DraftKind, Drafts } from '../../services/documents/drafts';
+import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 
 /**
@@ -29,7 +30,7 @@ export function planChange(
     const uri = draft === undefined ? undefined : Uri.parse(draft, true);
     const found = uri && drafts.find(uri);
     if (uri === undefined || found === undefined)
-      throw new BackupError('internal', 'This draft is not known any more. Begin it again.');
+      throw new BackupError('internal', t('This draft is not known any more. Begin it again.'));
     const [key, plan] = [uri.toString(), Symbol()];
     latest.set(key, plan);
     const isLatest = () => latest.get(key) === plan;
@@ -46,11 +47,13 @@ async function readDraft(uri: Uri): Promise<JsonObject> {
   } catch (error) {
     if (!(error instanceof JsoncSyntaxError || error instanceof RepeatedNameError)) throw error;
     const { line, character } = document.positionAt(error.offset);
-    const place = `line ${line + 1}, column ${character + 1}`;
-    const problem = error instanceof RepeatedNameError ? `has ${error.what}` : 'is not JSON';
-    const text = `The document ${problem} (${place}). Mend it, then plan it again.`;
+    const place = t('line {0}, column {1}', line + 1, character + 1);
+    const text =
+      error instanceof RepeatedNameError
+        ? t('The document has {0} ({1}). Mend it, then plan it again.', error.what, place)
+        : t('The document is not JSON ({0}). Mend it, then plan it again.', place);
     throw new BackupError('invalidOption', text, { cause: error });
   }
   if (isObject(content)) return content;
-  throw new BackupError('invalidOption', 'The document must be an object with fields of a stream configuration.');
+  throw new BackupError('invalidOption', t('The document must be an object with fields of a stream configuration.'));
 }

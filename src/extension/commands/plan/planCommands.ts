@@ -2,6 +2,7 @@ import { BackupError } from '../../../engine';
 import type { PlanVerb } from '../../ids';
 import { openPlanDiffs } from '../../services/documents/planDiffs';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
+import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import type { ConfigurationPrompts } from './configurationPrompts';
 import type { Selection } from '../options/selection';
@@ -25,6 +26,6 @@ export function planCommands(pages: PlanPages, prompts: ConfigurationPrompts): R
 
 function pageOf(pages: PlanPages, { plan }: Selection): PlanPage {
   const page = plan === undefined ? undefined : pages.find(plan);
-  if (page === undefined) throw new BackupError('internal', 'This plan is of an earlier window. Make it again.');
+  if (page === undefined) throw new BackupError('internal', t('This plan is of an earlier window. Make it again.'));
   return page;
 }

@@ -1,5 +1,6 @@
 import { withoutServers } from '../../../engine';
 import { viewIds } from '../../ids';
+import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import { commands } from 'vscode';
@@ -21,7 +22,7 @@ export function assessRecovery(recoveries: Recoveries, contexts: ContextPrompts)
     },
     prompt: async (selection) => {
       const known = onlyContext(selection);
-      const context = await contexts.contextToUse(known, 'Assess the recovery of which context?');
+      const context = await contexts.contextToUse(known, t('Assess the recovery of which context?'));
       if (context === undefined) return;
       await commands.executeCommand(`${viewIds.recovery}.focus`);
       await withViewProgress(viewIds.recovery, () => recoveries.show(context));

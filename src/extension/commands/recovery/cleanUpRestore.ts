@@ -1,10 +1,11 @@
-import { describeLeftByRestore, joinNames, visible, type CleanedUpStream } from '../../../engine';
+import { describeLeftByRestore, visible, type CleanedUpStream } from '../../../engine';
 import { viewIds } from '../../ids';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import type { RestoreCleanUps } from '../../services/recovery/restoreCleanUps';
 import { askSteps, pickMany } from '../../ui/ask';
-import { countOf } from '../../ui/format';
+import { countOf, joinNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 import { typedNames } from '../../ui/typedName';
@@ -57,7 +58,7 @@ async function cleanUpAsked(
   prompts: CleanUpPrompts,
 ): Promise<string | undefined> {
   const { contexts, writes, notifier } = prompts;
-  const title = 'Clean up after failed restores';
+  const title = t('Clean up after failed restores');
   const context = await contexts.contextToUse(onlyContext(selection), title);
   if (context === undefined) return undefined;
   writes.assertWritable(context);
@@ -80,21 +81,29 @@ async function cleanUpAsked(
 }
 
 function nothingFound(context: string, streams: readonly string[] | undefined): string {
-  const of = streams === undefined ? '' : ` of ${streams.map(visible).join(', ')}`;
-  return `Nothing${of} in ${context} shows that a failed restore left it, or its restore still goes on. Nothing was changed.`;
+  return streams === undefined
+    ? t(
+        'Nothing in {0} shows that a failed restore left it, or its restore still goes on. Nothing was changed.',
+        context,
+      )
+    : t(
+        'Nothing of {0} in {1} shows that a failed restore left it, or its restore still goes on. Nothing was changed.',
+        streams.map(visible).join(', '),
+        context,
+      );
 }
 
 async function choose(context: string, found: readonly CleanedUpStream[]): Promise<CleanedUpStream[] | undefined> {
   const choices = found.map((stream) => ({ label: visible(stream.name), description: seen(stream), value: stream }));
-  return await pickMany(`Left in ${context} by failed restores`, 'What is to be deleted?', choices);
+  return await pickMany(t('Left in {0} by failed restores', context), t('What is to be deleted?'), choices);
 }
 
 /** Has a person type their names, or their number. @returns whether they did */
 async function confirmed(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
   const all = new Map(streams.map((stream) => [stream.name, seen(stream)]));
-  const promptOf = (name: string) => `${all.get(name)} Type its name to delete it.`;
-  const steps = typedNames([...all.keys()], promptOf, `${firstOf([...all.keys()])} are deleted.`);
-  return await askSteps(`Delete what failed restores left in ${context}`, () => steps);
+  const promptOf = (name: string) => t('{0} Type its name to delete it.', all.get(name) ?? '');
+  const steps = typedNames([...all.keys()], promptOf, t('{0} are deleted.', firstOf([...all.keys()])));
+  return await askSteps(t('Delete what failed restores left in {0}', context), () => steps);
 }
 
 /** Nothing else may have shown them: rows that are selected can be out of sight. */
@@ -109,6 +118,6 @@ function seen({ name, left }: CleanedUpStream): string {
 
 function describeCleanedUp({ name, outcome, error }: CleanedUpStream): string {
   if (error !== undefined) return error.message;
-  if (outcome === 'removed') return `Deleted what a failed restore left of ${visible(name)}. The name is free.`;
-  return `${visible(name)} was changed meanwhile, and left as it is.`;
+  if (outcome === 'removed') return t('Deleted what a failed restore left of {0}. The name is free.', visible(name));
+  return t('{0} was changed meanwhile, and left as it is.', visible(name));
 }

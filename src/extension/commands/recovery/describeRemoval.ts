@@ -1,22 +1,23 @@
 import { visible, type ReplicaOutcome, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
-import { countOf, describeAge } from '../../ui/format';
+import { andMore, countOf, describeAge } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
 /** Of streams that a dialog lists; the rest is counted. */
 const mostListed = 12;
 
-const losses: Readonly<Record<StreamAtStake['loses'], string>> = {
-  everything: 'is on it alone',
-  newest: 'may lose its newest messages',
-  notKnown: 'may be on it alone, as no server that answers has it',
+const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string>> = {
+  everything: (stream) => t('{0} is on it alone', stream),
+  newest: (stream) => t('{0} may lose its newest messages', stream),
+  notKnown: (stream) => t('{0} may be on it alone, as no server that answers has it', stream),
 };
 
 /** `n3 holds what no other server has: 2 streams may lose messages, ONE and TWO.` */
 export function describeAtStake({ peer, atStake }: ServerRemovalPlan): string {
-  if (atStake.length === 0) return `No stream that can be seen loses messages when ${peer} is removed.`;
+  if (atStake.length === 0) return t('No stream that can be seen loses messages when {0} is removed.', peer);
   const names = atStake.slice(0, mostListed).map(({ name }) => name);
-  const more = atStake.length > names.length ? ` and ${atStake.length - names.length} more` : '';
-  return `When ${peer} is removed, ${countOf(atStake.length, 'stream')} may lose messages: ${names.join(', ')}${more}.`;
+  const which = andMore(names.join(', '), atStake.length - names.length);
+  return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), which);
 }
 
 /** What a person reads before a server is removed: each stream that loses something with its backup, the quorum, the unseen. */
@@ -27,15 +28,24 @@ export function removalDetail(
   const of = new Set(atStake.map(({ context }) => context)).size > 1;
   const lines = atStake.slice(0, mostListed).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
     const saved =
-      backup === undefined ? 'no verified backup' : `backup ${describeAge(Date.parse(backup.takenAt), now)}`;
-    return `• ${name}${of ? ` of ${context}` : ''} ${losses[loses]}; ${saved}`;
+      backup === undefined ? t('no verified backup') : t('backup {0}', describeAge(Date.parse(backup.takenAt), now));
+    return `• ${losses[loses](of ? t('{0} of {1}', name, context) : name)}; ${saved}`;
   });
   return [
     ...lines,
-    ...(atStake.length > mostListed ? [`• and ${atStake.length - mostListed} more`] : []),
-    ...(atStake.length > 0 ? ['What is on it alone comes up empty on another server, also if it ever returns.'] : []),
-    ...(shrunk.length > 0 ? [`${listed(shrunk)} keeps one replica less, as no other server can take it.`] : []),
-    `The cluster counts on ${before.size} servers, ${before.online} of which answer; without ${peer} ${after.needed} of ${after.size} are needed.`,
+    ...(atStake.length > mostListed ? [t('• and {0} more', atStake.length - mostListed)] : []),
+    ...(atStake.length > 0
+      ? [t('What is on it alone comes up empty on another server, also if it ever returns.')]
+      : []),
+    ...(shrunk.length > 0 ? [t('{0} keeps one replica less, as no other server can take it.', listed(shrunk))] : []),
+    t(
+      'The cluster counts on {0} servers, {1} of which answer; without {2} {3} of {4} are needed.',
+      before.size,
+      before.online,
+      peer,
+      after.needed,
+      after.size,
+    ),
     ...notSeen,
   ]
     .map(visible)
@@ -52,9 +62,9 @@ function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
     only === undefined
       ? ''
       : current.length === 1
-        ? `${only.name} has its ${countOf(only.replicas, 'replica')}, all current.`
-        : `${countOf(current.length, 'stream')} have all of their replicas, current.`;
-  const more = rest.length > 3 ? `And ${countOf(rest.length - 3, 'more stream')}.` : '';
+        ? t('{0} has its {1}, all current.', only.name, countOf(only.replicas, 'replica'))
+        : t('{0} have all of their replicas, current.', countOf(current.length, 'stream'));
+  const more = rest.length > 3 ? t('And {0}.', countOf(rest.length - 3, 'more stream')) : '';
   return [done, ...told, more].filter((part) => part !== '').join(' ');
 }
 
@@ -66,5 +76,5 @@ export function tellReplicas(notifier: Notifier, outcomes: readonly ReplicaOutco
 }
 
 function listed(names: readonly string[]): string {
-  return names.length > 3 ? `Each of ${countOf(names.length, 'stream')}` : names.join(', ');
+  return names.length > 3 ? t('Each of {0}', countOf(names.length, 'stream')) : names.join(', ');
 }

@@ -1,4 +1,5 @@
 import type { Runbooks } from '../../services/recovery/runbooks';
+import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { Command } from '../options/command';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
@@ -12,7 +13,7 @@ export function openRunbook(runbooks: Runbooks, contexts: ContextPrompts): Comma
       await runbooks.open(requiredText(rawOptions(options), 'context'));
     },
     prompt: async (selection) => {
-      const context = await contexts.contextToUse(onlyContext(selection), 'Open the runbook of which context?');
+      const context = await contexts.contextToUse(onlyContext(selection), t('Open the runbook of which context?'));
       if (context !== undefined) await runbooks.open(context);
     },
   };

@@ -1,33 +1,37 @@
 import { visible, type RecoveryReport, type StreamRecovery } from '../../../engine';
+import { joinWithAnd } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';
 
 /** A report for people who were not there: counts, then each stream with its verdict and the reason. */
 export function recoveryMarkdown(report: RecoveryReport, supposed: readonly string[]): string {
   const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
   const lines = [
-    `# Recovery of ${text(context)}`,
+    `# ${t('Recovery of {0}', text(context))}`,
     '',
-    `Seen ${at}, nats-server ${serverVersion}. ${countVerdicts(streams) || 'No streams'}.`,
+    t('Seen {0}, nats-server {1}. {2}.', at, serverVersion, countVerdicts(streams) || t('No streams')),
     ...(supposed.length === 0
       ? []
-      : ['', `**This is what would be if ${supposed.map(text).join(' and ')} were lost.**`]),
-    ...(meta === undefined ? [] : ['', `The meta group ${meta.held ? 'has' : 'does not have'} its quorum.`]),
+      : ['', t('**This is what would be if {0} were lost.**', joinWithAnd(supposed.map(text)))]),
+    ...(meta === undefined
+      ? []
+      : ['', meta.held ? t('The meta group has its quorum.') : t('The meta group does not have its quorum.')]),
     '',
-    '| Stream | Verdict | Replicas current | Last verified backup | Why |',
+    `| ${t('Stream')} | ${t('Verdict')} | ${t('Replicas current')} | ${t('Last verified backup')} | ${t('Why')} |`,
     '| --- | --- | --- | --- | --- |',
     ...streams.toSorted(worstFirst).map(rowOf),
     '',
-    '| Server | State |',
+    `| ${t('Server')} | ${t('State')} |`,
     '| --- | --- |',
     ...servers.map(({ name, online, offlineSince }) => {
-      const away = offlineSince === undefined ? 'offline' : `offline since ${offlineSince}`;
-      return `| ${text(name)} | ${online ? 'online' : away} |`;
+      const away = offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince);
+      return `| ${text(name)} | ${online ? t('online') : away} |`;
     }),
     ...(onlyInBackups.length === 0
       ? []
       : [
           '',
-          'Deleted or lost, and still in backups:',
+          t('Deleted or lost, and still in backups:'),
           '',
           ...onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt } }) => `- ${text(name)}, ${takenAt}`),
         ]),
@@ -38,8 +42,8 @@ export function recoveryMarkdown(report: RecoveryReport, supposed: readonly stri
 }
 
 function rowOf({ name, verdict, current, replicas, lastVerifiedBackup, why }: StreamRecovery): string {
-  const backup = lastVerifiedBackup?.takenAt ?? 'none';
-  return `| ${text(name)} | ${verdictText[verdict]} | ${current} of ${replicas} | ${backup} | ${text(why)} |`;
+  const backup = lastVerifiedBackup?.takenAt ?? t('none');
+  return `| ${text(name)} | ${verdictText[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${text(why)} |`;
 }
 
 /** Names come from servers: in a table they are text. */

@@ -3,6 +3,7 @@ import { BackupError, stringifyJson } from '../../../engine';
 import type { RecoveryRowVerb } from '../../ids';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import { onlyContext } from '../options/selection';
 import { recoveryMarkdown } from './recoveryMarkdown';
@@ -23,22 +24,26 @@ export function recoveryRowCommands(
     supposeLoss: async () => {
       const { report, context } = shownOf(recoveries);
       const online = report.servers.filter((server) => server.online).map(({ name }) => ({ label: name, value: name }));
-      const lost = await pickMany(`What if servers of ${context} were lost?`, 'Which servers?', online);
+      const lost = await pickMany(t('What if servers of {0} were lost?', context), t('Which servers?'), online);
       if (lost !== undefined) await recoveries.suppose(lost);
     },
     sortRecovery: async () => {
-      const order = await pickOne('Sort the streams', 'By what?', [
-        { label: 'How bad it is', value: 'verdict' as const },
-        { label: 'Name', value: 'name' as const },
-        { label: 'Age of the last verified backup', detail: 'First those without one.', value: 'backup' as const },
+      const order = await pickOne(t('Sort the streams'), t('By what?'), [
+        { label: t('How bad it is'), value: 'verdict' as const },
+        { label: t('Name'), value: 'name' as const },
+        {
+          label: t('Age of the last verified backup'),
+          detail: t('First those without one.'),
+          value: 'backup' as const,
+        },
       ]);
       if (order !== undefined) recoveries.sortBy(order);
     },
     endSupposition: () => recoveries.suppose([]),
     openRecoveryReport: async () => {
       const { report, context, supposed } = shownOf(recoveries);
-      const form = await pickOne(`Recovery report of ${context}`, 'In which form?', [
-        { label: 'Markdown', value: 'markdown' },
+      const form = await pickOne(t('Recovery report of {0}', context), t('In which form?'), [
+        { label: t('Markdown'), value: 'markdown' },
         { label: 'JSON', value: 'json' },
       ]);
       if (form === undefined) return;
@@ -52,5 +57,5 @@ export function recoveryRowCommands(
 function shownOf(recoveries: Recoveries): ShownRecovery & Required<Pick<ShownRecovery, 'report'>> {
   const { shown } = recoveries;
   if (shown?.report !== undefined) return { ...shown, report: shown.report };
-  throw new BackupError('internal', 'Nothing was assessed yet. Assess the recovery of a context first.');
+  throw new BackupError('internal', t('Nothing was assessed yet. Assess the recovery of a context first.'));
 }

@@ -13,6 +13,7 @@ import type { Recoveries } from '../../services/recovery/recoveries';
 import { askSteps, confirm, pickOne, type Choice, type TextStep } from '../../ui/ask';
 import { showModal } from '../../ui/dialogs';
 import { nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 import { typedName } from '../../ui/typedName';
@@ -37,7 +38,7 @@ export class RemovalPrompts {
   ) {}
 
   async remove(selection: Selection): Promise<undefined> {
-    const title = 'Remove a server that is gone: of which context?';
+    const title = t('Remove a server that is gone: of which context?');
     const context = await this.contexts.contextToUse(onlyContext(selection), title);
     if (context === undefined) return;
     this.writes.assertWritable(context);
@@ -66,17 +67,20 @@ export class RemovalPrompts {
     const planned = planStreamRemoval(report, { streams: names, peer });
     const streams = planned.filter(({ error }) => error === undefined);
     const refused = planned.flatMap(({ error }) => error ?? []);
-    if (streams.length === 0) throw refused[0] ?? new BackupError('internal', 'No stream was chosen.');
+    if (streams.length === 0) throw refused[0] ?? new BackupError('internal', t('No stream was chosen.'));
     const what = nameOrCount(streams.map(({ name }) => name));
     const detail = [
-      `Another server takes its place${streams.length === 1 ? '' : ' in each'}. What else is on ${peer} stays as it is.`,
+      streams.length === 1
+        ? t('Another server takes its place. What else is on {0} stays as it is.', peer)
+        : t('Another server takes its place in each. What else is on {0} stays as it is.', peer),
       ...streams.flatMap(({ cautions }) => cautions),
       ...refused.map(({ message }) => message),
     ];
-    if (!(await confirm(`Take ${peer} out of ${what}?`, detail.map(visible).join('\n'), 'Take It Out…'))) return;
-    const step = typedName(peer, 'Type the name of the server to confirm.');
-    if (!(await askSteps(`Take ${peer} out of ${what}`, () => [step]))) return;
-    const permit = await this.writes.permit(context, `Take ${peer} out of ${what}`);
+    if (!(await confirm(t('Take {0} out of {1}?', peer, what), detail.map(visible).join('\n'), t('Take It Out…'))))
+      return;
+    const step = typedName(peer, t('Type the name of the server to confirm.'));
+    if (!(await askSteps(t('Take {0} out of {1}', peer, what), () => [step]))) return;
+    const permit = await this.writes.permit(context, t('Take {0} out of {1}', peer, what));
     if (permit === undefined) return;
     this.tell((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
@@ -92,16 +96,16 @@ export class RemovalPrompts {
     const plan = await look();
     const written = [context, system, ...othersAtStake(context, plan)];
     for (const each of written) this.writes.assertWritable(each);
-    const [remove, first] = [`Remove ${peer}…`, 'Restore Them First…'];
+    const [remove, first] = [t('Remove {0}…', peer), t('Restore Them First…')];
     const saved = restorable(context, plan);
     const buttons = saved.length === 0 ? [remove] : [first, remove];
-    const question = `Remove ${peer} from the cluster? ${describeAtStake(plan)}`;
+    const question = t('Remove {0} from the cluster? {1}', peer, describeAtStake(plan));
     const answer = await showModal('warning', question, removalDetail(plan, Date.now()), ...buttons);
     if (answer === first) await this.restores.restoreInto(context, saved);
     if (answer !== remove || !(await typed(plan))) return;
     const permits: WritePermit[] = [];
     for (const each of written) {
-      const permit = await this.writes.permit(each, `Remove ${peer}`);
+      const permit = await this.writes.permit(each, t('Remove {0}', peer));
       if (permit === undefined) return;
       permits.push(permit);
     }
@@ -115,7 +119,7 @@ export class RemovalPrompts {
 
   private tell(outcomes: readonly ReplicaOutcome[], peer: string): void {
     const isDone = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    tellReplicas(this.notifier, outcomes, isDone ? `${peer} was taken out.` : '');
+    tellReplicas(this.notifier, outcomes, isDone ? t('{0} was taken out.', peer) : '');
   }
 }
 
@@ -126,15 +130,15 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   const gone = report.servers.filter(({ name, online }) => !online && isOfThese(name));
   const [only] = gone;
   if (only === undefined) {
-    const text = `Every server of ${report.context} answers. One that is to be removed is stopped first.`;
+    const text = t('Every server of {0} answers. One that is to be removed is stopped first.', report.context);
     throw new BackupError('notSupported', text);
   }
   if (gone.length === 1) return only.name;
   const choices = gone.map(({ name, offlineSince }) => ({
     ...{ label: name, value: name },
-    description: offlineSince === undefined ? 'offline' : `offline since ${offlineSince}`,
+    description: offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince),
   }));
-  return await pickOne(`Remove a server of ${report.context}`, 'Which one?', choices);
+  return await pickOne(t('Remove a server of {0}', report.context), t('Which one?'), choices);
 }
 
 /** The streams that it can be taken out of without a loss, or all that it has in the whole cluster. */
@@ -146,17 +150,21 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
   const free = planned.flatMap(({ name, error }) => (error === undefined ? [name] : []));
   const choices: Choice<string[] | 'all'>[] = [
     {
-      label: `Take it out of ${nameOrCount(free)}`,
-      detail: 'Another server takes its place there. What is on it alone stays as it is, for the day it comes back.',
+      label: t('Take it out of {0}', nameOrCount(free)),
+      detail: t('Another server takes its place there. What is on it alone stays as it is, for the day it comes back.'),
       value: free,
     },
     {
-      label: 'Remove it from the cluster…',
-      detail: 'For good, and for all accounts. Streams that are on it alone come up empty: restore them first.',
+      label: t('Remove it from the cluster…'),
+      detail: t('For good, and for all accounts. Streams that are on it alone come up empty: restore them first.'),
       value: 'all',
     },
   ];
-  return await pickOne(`${peer} is gone`, 'What is to be done?', free.length === 0 ? choices.slice(1) : choices);
+  return await pickOne(
+    t('{0} is gone', peer),
+    t('What is to be done?'),
+    free.length === 0 ? choices.slice(1) : choices,
+  );
 }
 
 /** @throws BackupError `changedMeanwhile` where other streams are at stake than a person agreed to */
@@ -164,7 +172,10 @@ function assertAsAgreed(agreed: ServerRemovalPlan, now: ServerRemovalPlan): void
   const lost = ({ atStake }: ServerRemovalPlan) =>
     JSON.stringify(atStake.map(({ context, name, loses }) => [context, name, loses]));
   if (lost(agreed) === lost(now)) return;
-  const text = `${describeAtStake(now)} It was otherwise when you were asked: nothing was removed. Look at it again.`;
+  const text = t(
+    '{0} It was otherwise when you were asked: nothing was removed. Look at it again.',
+    describeAtStake(now),
+  );
   throw new BackupError('changedMeanwhile', text);
 }
 
@@ -174,10 +185,10 @@ async function typed(plan: ServerRemovalPlan): Promise<boolean> {
   const number = String(atStake.length);
   const count: TextStep = {
     kind: 'text',
-    prompt: 'How many streams may lose messages by it? Type their number to confirm.',
-    validate: (text) => (text === number ? undefined : `It was told before: ${describeAtStake(plan)}`),
+    prompt: t('How many streams may lose messages by it? Type their number to confirm.'),
+    validate: (text) => (text === number ? undefined : t('It was told before: {0}', describeAtStake(plan))),
     apply: () => undefined,
   };
-  const name = typedName(peer, 'Type the name of the server to confirm.');
-  return await askSteps(`Remove ${peer} from the cluster`, () => (atStake.length === 0 ? [name] : [name, count]));
+  const name = typedName(peer, t('Type the name of the server to confirm.'));
+  return await askSteps(t('Remove {0} from the cluster', peer), () => (atStake.length === 0 ? [name] : [name, count]));
 }

@@ -1,6 +1,7 @@
 import { BackupError, type RemovePeerResult } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import { othersAtStake, type Peers } from '../../services/recovery/peers';
+import { t } from '../../ui/l10n';
 import { checkedNames, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
@@ -29,7 +30,7 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
       const raw = rawOptions(options);
       const [context, peer] = [requiredText(raw, 'context'), requiredText(raw, 'peer')];
       if (optionalText(raw, 'confirm') !== peer) {
-        const text = `Removing ${peer} needs the option "confirm" with its name.`;
+        const text = t('Removing {0} needs the option "confirm" with its name.', peer);
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       const permit = readPermit(guard, options);
@@ -48,11 +49,14 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
       const agreed = optionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
       const plan = await peers.planServer({ ...common, others: optionalTexts(raw, 'contexts') ?? [] }, token);
       if (plan.atStake.length !== agreed) {
-        const text = `${describeAtStake(plan)} Say so with the option "atStake": ${plan.atStake.length}.`;
+        const text = t('{0} Say so with the option "atStake": {1}.', describeAtStake(plan), plan.atStake.length);
         throw new BackupError('confirmationRequired', text, { option: 'atStake' });
       }
       if (plan.notSeen.length > 0 && !flag(raw, 'unseen', false)) {
-        const text = `${plan.notSeen.join(' ')} Name their contexts in the option "contexts", or agree with the option "unseen".`;
+        const text = t(
+          '{0} Name their contexts in the option "contexts", or agree with the option "unseen".',
+          plan.notSeen.join(' '),
+        );
         throw new BackupError('confirmationRequired', text, { option: 'unseen' });
       }
       const others = othersAtStake(context, plan).map((other) => permitOf(guard, options, other));

@@ -1,4 +1,5 @@
 import type { ServerRemovalPlan } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { RestoreSource } from '../restore/chooseSources';
 
 /**
@@ -10,7 +11,7 @@ export function restorable(context: string, { atStake }: ServerRemovalPlan): Res
   for (const { context: of, name, loses, lastVerifiedBackup: backup } of atStake) {
     if (of !== context || loses === 'newest' || backup === undefined) continue;
     const { directory: source, takenAt } = backup;
-    const known = sources.get(source) ?? { source, name: `the backup of ${takenAt}`, streams: [] };
+    const known = sources.get(source) ?? { source, name: t('the backup of {0}', takenAt), streams: [] };
     sources.set(source, { ...known, streams: [...known.streams, name] });
   }
   return [...sources.values()];

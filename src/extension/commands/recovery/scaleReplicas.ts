@@ -4,6 +4,7 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
 import { askSteps, pickOne } from '../../ui/ask';
 import { nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { typedName } from '../../ui/typedName';
 import { checkedNames, readToken } from '../options/backupOptions';
@@ -35,8 +36,8 @@ export function scaleReplicas(
       const raw = rawOptions(options);
       const streams = checkedNames(raw, 'stream');
       const replicas = optionalInteger(raw, 'replicas', { min: 1, max: 5 });
-      if (streams === undefined) throw invalidOption('stream', 'is missing');
-      if (replicas === undefined) throw invalidOption('replicas', 'is missing');
+      if (streams === undefined) throw invalidOption('stream', t('is missing'));
+      if (replicas === undefined) throw invalidOption('replicas', t('is missing'));
       const [context, confirmed, token] = [
         requiredText(raw, 'context'),
         optionalTexts(raw, 'confirm') ?? [],
@@ -48,7 +49,10 @@ export function scaleReplicas(
       for (const { change } of plan.items) {
         const scaled = change.changes.find(({ field }) => field === 'num_replicas');
         if (scaled === undefined || Number(scaled.from ?? 1) <= replicas || confirmed.includes(change.stream)) continue;
-        const text = `Stream ${change.stream} gets fewer replicas than it has: this needs the option "confirm" with its name.`;
+        const text = t(
+          'Stream {0} gets fewer replicas than it has: this needs the option "confirm" with its name.',
+          change.stream,
+        );
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       const { failed } = await configurations.apply(permit, { confirmed }, plan, token);
@@ -63,16 +67,20 @@ export function scaleReplicas(
       return { streams: outcomes, seconds: (performance.now() - begin) / 1000 };
     },
     prompt: async (selection) => {
-      const context = await ui.contexts.contextToUse(onlyContext(selection), 'Scale replicas of which context?');
+      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Scale replicas of which context?'));
       if (context === undefined) return;
       const chosen = selection.contexts[0]?.streams;
       const streams =
-        chosen ?? (await ui.contexts.streams(context, `Scale the replicas of which streams of ${context}?`));
+        chosen ?? (await ui.contexts.streams(context, t('Scale the replicas of which streams of {0}?', context)));
       if (streams === undefined) return;
-      const replicas = await pickOne(`Replicas of ${nameOrCount(streams)}`, 'How many?', [
-        { label: '1', detail: 'The loss of its server is the loss of the stream, unless there is a backup.', value: 1 },
-        { label: '3', detail: 'The loss of one server does not stop it.', value: 3 },
-        { label: '5', detail: 'The loss of two servers does not stop it.', value: 5 },
+      const replicas = await pickOne(t('Replicas of {0}', nameOrCount(streams)), t('How many?'), [
+        {
+          label: '1',
+          detail: t('The loss of its server is the loss of the stream, unless there is a backup.'),
+          value: 1,
+        },
+        { label: '3', detail: t('The loss of one server does not stop it.'), value: 3 },
+        { label: '5', detail: t('The loss of two servers does not stop it.'), value: 5 },
       ]);
       if (replicas === undefined || !(await agreed(context, streams, replicas, ui.contexts))) return;
       const result = await ui.plans.reviewChange({ context, streams, change: { num_replicas: replicas } });
@@ -103,10 +111,10 @@ async function agreed(
   if (first === undefined) return true;
   const step =
     fewer.length === 1
-      ? typedName(first.name, `${first.name} gets fewer replicas than it has. Type its name to confirm.`)
+      ? typedName(first.name, t('{0} gets fewer replicas than it has. Type its name to confirm.', first.name))
       : typedName(
           String(fewer.length),
-          `${fewer.length} streams get fewer replicas than they have. Type their number.`,
+          t('{0} streams get fewer replicas than they have. Type their number.', fewer.length),
         );
-  return await askSteps('Fewer replicas', () => [step]);
+  return await askSteps(t('Fewer replicas'), () => [step]);
 }

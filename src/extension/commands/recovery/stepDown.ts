@@ -1,6 +1,7 @@
 import { BackupError } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/ask';
 import { checkedNames, readToken } from '../options/backupOptions';
@@ -29,7 +30,7 @@ export function stepDown(
       const consumer = optionalText(raw, 'consumer');
       checkedNames(raw, 'stream');
       if (consumer !== undefined && stream === undefined)
-        throw invalidOption('stream', 'is missing: it has the consumer');
+        throw invalidOption('stream', t('is missing: it has the consumer'));
       const preferred = optionalText(raw, 'peer');
       const permit =
         stream === undefined
@@ -43,26 +44,28 @@ export function stepDown(
       return await peers.stepDown(permit, request, readToken(options));
     },
     prompt: async (selection) => {
-      const context = await ui.contexts.contextToUse(onlyContext(selection), 'Move a leader of which context?');
+      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Move a leader of which context?'));
       if (context === undefined) return;
       const [stream, ...others] = selection.contexts[0]?.streams ?? [];
-      if (others.length > 0) throw new BackupError('invalidOption', 'Select one stream: each has a leader of its own.');
+      if (others.length > 0)
+        throw new BackupError('invalidOption', t('Select one stream: each has a leader of its own.'));
       const { consumer } = selection;
       const of = stream === undefined ? await ui.systems.find(context) : context;
       if (of === undefined) return;
       ui.writes.assertWritable(of);
-      const led = consumer ?? stream ?? 'the meta group';
-      const group = `${led} of ${context}`;
-      const detail =
-        'Another server is elected. While that lasts, mostly less than a second, nothing is taken or delivered.';
-      if (!(await confirm(`Move the leader of ${group}?`, detail, 'Move Leader'))) return;
-      const permit = await ui.writes.permit(of, `Move the leader of ${led}`);
+      const led = consumer ?? stream ?? t('the meta group');
+      const group = t('{0} of {1}', led, context);
+      const detail = t(
+        'Another server is elected. While that lasts, mostly less than a second, nothing is taken or delivered.',
+      );
+      if (!(await confirm(t('Move the leader of {0}?', group), detail, t('Move Leader')))) return;
+      const permit = await ui.writes.permit(of, t('Move the leader of {0}', led));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
       const { from, to } = await peers.stepDown(permit, request);
-      if (to === undefined) ui.notifier.warn(`${from} gave up leading ${group}. No other server leads it yet.`);
-      else if (to === from) ui.notifier.info(`${from} was elected again to lead ${group}.`);
-      else ui.notifier.info(`${to} leads ${group} now, instead of ${from}.`);
+      if (to === undefined) ui.notifier.warn(t('{0} gave up leading {1}. No other server leads it yet.', from, group));
+      else if (to === from) ui.notifier.info(t('{0} was elected again to lead {1}.', from, group));
+      else ui.notifier.info(t('{0} leads {1} now, instead of {2}.', to, group, from));
     },
   };
 }

@@ -1,6 +1,7 @@
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { Settings } from '../../services/settings';
 import { askSteps } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import { endWayBack } from '../../ui/wayBack';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 
@@ -18,7 +19,7 @@ export class SystemContexts {
   }
 
   async choose(context: string): Promise<string | undefined> {
-    const title = `Which context is of the system account of the servers of ${context}?`;
+    const title = t('Which context is of the system account of the servers of {0}?', context);
     const system = await this.contexts.contextToUse(undefined, title);
     if (system === undefined) return undefined;
     await this.settings.setSystemContext(context, system);
@@ -32,10 +33,10 @@ export class SystemContexts {
     const names = (await this.access.names()).filter((name) => name !== context && name !== system);
     if (names.length === 0) return [];
     let others: string[] = [];
-    const isAnswered = await askSteps('Whose streams are on these servers?', () => [
+    const isAnswered = await askSteps(t('Whose streams are on these servers?'), () => [
       {
         kind: 'tick',
-        prompt: `Contexts beside ${context} that use the same servers: their streams are looked at too`,
+        prompt: t('Contexts beside {0} that use the same servers: their streams are looked at too', context),
         choices: names.map((name) => ({ label: name, value: name })),
         ticked: [],
         apply: (chosen: string[]) => (others = chosen),

@@ -1,7 +1,8 @@
-import { BackupError, formatBytes, inspectSource, joinNames, onNoDisk, type SourceStream } from '../../../engine';
+import { BackupError, formatBytes, inspectSource, onNoDisk, type SourceStream } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/ask';
-import { countOf, phrase } from '../../ui/format';
+import { countOf, joinNames, joinWithAnd, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { Selection } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
@@ -17,33 +18,50 @@ export interface RestoreSource {
   passing?: true;
 }
 
+/** The questions, by what the streams are chosen for. */
+const questions = {
+  restore: {
+    whichBackup: (streams: string) => t('Restore {0} from which backup?', streams),
+    whichStreams: (backup: string) => t('Restore from {0}', backup),
+  },
+  extract: {
+    whichBackup: (streams: string) => t('Extract {0} from which backup?', streams),
+    whichStreams: (backup: string) => t('Extract from {0}', backup),
+  },
+  export: {
+    whichBackup: (streams: string) => t('Export {0} from which backup?', streams),
+    whichStreams: (backup: string) => t('Export from {0}', backup),
+  },
+};
+
+type Purpose = keyof typeof questions;
+
 /**
  * What is to be restored, and from where: as it is selected, else as a person answers. Undefined where they gave up.
  *
- * @param verb what the questions call it
  * @throws BackupError `invalidOption` where a stream is selected in several backups; `fileAccess` where one is gone;
  *   `notABackup` where it has configuration only; `streamNotFound` where it has not the streams of a context that are selected
  */
 export async function chooseRestoreSources(
   { sources, contexts }: Selection,
   sets: BackupSets,
-  verb = 'Restore',
+  purpose: Purpose = 'restore',
 ): Promise<RestoreSource[] | undefined> {
   const [first, ...others] = sources;
   const [into] = contexts;
-  const question = `${verb} ${into?.streams?.join(' and ') ?? 'streams'} from which backup?`;
+  const question = questions[purpose].whichBackup(into?.streams ? joinWithAnd(into.streams) : t('streams'));
   const source = first?.source ?? (await chooseBackup(sets, question, 'data', into?.context));
   if (source === undefined) return undefined;
   if (others.length > 0) return withoutDoubles(await Promise.all(sources.map(readSelected)));
   const name = await nameOfSource(source);
   const { streams, problem } = await inspectSource(source);
   if (streams.length === 0) {
-    const text = `There are no messages in ${name}: restore its configuration, or choose another backup.`;
+    const text = t('There are no messages in {0}: restore its configuration, or choose another backup.', name);
     throw problem ?? new BackupError('notABackup', text);
   }
   const selected = first === undefined ? into?.streams : first.streams?.map((stream) => stream.name);
   if (first === undefined) assertHeld(selected ?? [], streams, name);
-  const chosen = selected ?? (await chooseStreams(name, streams, verb));
+  const chosen = selected ?? (await chooseStreams(name, streams, purpose));
   return chosen && [{ source, name, streams: chosen }];
 }
 
@@ -55,9 +73,9 @@ export async function chooseRestoreSources(
 export async function chooseExtractSources(
   selection: Selection,
   sets: BackupSets,
-  verb: string,
+  purpose: Purpose,
 ): Promise<RestoreSource[] | undefined> {
-  const chosen = await chooseRestoreSources(selection, sets, verb);
+  const chosen = await chooseRestoreSources(selection, sets, purpose);
   if (chosen === undefined) return undefined;
   const wanted = await Promise.all(
     chosen.map(async ({ source, streams }) =>
@@ -67,7 +85,7 @@ export async function chooseExtractSources(
   const [first, ...others] = wanted.flat();
   if (first === undefined || [first, ...others].some(({ manifestEntry }) => manifestEntry?.format !== 'v2'))
     return chosen;
-  throw new BackupError('notSupported', `Stream ${first.name}: ${onNoDisk}`);
+  throw new BackupError('notSupported', t('Stream {0}: {1}', first.name, onNoDisk));
 }
 
 /** Whoever wants a stream back is not given another one. */
@@ -75,7 +93,7 @@ function assertHeld(wanted: readonly string[], streams: readonly SourceStream[],
   const held = new Set(streams.map(({ name }) => name));
   const missing = wanted.filter((name) => !held.has(name));
   if (missing.length === 0) return;
-  const text = `There is no data of ${joinNames(missing)} in ${backup}. Choose another backup.`;
+  const text = t('There is no data of {0} in {1}. Choose another backup.', joinNames(missing), backup);
   throw new BackupError('streamNotFound', text);
 }
 
@@ -93,7 +111,7 @@ function withoutDoubles(chosen: RestoreSource[]): RestoreSource[] {
     for (const stream of streams) {
       const other = found.get(stream);
       if (other !== undefined) {
-        const text = `${stream} is selected in ${other} and in ${name}. Select it in the one that is meant.`;
+        const text = t('{0} is selected in {1} and in {2}. Select it in the one that is meant.', stream, other, name);
         throw new BackupError('invalidOption', text);
       }
       found.set(stream, name);
@@ -106,7 +124,7 @@ function withoutDoubles(chosen: RestoreSource[]): RestoreSource[] {
 async function chooseStreams(
   from: string,
   streams: readonly SourceStream[],
-  verb: string,
+  purpose: Purpose,
 ): Promise<string[] | undefined> {
   const names = streams.map((stream) => stream.name);
   if (names.length <= 1) return names;
@@ -116,12 +134,12 @@ async function chooseStreams(
     value: stream.name,
   }));
   const whole = streams.filter(({ problem }) => problem === undefined).map(({ name }) => name);
-  const picked = await pickMany(`${verb} from ${from}`, 'Which streams?', choices, whole);
+  const picked = await pickMany(questions[purpose].whichStreams(from), t('Which streams?'), choices, whole);
   return picked && [...new Set(picked)];
 }
 
 /** As the stream was, where a manifest tells; the size of an archive says little about it. */
 function describeHeld({ manifestEntry, archiveBytes }: SourceStream): string {
-  if (manifestEntry === undefined) return `archive of ${formatBytes(archiveBytes)}`;
+  if (manifestEntry === undefined) return t('archive of {0}', formatBytes(archiveBytes));
   return phrase(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));
 }

@@ -2,6 +2,7 @@ import { commands } from 'vscode';
 import { commandId } from '../../ids';
 import { pickOne, type Choice } from '../../ui/ask';
 import { countOf, nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RestoreSource } from './chooseSources';
@@ -54,7 +55,7 @@ export class ExistingStreams {
     if (existing.length === 0) return { ...from, missing, existing, then: 'leave' };
     const isLost = existing.every((name) => listed.unanswered.includes(name));
     const answer = await pickOne(
-      `Restore from ${title}`,
+      t('Restore from {0}', title),
       isLost ? lostQuestion(context, existing) : questionOf(context, existing),
       isLost ? lostChoices(existing) : choicesOf(from, existing, missing),
     );
@@ -72,26 +73,29 @@ export class ExistingStreams {
 }
 
 function questionOf(context: string, existing: readonly string[]): string {
-  const [first, ...others] = existing;
-  const verb = others.length === 0 ? 'exists' : 'exist';
-  return `${others.length === 0 ? first : `${first} and ${countOf(others.length, 'other')}`} already ${verb} in ${context}`;
+  const [first = '', ...others] = existing;
+  return others.length === 0
+    ? t('{0} already exists in {1}', first, context)
+    : t('{0} and {1} already exist in {2}', first, countOf(others.length, 'other'), context);
 }
 
 function lostQuestion(context: string, lost: readonly string[]): string {
-  return `No server of ${context} that holds ${nameOrCount(lost)} answers`;
+  return t('No server of {0} that holds {1} answers', context, nameOrCount(lost));
 }
 
 function lostChoices(lost: readonly string[]): Choice<Answer>[] {
-  const [it, its] = lost.length === 1 ? ['it', 'its'] : ['them', 'their'];
+  const isOne = lost.length === 1;
   return [
     {
-      label: `Give ${it} up, and restore the backup…`,
-      detail: `If the data of ${its} servers is lost. If not, start these servers instead.`,
+      label: isOne ? t('Give it up, and restore the backup…') : t('Give them up, and restore the backup…'),
+      detail: isOne
+        ? t('If the data of its servers is lost. If not, start these servers instead.')
+        : t('If the data of their servers is lost. If not, start these servers instead.'),
       value: 'replace',
     },
     {
-      label: `Leave ${it} as ${lost.length === 1 ? 'it is' : 'they are'}`,
-      detail: 'Servers that come back bring their streams with them.',
+      label: isOne ? t('Leave it as it is') : t('Leave them as they are'),
+      detail: t('Servers that come back bring their streams with them.'),
       value: 'leave',
     },
   ];
@@ -105,28 +109,31 @@ function choicesOf(
   missing: readonly string[],
 ): Choice<Answer>[] {
   const leave: Choice<Answer> = {
-    label: existing.length === 1 ? 'Leave it as it is' : 'Leave them as they are',
-    detail: `Only what is missing is restored: ${countOf(missing.length, 'stream')}.`,
+    label: existing.length === 1 ? t('Leave it as it is') : t('Leave them as they are'),
+    detail: t('Only what is missing is restored: {0}.', countOf(missing.length, 'stream')),
     value: 'leave',
   };
   const update: Choice<Answer> = {
-    label: 'Update the configuration only',
-    detail: 'A plan shows what would change. Messages stay as they are.',
+    label: t('Update the configuration only'),
+    detail: t('A plan shows what would change. Messages stay as they are.'),
     value: 'update',
   };
   const replace: Choice<Answer> = {
-    label: existing.length === 1 ? 'Replace it…' : 'Replace them…',
-    detail: `Backed up and verified first, then deleted and restored. If that fails, ${existing.length === 1 ? 'it is' : 'they are'} put back.`,
+    label: existing.length === 1 ? t('Replace it…') : t('Replace them…'),
+    detail:
+      existing.length === 1
+        ? t('Backed up and verified first, then deleted and restored. If that fails, it is put back.')
+        : t('Backed up and verified first, then deleted and restored. If that fails, they are put back.'),
     value: 'replace',
   };
   const beside: Choice<Answer> = {
-    label: 'Restore it beside, under another name…',
-    detail: 'To look at what was. The one that is there stays as it is.',
+    label: t('Restore it beside, under another name…'),
+    detail: t('To look at what was. The one that is there stays as it is.'),
     value: 'beside',
   };
   const compare: Choice<Answer> = {
-    label: 'Compare with live first',
-    detail: 'Shows how the configuration differs. Nothing is restored.',
+    label: t('Compare with live first'),
+    detail: t('Shows how the configuration differs. Nothing is restored.'),
     value: 'compare',
   };
   const isOnly = existing.length === 1 && missing.length === 0;

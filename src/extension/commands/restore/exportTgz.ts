@@ -1,6 +1,7 @@
 import type { CancellationToken } from 'vscode';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Extractions } from '../../services/backups/extractions';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { checkedStreams, readToken } from '../options/backupOptions';
@@ -25,13 +26,17 @@ export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: 
       return await extractions.exportTgz(request, readToken(options));
     },
     prompt: async (selection) => {
-      const sources = await chooseExtractSources(selection, sets, 'Export');
+      const sources = await chooseExtractSources(selection, sets, 'export');
       if (sources === undefined) return;
-      const target = await chooseFolder('Where to write the files', 'Export Here');
+      const target = await chooseFolder(t('Where to write the files'), t('Export Here'));
       if (target === undefined) return;
       const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
         extractions.exportTgz({ source, streams, target }, token);
-      await extractInTurn('exportTgz', sources, extract, `written to ${target}`, notifier);
+      const done = {
+        one: (stream: string) => t('{0} is written to {1}.', stream, target),
+        several: (streams: string) => t('{0} are written to {1}.', streams, target),
+      };
+      await extractInTurn('exportTgz', sources, extract, done, notifier);
     },
   };
 }

@@ -3,15 +3,22 @@ import { BackupError, type ExtractedStream } from '../../../engine';
 import type { Verb } from '../../ids';
 import { inTurn } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { RestoreSource } from './chooseSources';
+
+/** Says that it is done: of `ORDERS`, and of `3 streams`. */
+interface DoneText {
+  one(stream: string): string;
+  several(streams: string): string;
+}
 
 /** Has files made of one source after the other. What was done is told, whatever became of the rest. */
 export async function extractInTurn(
   verb: Verb,
   sources: readonly RestoreSource[],
   extract: (source: RestoreSource, token: CancellationToken) => Promise<{ streams: readonly ExtractedStream[] }>,
-  done: string,
+  done: DoneText,
   notifier: Notifier,
 ): Promise<void> {
   const extracted: ExtractedStream[] = [];
@@ -24,21 +31,21 @@ export async function extractInTurn(
   }
 }
 
-/** Says what became of streams whose files were wanted. @param done completes `ORDERS is` */
-function tellExtracted(verb: Verb, streams: readonly ExtractedStream[], done: string, notifier: Notifier): void {
+/** Says what became of streams whose files were wanted. */
+function tellExtracted(verb: Verb, streams: readonly ExtractedStream[], done: DoneText, notifier: Notifier): void {
   const failed = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error !== undefined ? [error] : []));
   const extracted = streams.filter(({ outcome }) => outcome === 'extracted');
   const [first] = extracted;
   const warnings = extracted.flatMap(({ name, warnings: notes }) => notes.map((note) => `${name}: ${note}`));
   if (first !== undefined) {
-    const what = extracted.length === 1 ? `${first.name} is` : `${countOf(extracted.length, 'stream')} are`;
+    const text = extracted.length === 1 ? done.one(first.name) : done.several(countOf(extracted.length, 'stream'));
     const [note, ...more] = warnings;
-    const others = more.length === 0 ? '' : ` And ${countOf(more.length, 'more note')} in the log.`;
-    if (note === undefined) notifier.info(`${what} ${done}.`, notifier.showLog());
-    else notifier.warn(`${what} ${done}. ${note}${others}`, notifier.showLog());
+    const others = more.length === 0 ? '' : ` ${t('And {0} in the log.', countOf(more.length, 'more note'))}`;
+    if (note === undefined) notifier.info(text, notifier.showLog());
+    else notifier.warn(`${text} ${note}${others}`, notifier.showLog());
   }
   const [error] = failed;
   if (error === undefined) return;
-  const more = failed.length > 1 ? ` And ${countOf(failed.length - 1, 'more stream')} failed.` : '';
+  const more = failed.length > 1 ? ` ${t('And {0} failed.', countOf(failed.length - 1, 'more stream'))}` : '';
   notifier.error(verb, new BackupError(error.code, `${error.message}${more}`));
 }

@@ -3,6 +3,7 @@ import { findStore, stoppedWord, whoUses, type ServerStore } from '../../../engi
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Extractions } from '../../services/backups/extractions';
 import { askSteps, pickOne } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { typedName } from '../../ui/typedName';
 import { chooseFolder } from '../backup/chooseBackup';
@@ -15,7 +16,7 @@ import { chooseExtractSources, type RestoreSource } from './chooseSources';
 import { extractInTurn } from './extractInTurn';
 
 const known = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
-const title = 'Extract into a Stopped Server';
+const title = t('Extract into a Stopped Server');
 
 /** Lays streams of a backup into the data directory of a stopped server. */
 export function extractToStore(
@@ -52,16 +53,19 @@ async function promptFor(
   sets: BackupSets,
   notifier: Notifier,
 ): Promise<void> {
-  const sources = await chooseExtractSources(selection, sets, 'Extract');
+  const sources = await chooseExtractSources(selection, sets, 'extract');
   if (sources === undefined) return;
-  const storeDirectory = await chooseFolder('The data directory (store_dir) of the stopped server', 'Lay Here');
+  const storeDirectory = await chooseFolder(t('The data directory (store_dir) of the stopped server'), t('Lay Here'));
   if (storeDirectory === undefined) return;
   const store = await findStore(storeDirectory);
   const account = await chooseAccount(store);
   if (account === undefined || !(await isStopped(store))) return;
   const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
     extractions.extractToStore({ source, streams, storeDirectory, account, confirm: stoppedWord }, token);
-  const done = `laid into ${store.path}; start the server to use it`;
+  const done = {
+    one: (stream: string) => t('{0} is laid into {1}; start the server to use it.', stream, store.path),
+    several: (streams: string) => t('{0} are laid into {1}; start the server to use it.', streams, store.path),
+  };
   await extractInTurn('extractToStore', sources, extract, done, notifier);
 }
 
@@ -70,12 +74,13 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
   if (accounts.length === 1) return accounts[0];
   if (accounts.length > 1) {
     const choices = accounts.map((name) => ({ label: name, value: name }));
-    return await pickOne(title, 'Into which account?', choices);
+    return await pickOne(title, t('Into which account?'), choices);
   }
   let account: string | undefined;
-  const prompt =
-    'The account: $G where the server has none, else its name in the configuration, or its public key (A…) from an operator';
-  const validate = (text: string) => (text === '' ? 'Type the account.' : undefined);
+  const prompt = t(
+    'The account: $G where the server has none, else its name in the configuration, or its public key (A…) from an operator',
+  );
+  const validate = (text: string) => (text === '' ? t('Type the account.') : undefined);
   await askSteps(title, () => [
     { kind: 'text', prompt, value: '$G', validate, apply: (text: string) => (account = text) },
   ]);
@@ -86,6 +91,6 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
 async function isStopped({ path }: ServerStore): Promise<boolean> {
   const { openBy, doubt } = await whoUses(path);
   if (doubt === undefined || openBy.length > 0) return true;
-  const prompt = `${doubt} Make sure that no server runs on ${path}, then type "${stoppedWord}".`;
+  const prompt = t('{0} Make sure that no server runs on {1}, then type "{2}".', doubt, path, stoppedWord);
   return await askSteps(title, () => [typedName(stoppedWord, prompt)]);
 }

@@ -1,5 +1,6 @@
 import { formatBytes, visible, type PlannedStream } from '../../../engine';
 import { countOf, nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /** What is restored of one backup. */
 export interface RestorePart {
@@ -24,27 +25,35 @@ export function restoreQuestion(context: string, parts: readonly RestorePart[]):
   const restorable = parts.flatMap(({ streams }) =>
     streams.filter(({ action }) => action === 'restore' || action === 'replace'),
   );
-  if (restorable.length === 0) return { text: `Nothing can be restored into ${context}.`, detail, restorable: false };
+  if (restorable.length === 0)
+    return { text: t('Nothing can be restored into {0}.', context), detail, restorable: false };
   const what = nameOrCount(restorable.map(nameOf));
   const messages = restorable.reduce((sum, { expected }) => sum + expected.messages, 0);
   const bytes = restorable.reduce((sum, { expected }) => sum + expected.bytes, 0);
-  const verified = parts.length === 1 ? 'The backup is verified.' : 'The backups are verified.';
-  const text = `Restore ${what} into ${context}? ${countOf(messages, 'message')}, ${formatBytes(bytes)}. ${verified}`;
+  const verified = parts.length === 1 ? t('The backup is verified.') : t('The backups are verified.');
+  const text = t(
+    'Restore {0} into {1}? {2}, {3}. {4}',
+    what,
+    context,
+    countOf(messages, 'message'),
+    formatBytes(bytes),
+    verified,
+  );
   return { text, detail, restorable: true };
 }
 
 function describePart({ from, streams }: RestorePart, most: number): string {
-  const more = streams.length > most ? [`… and ${streams.length - most} more`] : [];
+  const more = streams.length > most ? [t('… and {0} more', streams.length - most)] : [];
   // What a person has to know must not be among those that are only counted.
   const worthReading = (stream: PlannedStream) => stream.action === 'refused' || stream.warnings.length > 0;
   const sorted = [...streams.filter(worthReading), ...streams.filter((stream) => !worthReading(stream))];
   const shown = more.length > 0 ? sorted : streams;
-  return [`From ${from}:`, ...shown.slice(0, most).map(describePlanned), ...more].map(visible).join('\n');
+  return [t('From {0}:', from), ...shown.slice(0, most).map(describePlanned), ...more].map(visible).join('\n');
 }
 
 /** `ORDERS`, or `ORDERS as COPY` where it gets another name. */
 function nameOf({ name, renamedFrom }: PlannedStream): string {
-  return renamedFrom === undefined ? name : `${renamedFrom} as ${name}`;
+  return renamedFrom === undefined ? name : t('{0} as {1}', renamedFrom, name);
 }
 
 /** One line of the plan: `✓ ORDERS: 500 messages, 143 KiB`, with what to know or why not. */
@@ -56,11 +65,11 @@ function describePlanned(planned: PlannedStream): string {
     case 'restore':
       return warnings.length === 0 ? `✓ ${name}: ${figures}` : `✓ ${name}: ${figures}. ${warnings.join(' ')}`;
     case 'replace':
-      return `✓ ${name}: ${figures}, instead of the one that is there. ${warnings.join(' ')}`;
+      return t('✓ {0}: {1}, instead of the one that is there. {2}', name, figures, warnings.join(' '));
     case 'update':
-      return [`✓ ${name}: exists, its configuration is updated`, ...warnings].join('. ');
+      return [t('✓ {0}: exists, its configuration is updated', name), ...warnings].join('. ');
     case 'skip':
-      return `– ${name}: exists, is left as it is`;
+      return t('– {0}: exists, is left as it is', name);
     case 'refused':
       return `✗ ${error?.message ?? name}`;
   }

@@ -13,6 +13,7 @@ import type { Draft, Drafts } from '../../services/documents/drafts';
 import { openDiffs } from '../../services/documents/openDiffs';
 import { backupUri } from '../../services/documents/uris';
 import { askSteps, pickOne, type Choice, type Step } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { commands } from 'vscode';
 import { commandId } from '../../ids';
@@ -58,7 +59,7 @@ export class RestoreChanges {
   async ask(restore: ChangeableRestore): Promise<RestoreChange | undefined> {
     const [only, ...others] = restore.streams;
     const single = only !== undefined && others.length === 0 ? only : undefined;
-    const what = await pickOne<What>(`Restore into ${restore.context}`, 'What is to be changed?', [
+    const what = await pickOne<What>(t('Restore into {0}', restore.context), t('What is to be changed?'), [
       ...(single === undefined ? [] : [nameChoice]),
       placementChoice,
       ...(single === undefined || restore.choices.some(({ passing }) => passing) ? [] : [configurationChoice]),
@@ -86,7 +87,7 @@ export class RestoreChanges {
     const steps = (): Step[] => [
       {
         kind: 'text',
-        prompt: `The name that ${visible(config.name)} gets in ${context}`,
+        prompt: t('The name that {0} gets in {1}', visible(config.name), context),
         value: name,
         validate: (text) => nameProblem(text, taken),
         apply: (text) => (name = text),
@@ -98,7 +99,7 @@ export class RestoreChanges {
       other = chosen === undefined;
       wanted = chosen;
     }
-    if (!(await askSteps(`Restore ${visible(config.name)} under another name`, steps))) return undefined;
+    if (!(await askSteps(t('Restore {0} under another name', visible(config.name)), steps))) return undefined;
     const isSame = wanted === undefined || wanted === subjects;
     const changed = isSame ? {} : { subjects: wanted };
     const { overrides } = change;
@@ -114,16 +115,16 @@ export class RestoreChanges {
     const before = [...new Set(backedUp.map((config) => config.num_replicas ?? 1))].sort().join(', ');
     const replicas: Step = {
       kind: 'pick',
-      prompt: `How many replicas? In the backup: ${before}.`,
+      prompt: t('How many replicas? In the backup: {0}.', before),
       choices: [1, 2, 3, 4, 5].map((value) => ({ label: String(value), detail: survives(value), value })),
       active: overrides.replicas ?? backedUp[0]?.num_replicas ?? 1,
       apply: (value: number) => (overrides.replicas = value),
     };
     const cluster: Step = {
       kind: 'pick',
-      prompt: 'In which cluster?',
+      prompt: t('In which cluster?'),
       choices: [
-        { label: 'Any', detail: 'The servers choose, by the tags that come next.', value: '' },
+        { label: t('Any'), detail: t('The servers choose, by the tags that come next.'), value: '' },
         ...clusters.map((name) => ({ label: name, value: name })),
       ],
       active: overrides.cluster ?? '',
@@ -131,13 +132,15 @@ export class RestoreChanges {
     };
     const tagged: Step = {
       kind: 'tick',
-      prompt: 'Only on servers with all of these tags? None is an answer too.',
+      prompt: t('Only on servers with all of these tags? None is an answer too.'),
       choices: tags.map((tag) => ({ label: tag, value: tag })),
       ticked: overrides.tags ?? backedUp[0]?.placement?.tags ?? [],
       apply: (values: string[]) => (overrides.tags = values),
     };
     const steps = [replicas, ...(clusters.length > 1 ? [cluster] : []), ...(tags.length > 0 ? [tagged] : [])];
-    return (await askSteps(`Replicas and placement in ${context}`, () => steps)) ? { ...change, overrides } : undefined;
+    return (await askSteps(t('Replicas and placement in {0}', context), () => steps))
+      ? { ...change, overrides }
+      : undefined;
   }
 
   /** Opens the configuration beside that of the backup; what is written there is planned by a click. */
@@ -149,20 +152,23 @@ export class RestoreChanges {
     const { name } = backedUp;
     const draft: Draft = {
       kind: 'restore',
-      name: `Restore ${visible(name)} into ${context}`,
-      title: `Plan the Restore of ${visible(name)} into ${context}`,
+      name: t('Restore {0} into {1}', visible(name), context),
+      title: t('Plan the Restore of {0} into {1}', visible(name), context),
       request: { context, choices, change, backedUp } satisfies EditedRestore as unknown as JsonObject,
     };
     await this.drafts.begin(canonicalStreamConfig(config), draft, async (right) => {
-      const left = backupUri({ source, stream: name }, 'backup');
+      const left = backupUri({ source, stream: name }, t('backup'));
       await openDiffs([{ name: visible(name), left, right }], {
-        left: 'backup',
-        right: `to be restored into ${context}`,
+        left: t('backup'),
+        right: t('to be restored into {0}', context),
       });
       const run = () => commands.executeCommand(commandId('planChange'), right);
       this.notifier.info(
-        `Change what ${visible(name)} is restored with, on the right, and save it to see the plan. Nothing is sent before.`,
-        { title: 'Plan the Restore', run },
+        t(
+          'Change what {0} is restored with, on the right, and save it to see the plan. Nothing is sent before.',
+          visible(name),
+        ),
+        { title: t('Plan the Restore'), run },
       );
     });
   }
@@ -185,20 +191,20 @@ export function planEditedRestore(
 }
 
 const nameChoice: Choice<What> = {
-  label: 'The name…',
-  detail: 'Also beside the stream itself, to look at what was.',
+  label: t('The name…'),
+  detail: t('Also beside the stream itself, to look at what was.'),
   value: 'name',
 };
 
 const placementChoice: Choice<What> = {
-  label: 'Replicas and placement…',
-  detail: 'How many copies there are, and on which servers.',
+  label: t('Replicas and placement…'),
+  detail: t('How many copies there are, and on which servers.'),
   value: 'placement',
 };
 
 const configurationChoice: Choice<What> = {
-  label: 'The configuration, in an editor…',
-  detail: 'Limits, subjects and all else, beside those of the backup.',
+  label: t('The configuration, in an editor…'),
+  detail: t('Limits, subjects and all else, beside those of the backup.'),
   value: 'configuration',
 };
 
@@ -210,11 +216,11 @@ function subjectsStep(
 ): Step {
   const before = subjects.map((subject) => `${name}.${subject}`);
   const choices: Choice<string[] | undefined>[] = [
-    { label: 'The same', description: subjects.join(', '), value: subjects },
-    { label: 'With the new name in front', description: before.join(', '), value: before },
-    { label: 'Others…', value: undefined },
+    { label: t('The same'), description: subjects.join(', '), value: subjects },
+    { label: t('With the new name in front'), description: before.join(', '), value: before },
+    { label: t('Others…'), value: undefined },
   ];
-  const prompt = 'On which subjects does it get new messages? Those it has keep theirs.';
+  const prompt = t('On which subjects does it get new messages? Those it has keep theirs.');
   return { kind: 'pick', prompt, choices, active: isTaken ? before : subjects, apply };
 }
 
@@ -222,22 +228,22 @@ function subjectsStep(
 export function otherSubjectsStep(
   subjects: readonly string[],
   apply: (subjects: string[]) => void,
-  prompt = 'Subjects, with commas between them',
+  prompt = t('Subjects, with commas between them'),
 ): Step {
   const texts = (text: string) => text.split(/[\s,]+/).filter((subject) => subject !== '');
   return {
     kind: 'text',
     prompt,
     value: subjects.join(', '),
-    validate: (text) => (texts(text).length === 0 ? 'Name at least one subject.' : undefined),
+    validate: (text) => (texts(text).length === 0 ? t('Name at least one subject.') : undefined),
     apply: (text) => apply(texts(text)),
   };
 }
 
 function nameProblem(name: string, taken: ReadonlySet<string>): string | undefined {
   const problem = entityNameProblem(name);
-  if (problem !== undefined) return `No stream can be called so, because it ${problem}.`;
-  return taken.has(name) ? `There is a stream ${name} already.` : undefined;
+  if (problem !== undefined) return t('No stream can be called so, because it {0}.', problem);
+  return taken.has(name) ? t('There is a stream {0} already.', name) : undefined;
 }
 
 function freeName(name: string, taken: ReadonlySet<string>): string {
@@ -268,6 +274,6 @@ function tagsOf(configs: readonly StreamConfig[]): string[] {
 
 function survives(replicas: number): string {
   const lost = replicas - (Math.floor(replicas / 2) + 1);
-  if (lost === 0) return 'Not there while one of its servers is away.';
-  return `Goes on without ${lost === 1 ? 'one' : lost} of its servers.`;
+  if (lost === 0) return t('Not there while one of its servers is away.');
+  return lost === 1 ? t('Goes on without one of its servers.') : t('Goes on without {0} of its servers.', lost);
 }

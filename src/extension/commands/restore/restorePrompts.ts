@@ -2,7 +2,6 @@ import { workspace } from 'vscode';
 import {
   describeKnownServer,
   inspectSource,
-  joinNames,
   knownSource,
   visible,
   type PlannedStream,
@@ -15,7 +14,8 @@ import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
 import { askSteps } from '../../ui/ask';
 import { showModal } from '../../ui/dialogs';
-import { countOf } from '../../ui/format';
+import { countOf, joinNames, joinWithAnd } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { typedNames } from '../../ui/typedName';
 import { withWayBack } from '../../ui/wayBack';
@@ -48,10 +48,10 @@ export class RestorePrompts {
     const sources = await chooseRestoreSources(selection, this.sets);
     const [first] = sources ?? [];
     if (sources === undefined || first === undefined) return;
-    const title = `Restore from ${sources.map(({ name }) => name).join(' and ')}`;
+    const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
     // What a manifest says was chosen by others, where the workspace is not trusted.
     const likely = workspace.isTrusted ? (await knownSource(first.source)).set?.context : undefined;
-    const context = await this.contexts.contextToUse(selected, title, 'Into which context?', likely);
+    const context = await this.contexts.contextToUse(selected, title, t('Into which context?'), likely);
     if (context === undefined) return;
     await this.restoreInto(context, sources);
   }
@@ -127,7 +127,7 @@ export class RestorePrompts {
       return wanted === undefined ? undefined : await this.restoreFrom(context, choices, wanted);
     }
     if (answer === undefined) return undefined;
-    const permit = await this.writes.permit(context, 'Restore streams');
+    const permit = await this.writes.permit(context, t('Restore streams'));
     if (permit === undefined) return undefined;
     const plan = { ...first.plan, streams: parts.flatMap(({ streams }) => streams) };
     if (!(await confirmReplaced(context, plan.streams))) return undefined;
@@ -168,12 +168,12 @@ export class RestorePrompts {
       ...restored.filter((stream) => stream.compared === 'notCompared'),
     ];
     const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
-    const show = page === undefined ? [] : [{ title: 'Show Result', run: async () => this.pages.show(await page) }];
+    const show = page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result);
     if (trouble.length === 0) this.notifier.info(summary, ...show, this.notifier.showLog());
     else this.notifier.warn(summary, ...show, this.notifier.showLog());
     // What came of the restore is said by now, whether or not there is a page of it.
-    await page?.catch((error: unknown) => this.notifier.error('showing the result of a restore', error));
+    await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
   }
 }
 
@@ -184,9 +184,9 @@ async function decide(
   { server, caution }: RestorePlan,
 ): Promise<'restore' | 'change' | undefined> {
   const { text, detail: from, restorable } = restoreQuestion(context, parts);
-  const into = `Into ${visible(describeKnownServer(server))}.`;
+  const into = t('Into {0}.', visible(describeKnownServer(server)));
   const detail = [from, caution === undefined ? into : `${into} ${caution}`].join('\n\n');
-  const [restoreIt, change] = ['Restore', 'Change…'];
+  const [restoreIt, change] = [t('Restore'), t('Change…')];
   // Of what cannot be read nothing can be changed either.
   const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
   const buttons = [...(restorable ? [restoreIt] : []), ...(isChangeable ? [change] : [])];
@@ -197,7 +197,7 @@ async function decide(
 /** Has a person type the names of the streams that are deleted on the way, or their number. @returns whether they did */
 async function confirmReplaced(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
   const replaced = streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
-  const promptOf = (name: string) => `${visible(name)} is replaced. Type its name to confirm.`;
-  const steps = typedNames(replaced, promptOf, `${countOf(replaced.length, 'stream')} are replaced.`);
-  return steps.length === 0 || (await askSteps(`Replace streams of ${context}`, () => steps));
+  const promptOf = (name: string) => t('{0} is replaced. Type its name to confirm.', visible(name));
+  const steps = typedNames(replaced, promptOf, t('{0} are replaced.', countOf(replaced.length, 'stream')));
+  return steps.length === 0 || (await askSteps(t('Replace streams of {0}', context), () => steps));
 }

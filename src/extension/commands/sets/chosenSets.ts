@@ -1,6 +1,8 @@
 import { basename } from 'node:path';
-import { BackupError, joinNames, visible } from '../../../engine';
+import { BackupError, visible } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
+import { joinNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { Selection } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
@@ -19,12 +21,16 @@ export async function chosenSets(
   const part = sources.find(({ streams }) => streams !== undefined);
   if (part?.streams !== undefined) {
     const names = joinNames(part.streams.map(({ name }) => visible(name)));
-    const text = `${names} is a part of ${await nameOfSource(part.source)}, which stays whole. Select the backup itself.`;
+    const text = t(
+      '{0} is a part of {1}, which stays whole. Select the backup itself.',
+      names,
+      await nameOfSource(part.source),
+    );
     throw new BackupError('invalidOption', text);
   }
   if (sources.length > 0) return sources.map(({ source }) => source);
   const [other] = paths;
-  if (other !== undefined) throw new BackupError('invalidOption', `${other} is no backup set. Select a backup.`);
+  if (other !== undefined) throw new BackupError('invalidOption', t('{0} is no backup set. Select a backup.', other));
   const chosen = await chooseBackup(sets, question, 'set');
   return chosen === undefined ? undefined : [chosen];
 }

@@ -4,6 +4,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { inTurn } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readToken } from '../options/backupOptions';
@@ -24,9 +25,9 @@ export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifi
       return await keeper.copy(source, target, await nameOfSource(source), readToken(options));
     },
     prompt: async (selection) => {
-      const chosen = await chosenSets(selection, sets, 'Copy which backup?');
+      const chosen = await chosenSets(selection, sets, t('Copy which backup?'));
       if (chosen === undefined) return;
-      const target = await chooseFolder('Where to copy to', 'Copy Here');
+      const target = await chooseFolder(t('Where to copy to'), t('Copy Here'));
       if (target === undefined) return;
       const copies: CopyBackupResult[] = [];
       try {
@@ -49,6 +50,6 @@ function tell(copies: readonly CopyBackupResult[], target: string, sets: BackupS
     await sets.keep(first.directory);
     sets.show(first.directory);
   };
-  const text = `Copied ${countOf(copies.length, 'backup')} to ${where} and proved every file there: ${bytes}.`;
-  notifier.info(text, { title: 'Show in Backups', run: open });
+  const text = t('Copied {0} to {1} and proved every file there: {2}.', countOf(copies.length, 'backup'), where, bytes);
+  notifier.info(text, { title: t('Show in Backups'), run: open });
 }

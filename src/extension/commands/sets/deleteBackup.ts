@@ -1,17 +1,10 @@
 import { basename, resolve } from 'node:path';
-import {
-  BackupError,
-  formatBytes,
-  fromPlainError,
-  joinNames,
-  visible,
-  type RemovedSet,
-  type SetAtStake,
-} from '../../../engine';
+import { BackupError, formatBytes, fromPlainError, visible, type RemovedSet, type SetAtStake } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { confirm } from '../../ui/ask';
-import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { countOf, describeAge, describeTime, joinNames, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { withWaiting } from '../../ui/progress';
 import { removePartials } from '../backup/rowCommands';
 import type { Command } from '../options/command';
@@ -31,25 +24,30 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
       refuseOthers(options, ['source', 'confirm', 'forGood']);
       const raw = rawOptions(options);
       const sources = optionalTexts(raw, 'source');
-      if (sources === undefined) throw invalidOption('source', 'is missing');
+      if (sources === undefined) throw invalidOption('source', t('is missing'));
       const directories = sources.map((source) => resolve(absolutePath(source)));
       const confirmed = optionalTexts(raw, 'confirm') ?? [];
       const missing = directories.filter((directory) => !isNamed(confirmed, directory));
       if (missing.length > 0) {
         const names = joinNames(missing.map((directory) => `"${basename(directory)}"`));
-        const text = `Deleting backups needs the option "confirm" with the name of each folder. Missing is ${names}.`;
+        const text = t(
+          'Deleting backups needs the option "confirm" with the name of each folder. Missing is {0}.',
+          names,
+        );
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       return await keeper.remove(directories, flag(raw, 'forGood', false));
     },
     prompt: async (selection) => {
       if (await removedPartials(selection, sets)) return;
-      const chosen = await chosenSets(selection, sets, 'Delete which backup?');
+      const chosen = await chosenSets(selection, sets, t('Delete which backup?'));
       if (chosen === undefined) return;
-      const stake = await withWaiting('Looking at what would be gone', keeper.lookAt(chosen));
+      const stake = await withWaiting(t('Looking at what would be gone'), keeper.lookAt(chosen));
       const question =
-        chosen.length === 1 ? `Delete ${await nameOfSource(chosen.join(''))}?` : `Delete ${chosen.length} backups?`;
-      if (!(await confirm(question, describeStake(stake, Date.now()), 'Delete'))) return;
+        chosen.length === 1
+          ? t('Delete {0}?', await nameOfSource(chosen.join('')))
+          : t('Delete {0} backups?', chosen.length);
+      if (!(await confirm(question, describeStake(stake, Date.now()), t('Delete')))) return;
       await removeAsked(keeper, chosen);
     },
   };
@@ -75,39 +73,49 @@ export async function removeAsked(keeper: SetKeeper, directories: readonly strin
   const errors = all.flatMap(({ error }) => error ?? []);
   const [first] = errors;
   if (first === undefined) return all;
-  const more = errors.length > 1 ? ` And ${countOf(errors.length - 1, 'more backup')} could not be deleted.` : '';
+  const more =
+    errors.length > 1 ? ` ${t('And {0} could not be deleted.', countOf(errors.length - 1, 'more backup'))}` : '';
   throw fromPlainError({ ...first, message: `${first.message}${more}` });
 }
 
 async function agreedForGood(directories: readonly string[]): Promise<boolean> {
-  const what = directories.length === 1 ? 'this backup' : `these ${directories.length} backups`;
-  const detail = `There is no trash here that could take ${directories.length === 1 ? 'it' : 'them'}: nothing brings back what is deleted.`;
-  return await confirm(`Delete ${what} for good?`, `${detail}\n\n${firstOf(directories)}`, 'Delete for Good');
+  const question =
+    directories.length === 1
+      ? t('Delete this backup for good?')
+      : t('Delete these {0} backups for good?', directories.length);
+  const detail =
+    directories.length === 1
+      ? t('There is no trash here that could take it: nothing brings back what is deleted.')
+      : t('There is no trash here that could take them: nothing brings back what is deleted.');
+  return await confirm(question, `${detail}\n\n${firstOf(directories)}`, t('Delete for Good'));
 }
 
 /** What a person is told before: each set with its figures, and the streams of which nothing verified is left. */
 export function describeStake(sets: readonly SetAtStake[], now: number): string {
   const lines = sets.slice(0, mostSets).map((set) => describeSet(set, now));
-  const more = sets.length > mostSets ? [`And ${sets.length - mostSets} more.`] : [];
+  const more = sets.length > mostSets ? [t('And {0} more.', sets.length - mostSets)] : [];
   const streams = [...new Set(sets.flatMap(({ lastOf }) => lastOf))].sort().map(visible);
   const rest = streams.length > mostStreams ? [countOf(streams.length - mostStreams, 'more stream')] : [];
   const named = joinNames([...streams.slice(0, mostStreams), ...rest]);
-  const what = sets.length === 1 ? 'This is the last verified backup' : 'Among them is the last verified backup';
-  const last = streams.length === 0 ? [] : ['', `${what} of ${named}.`];
+  const warning =
+    sets.length === 1
+      ? t('This is the last verified backup of {0}.', named)
+      : t('Among them is the last verified backup of {0}.', named);
+  const last = streams.length === 0 ? [] : ['', warning];
   return [...lines, ...more, ...last].join('\n');
 }
 
 function describeSet({ directory, summary, bytes }: SetAtStake, now: number): string {
-  if (summary === undefined) return `${visible(directory)}: damaged, nobody can tell what it holds`;
+  if (summary === undefined) return t('{0}: damaged, nobody can tell what it holds', visible(directory));
   const { context, started, outcomes, messages } = summary;
   const time = Date.parse(started);
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
-  const held = outcomes.backedUp === 0 ? `configuration of ${streams}` : streams;
+  const held = outcomes.backedUp === 0 ? t('configuration of {0}', streams) : streams;
   const figures = phrase(held, outcomes.backedUp === 0 ? '' : countOf(messages, 'message'), formatBytes(bytes));
   return `${visible(context)}, ${describeTime(time)} (${describeAge(time, now)}): ${figures}`;
 }
 
 function firstOf(directories: readonly string[]): string {
-  const more = directories.length > mostSets ? [`And ${directories.length - mostSets} more.`] : [];
+  const more = directories.length > mostSets ? [t('And {0} more.', directories.length - mostSets)] : [];
   return [...directories.slice(0, mostSets).map(visible), ...more].join('\n');
 }

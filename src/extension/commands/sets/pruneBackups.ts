@@ -4,6 +4,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneAsked, SetKeeper } from '../../services/backups/setKeeper';
 import { pickMany, type Choice } from '../../ui/ask';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withWaiting } from '../../ui/progress';
 import { holds } from '../backup/chooseBackup';
@@ -47,17 +48,21 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
     },
     prompt: async (selection) => {
       const where = await placeOf(selection, sets);
-      const title = where.context === undefined ? 'Prune backups' : `Prune the backups of ${where.context}`;
+      const title = where.context === undefined ? t('Prune backups') : t('Prune the backups of {0}', where.context);
       const rule = await askRule(title);
       if (rule === undefined) return;
-      const planned = await withWaiting('Looking through the backups', keeper.plan({ ...where, rule }));
+      const planned = await withWaiting(t('Looking through the backups'), keeper.plan({ ...where, rule }));
       const going = planned.filter(({ action }) => action === 'remove');
       if (going.length === 0) {
-        notifier.info(`Nothing to prune: ${countOf(planned.length, 'backup')}, and all are to stay.`);
+        notifier.info(t('Nothing to prune: {0}, and all are to stay.', countOf(planned.length, 'backup')));
         return;
       }
       const staying = planned.filter(({ action }) => action === 'keep');
-      const question = `What is ticked is deleted, ${going.length} of ${countOf(planned.length, 'backup')}. Untick what is to stay.`;
+      const question = t(
+        'What is ticked is deleted, {0} of {1}. Untick what is to stay.',
+        going.length,
+        countOf(planned.length, 'backup'),
+      );
       const choices = [...going, ...staying].map((set) => choiceOf(set, Date.now()));
       const directories = going.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
@@ -67,7 +72,7 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       const still = new Set(now.map(({ directory }) => directory));
       const wanted = chosen.filter((directory) => still.has(directory));
       const gone = (await removeAsked(keeper, wanted)).length;
-      if (gone > 0) notifier.info(`Deleted ${countOf(gone, 'backup')}. ${planned.length - gone} stay.`);
+      if (gone > 0) notifier.info(t('Deleted {0}. {1} stay.', countOf(gone, 'backup'), planned.length - gone));
     },
   };
 }
@@ -77,14 +82,14 @@ function readNumbers(raw: RawOptions): RetentionRule {
     const value = optionalInteger(raw, name, bounds);
     return value === undefined ? [] : [[name, value] as const];
   });
-  if (given.length === 0) throw invalidOption('keepLast', 'is missing, and so are "daily", "weekly" and "monthly"');
+  if (given.length === 0) throw invalidOption('keepLast', t('is missing, and so are "daily", "weekly" and "monthly"'));
   return Object.fromEntries(given);
 }
 
 /** Those that backups are written to. What the user opened may be the copies that are kept for the worst day. */
 function ownFolders(sets: BackupSets): string[] {
   const own = sets.folders().filter(({ opened }) => !opened);
-  if (own.length === 0) throw invalidOption('folder', 'is missing, and no folder is open');
+  if (own.length === 0) throw invalidOption('folder', t('is missing, and no folder is open'));
   return own.map(({ path }) => path);
 }
 
@@ -104,7 +109,7 @@ function choiceOf({ directory, context, started, bytes, action, why }: PrunedSet
   const stays = action === 'keep';
   return {
     label: describeTime(time),
-    description: phrase(stays ? 'stays' : '', name, context, describeAge(time, now), formatBytes(bytes)),
+    description: phrase(stays ? t('stays') : '', name, context, describeAge(time, now), formatBytes(bytes)),
     detail: why,
     value: directory,
     ...(stays ? { fixed: true } : {}),

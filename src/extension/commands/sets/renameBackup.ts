@@ -3,6 +3,7 @@ import { BackupError, knownSource, setNameProblem } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { askSteps } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
@@ -18,10 +19,10 @@ export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'rena
       return await keeper.rename(resolve(absolutePath(requiredText(raw, 'source'))), requiredText(raw, 'name'));
     },
     prompt: async (selection) => {
-      const chosen = await chosenSets(selection, sets, 'Rename which backup?');
+      const chosen = await chosenSets(selection, sets, t('Rename which backup?'));
       const [path, ...others] = chosen ?? [];
       if (path === undefined) return;
-      if (others.length > 0) throw new BackupError('invalidOption', 'Select one backup to rename.');
+      if (others.length > 0) throw new BackupError('invalidOption', t('Select one backup to rename.'));
       const name = await askName(path);
       if (name === undefined || name === basename(path)) return;
       const { directory } = await keeper.rename(path, name);
@@ -36,12 +37,12 @@ async function askName(path: string): Promise<string | undefined> {
   let name: string | undefined;
   const validate = (text: string) => {
     const problem = text === basename(path) ? undefined : setNameProblem(text, started);
-    return problem === undefined ? undefined : `The name ${problem}.`;
+    return problem === undefined ? undefined : t('The name {0}.', problem);
   };
-  await askSteps(`Rename ${await nameOfSource(path)}`, () => [
+  await askSteps(t('Rename {0}', await nameOfSource(path)), () => [
     {
       kind: 'text',
-      prompt: 'Its name from now on. Its date and all that is in it stay.',
+      prompt: t('Its name from now on. Its date and all that is in it stay.'),
       value: basename(path),
       validate,
       apply: (text) => (name = text),

@@ -1,5 +1,6 @@
 import type { RetentionRule } from '../../../engine';
 import { askSteps, type Choice, type Step } from '../../ui/ask';
+import { t } from '../../ui/l10n';
 
 const kinds = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 
@@ -11,24 +12,27 @@ const words: Readonly<Record<(typeof kinds)[number], string>> = {
   monthly: 'monthly',
 };
 
+// Not translated: a rule is typed in these words.
+const examples = { year: 'last 3, daily 7, weekly 4, monthly 12', week: 'last 3, daily 7' };
+
 const usual: readonly Choice<RetentionRule>[] = [
   {
-    label: 'Daily for a week, weekly for a month, monthly for a year',
-    description: 'last 3, daily 7, weekly 4, monthly 12',
+    label: t('Daily for a week, weekly for a month, monthly for a year'),
+    description: examples.year,
     value: { keepLast: 3, daily: 7, weekly: 4, monthly: 12 },
   },
-  { label: 'The last 10', description: 'last 10', value: { keepLast: 10 } },
-  { label: 'The last 3', description: 'last 3', value: { keepLast: 3 } },
+  { label: t('The last 10'), description: `${words.keepLast} 10`, value: { keepLast: 10 } },
+  { label: t('The last 3'), description: `${words.keepLast} 3`, value: { keepLast: 3 } },
 ];
 
 /** Asks how many backups stay; undefined where the person gave up. */
 export async function askRule(title: string): Promise<RetentionRule | undefined> {
   let rule: RetentionRule | undefined;
-  const other: Choice<undefined> = { label: 'Other…', value: undefined };
+  const other: Choice<undefined> = { label: t('Other…'), value: undefined };
   let isOther = false;
   const which: Step = {
     kind: 'pick',
-    prompt: 'Which backups of each stream are to stay?',
+    prompt: t('Which backups of each stream are to stay?'),
     choices: [...usual, other],
     apply: (value: RetentionRule | undefined) => {
       isOther = value === undefined;
@@ -37,9 +41,9 @@ export async function askRule(title: string): Promise<RetentionRule | undefined>
   };
   const typed: Step = {
     kind: 'text',
-    prompt: 'How many of each stay: the last ones, and the last one of so many days, weeks and months.',
-    placeholder: 'last 3, daily 7, weekly 4, monthly 12',
-    validate: (text) => (readRule(text) === undefined ? 'Write it like this: last 3, daily 7' : undefined),
+    prompt: t('How many of each stay: the last ones, and the last one of so many days, weeks and months.'),
+    placeholder: examples.year,
+    validate: (text) => (readRule(text) === undefined ? t('Write it like this: {0}', examples.week) : undefined),
     apply: (text) => (rule = readRule(text)),
   };
   const isAnswered = await askSteps(title, () => (isOther ? [which, typed] : [which]));

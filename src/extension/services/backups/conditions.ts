@@ -1,14 +1,15 @@
 import { basename, dirname } from 'node:path';
 import { setFolderOf, type BackupSource, type ChangedFile, type FoundBackup, type SourceStream } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { SetChecks } from './setChecks';
 import type { Condition, Verifications } from './verifications';
 
 const verifiedAtBackup: Condition = {
   state: 'verified',
-  reason: 'Verified to the last record while it was backed up.',
+  reason: t('Verified to the last record while it was backed up.'),
 };
 
-const notVerified: Condition = { state: 'notVerified', reason: 'Not verified since this window opened.' };
+const notVerified: Condition = { state: 'notVerified', reason: t('Not verified since this window opened.') };
 
 /**
  * Says what is known of backups and of the streams in them. Both are told from the same: what was found by verifying, and what
@@ -69,7 +70,7 @@ function damagedBy(problems: readonly ChangedFile[]): Condition {
 
 /** A tooltip has room for the first few. */
 function damaged(reasons: readonly string[]): Condition {
-  const more = reasons.length > 3 ? [`And ${reasons.length - 3} more.`] : [];
+  const more = reasons.length > 3 ? [t('And {0} more.', reasons.length - 3)] : [];
   return { state: 'damaged', reason: [...reasons.slice(0, 3), ...more].join('\n') };
 }
 

@@ -7,6 +7,7 @@ import {
   type ExtractToStoreRequest,
   type ExtractToStoreResult,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 
@@ -24,7 +25,7 @@ export class Extractions {
   /** @throws BackupError when the run cannot start */
   async exportTgz(asked: Omit<ExportTgzRequest, Own>, token?: CancellationToken): Promise<ExportTgzResult> {
     const request = { ...asked, ...this.own() };
-    return await this.runner.run('Exporting streams as .tgz', (signal) => exportTgz(request, signal), token);
+    return await this.runner.run(t('Exporting streams as .tgz'), (signal) => exportTgz(request, signal), token);
   }
 
   /** @throws BackupError when nothing can be laid there */
@@ -33,7 +34,7 @@ export class Extractions {
     token?: CancellationToken,
   ): Promise<ExtractToStoreResult> {
     const request = { ...asked, ...this.own() };
-    const title = `Laying streams into ${asked.storeDirectory}`;
+    const title = t('Laying streams into {0}', asked.storeDirectory);
     return await this.runner.run(title, (signal) => extractToStore(request, signal), token);
   }
 

@@ -1,5 +1,6 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import { isCancelled, OneAtATime, type VerifiedBackup } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
@@ -77,7 +78,7 @@ export class LastBackups implements Disposable {
     followed.reads
       .run(() => this.read(context, followed))
       .catch((error: unknown) => {
-        if (!isCancelled(error)) this.log.error(`looking for the backups of context ${context}`, error);
+        if (!isCancelled(error)) this.log.error(t('looking for the backups of context {0}', context), error);
       });
   }
 

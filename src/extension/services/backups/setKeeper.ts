@@ -19,6 +19,7 @@ import {
   type RenameBackupResult,
   type SetAtStake,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import { signalOf } from '../runs/cancellation';
 import type { Runner } from '../runs/runner';
 import type { BackupSets } from './backupSets';
@@ -70,7 +71,7 @@ export class SetKeeper {
       // By VS Code, so that editors of its files stay open.
       await workspace.fs.rename(Uri.file(directory), Uri.file(path), { overwrite: false });
     } catch (error) {
-      const text = `Could not rename ${directory}: ${messageOf(error)}`;
+      const text = t('Could not rename {0}: {1}', directory, messageOf(error));
       throw new BackupError('fileAccess', text, { cause: error });
     }
     this.sets.verifications.move(directory, path);
@@ -82,7 +83,7 @@ export class SetKeeper {
   /** @throws BackupError where there is no whole copy; nothing of it is left then */
   async copy(source: string, target: string, name: string, token?: CancellationToken): Promise<CopyBackupResult> {
     const request = { source, target, workerFile: this.workerFile };
-    const result = await this.runner.run(`Copying ${name}`, (signal) => copySet(request, signal), token);
+    const result = await this.runner.run(t('Copying {0}', name), (signal) => copySet(request, signal), token);
     this.sets.refresh();
     return result;
   }
@@ -128,7 +129,10 @@ async function removeFolder(directory: string, forGood: boolean): Promise<'trash
     return 'trashed';
   } catch (cause) {
     if (!forGood) {
-      const text = `There is no trash that takes ${directory}. It is left as it is: it can only be deleted for good.`;
+      const text = t(
+        'There is no trash that takes {0}. It is left as it is: it can only be deleted for good.',
+        directory,
+      );
       throw new BackupError('confirmationRequired', text, { option: 'forGood', cause });
     }
     await deleteSet(directory);

@@ -2,6 +2,7 @@ import { basename, dirname, join } from 'node:path';
 import type { CancellationToken } from 'vscode';
 import { verifyBackup, visible, type VerifiedArchive, type VerifyProblem, type VerifyResult } from '../../../engine';
 import { describeTime } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { BackupSets } from './backupSets';
 import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
@@ -21,7 +22,7 @@ export class BackupVerifier {
    */
   async verify(source: string, token?: CancellationToken): Promise<VerifyResult> {
     const request = { source, parallel: this.settings.maxParallelTransfers(), workerFile: this.workerFile };
-    const title = `Verifying backup ${basename(source)}`;
+    const title = t('Verifying backup {0}', basename(source));
     const result = await this.runner.run(title, (signal) => verifyBackup(request, signal), token);
     await this.remember(result);
     return result;
@@ -57,5 +58,5 @@ export function faults(problems: readonly VerifyProblem[]): VerifyProblem[] {
 
 function conditionOf(found: readonly VerifyProblem[]): { state: 'verified' | 'damaged'; reason: string } {
   if (found.length > 0) return { state: 'damaged', reason: found.map(({ message }) => visible(message)).join('\n') };
-  return { state: 'verified', reason: `Verified to the last record, ${describeTime(Date.now())}.` };
+  return { state: 'verified', reason: t('Verified to the last record, {0}.', describeTime(Date.now())) };
 }

@@ -15,6 +15,7 @@ import {
   type SourceConfiguration,
 } from '../../../engine';
 import { describeTime } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { BackupDocuments } from '../documents/backupDocuments';
 import { openDiffs, type ConfigurationDiff } from '../documents/openDiffs';
 import { backupUri, liveUri, type BackupConfiguration } from '../documents/uris';
@@ -39,7 +40,7 @@ export class Comparisons {
     token?: CancellationToken,
   ): Promise<LiveComparison> {
     const request = { ...rest, settings: await this.resolve(context), workerFile: this.workerFile };
-    const title = `Comparing configuration with ${context}`;
+    const title = t('Comparing configuration with {0}', context);
     const comparison = await this.runner.run(title, (signal) => compareConfiguration(request, signal), token);
     await this.openLive(context, comparison);
     return comparison;
@@ -52,7 +53,7 @@ export class Comparisons {
   ): Promise<BackupComparison> {
     const request = { ...sides, workerFile: this.workerFile };
     const comparison = await this.runner.run(
-      'Comparing configuration',
+      t('Comparing configuration'),
       (signal) => compareBackups(request, signal),
       token,
     );
@@ -74,7 +75,7 @@ export class Comparisons {
       return { name, right: rightUri, ...gone, ...(leftUri === undefined ? {} : { left: leftUri }) };
     });
     const left = await titleOf(source.path, diffs.length === 1 && differing[0]?.left?.form === 'plain');
-    await openDiffs(diffs, { ...(left === undefined ? {} : { left }), right: `live in ${context}` });
+    await openDiffs(diffs, { ...(left === undefined ? {} : { left }), right: t('live in {0}', context) });
   }
 
   /** The older backup's form is that of both, so that only real differences show. */
@@ -82,7 +83,7 @@ export class Comparisons {
     const inSameMinute = (await sideName(left.path)) === (await sideName(right.path));
     const ofOneContext = left.context === right.context;
     const nameOf = async ({ path, context }: ConfigurationSource) =>
-      `${await sideName(path, inSameMinute)}${ofOneContext || context === undefined ? '' : ` of ${context}`}`;
+      `${await sideName(path, inSameMinute)}${ofOneContext || context === undefined ? '' : ` ${t('of {0}', context)}`}`;
     const sides = { left: await nameOf(left), right: await nameOf(right) };
     const differing = pairs.filter(({ compared }) => !isAlike(compared));
     const diffs = differing.map((pair): ConfigurationDiff => {
@@ -94,7 +95,7 @@ export class Comparisons {
         ...(rightUri === undefined ? {} : { right: rightUri }),
       };
     });
-    const title = diffs.length > 1 ? `Configuration: ${sides.left} ↔ ${sides.right}` : undefined;
+    const title = diffs.length > 1 ? t('Configuration: {0} ↔ {1}', sides.left, sides.right) : undefined;
     await openDiffs(diffs, sides, title);
   }
 
@@ -121,10 +122,10 @@ export function isAlike({ state }: ComparedConfiguration<string>): boolean {
  */
 export async function sideName(path: string, withSeconds = false): Promise<string> {
   const { set } = await knownSource(path);
-  if (set?.renamed !== undefined) return `backup ${set.renamed}`;
+  if (set?.renamed !== undefined) return t('backup {0}', set.renamed);
   const time = set === undefined ? setTimeOf(path) : Date.parse(set.started);
   if (time === undefined) return workspace.asRelativePath(path);
-  return `backup ${withSeconds ? describeTime(time) : describeTime(time).slice(0, 16)}`;
+  return t('backup {0}', withSeconds ? describeTime(time) : describeTime(time).slice(0, 16));
 }
 
 /**

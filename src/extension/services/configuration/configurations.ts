@@ -14,6 +14,7 @@ import {
   type StreamChangeRequest,
   type ApplyRequest,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { Settings } from '../settings';
 import type { RefreshRequests } from '../refreshRequests';
@@ -46,7 +47,7 @@ export class Configurations {
     token?: CancellationToken,
   ): Promise<BackupConfigurationResult> {
     const request = { ...rest, settings: await this.resolve(context) };
-    const title = `Backing up the configuration of ${context}`;
+    const title = t('Backing up the configuration of {0}', context);
     const result = await this.runner.run(title, (signal) => backupConfiguration(request, signal), token);
     this.requests.request();
     return result;
@@ -60,7 +61,7 @@ export class Configurations {
     const settings = await this.resolve(context);
     const askServer = this.settings.askServer();
     const request = { ...rest, settings, askServer, workerFile: this.workerFile };
-    const title = `Comparing configuration with ${context}`;
+    const title = t('Comparing configuration with {0}', context);
     return await this.runner.run(title, (signal) => planConfiguration(request, signal), token);
   }
 
@@ -70,7 +71,7 @@ export class Configurations {
     token?: CancellationToken,
   ): Promise<ConfigurationPlan> {
     const request = { ...rest, settings: await this.resolve(context), askServer: this.settings.askServer() };
-    const title = `Planning a change of streams of ${context}`;
+    const title = t('Planning a change of streams of {0}', context);
     return await this.runner.run(title, (signal) => planStreamChange(request, signal), token);
   }
 
@@ -98,7 +99,7 @@ export class Configurations {
         ? await this.undoPlaces.findOrOwn(context, pathsOf(plan.sources))
         : undoFolderOf(backupFolder, context);
     const request = { settings: await this.resolve(context), confirmed, undoFolder };
-    const title = `Applying configuration to ${context}`;
+    const title = t('Applying configuration to {0}', context);
     const result = await this.runner.run(title, (signal) => applyConfiguration(request, plan, signal), token);
     this.requests.request({ context });
     return result;

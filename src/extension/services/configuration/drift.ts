@@ -11,6 +11,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { BackupSets } from '../backups/backupSets';
 import {
@@ -187,7 +188,7 @@ export class Drift implements Disposable {
       await watched.updates.run(() => this.compare(context, watched));
     } catch (error) {
       watched.stale = true;
-      this.log.error(`comparing the files of context ${context}`, error);
+      this.log.error(t('comparing the files of context {0}', context), error);
     }
   }
 

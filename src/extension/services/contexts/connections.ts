@@ -1,5 +1,6 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import { BackupError, type JetStreamApi } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { ContextGuard } from './contextGuard';
 import type { Contexts } from './contexts';
@@ -87,7 +88,10 @@ export class Connections implements Disposable {
   private assertUnasked(context: string): void {
     const { kind } = this.stateOf(context);
     if ((kind !== 'closed' && kind !== 'failed') || this.guard.mayConnectUnasked(context)) return;
-    const text = `Context "${context}": it is protected, and connects only when you ask. Choose Connect in the Contexts view.`;
+    const text = t(
+      'Context "{0}": it is protected, and connects only when you ask. Choose Connect in the Contexts view.',
+      context,
+    );
     throw new BackupError('protectedContext', text);
   }
 
@@ -137,8 +141,9 @@ export class Connections implements Disposable {
   private tell(change: ConnectionChange): void {
     const { context, state } = change;
     const problem = 'error' in state ? state.error.message : undefined;
-    if ('error' in state && problem !== this.problems.get(context)) this.log.error(`context ${context}`, state.error);
-    else this.log.debug(`context ${context}: ${state.kind}`);
+    if ('error' in state && problem !== this.problems.get(context))
+      this.log.error(t('context {0}', context), state.error);
+    else this.log.debug(t('context {0}: {1}', context, state.kind));
     if (problem !== undefined) this.problems.set(context, problem);
     else if (state.kind === 'connected') this.problems.delete(context);
     this.changes.fire(change);

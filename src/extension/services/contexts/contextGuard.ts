@@ -1,5 +1,6 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import { BackupError, readOnlyContext } from '../../../engine';
+import { t } from '../../ui/l10n';
 import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
 
@@ -50,7 +51,10 @@ export class ContextGuard implements Disposable {
     const protection = this.protectionOf(context);
     if (protection === 'readOnly') throw readOnlyContext(context);
     if (protection === 'protected' && confirmed !== context) {
-      const message = `Context "${context}" is protected: writing to it needs the option "confirmContext" with its name.`;
+      const message = t(
+        'Context "{0}" is protected: writing to it needs the option "confirmContext" with its name.',
+        context,
+      );
       throw new BackupError('confirmationRequired', message, { option: 'confirmContext' });
     }
     return { context } as WritePermit;

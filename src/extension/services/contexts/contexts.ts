@@ -9,6 +9,7 @@ import {
   type ContextFile,
   type ContextStore,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
@@ -144,7 +145,7 @@ export class Contexts implements Disposable {
   private reloadSoon(): void {
     clearTimeout(this.timer);
     this.timer = setTimeout(() => {
-      this.reload().catch((error: unknown) => this.log.warn(`Reading the contexts: ${messageOf(error)}`));
+      this.reload().catch((error: unknown) => this.log.warn(t('Reading the contexts: {0}', messageOf(error))));
     }, settleTime);
   }
 }

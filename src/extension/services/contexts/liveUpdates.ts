@@ -8,6 +8,7 @@ import {
   type JetStreamApi,
   type ServerConnection,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
@@ -66,7 +67,7 @@ export class LiveUpdates implements Disposable {
       intervalMs: () => (this.visible && !this.away ? this.settings.liveRefreshSeconds() * 1000 : 0),
       mayConnect: (state) => this.mayConnect(context, state),
       missed,
-      onError: (error) => this.log.debug(`reading context ${context} again: ${messageOf(error)}`),
+      onError: (error) => this.log.debug(t('reading context {0} again: {1}', context, messageOf(error))),
     });
     this.followed.add(followed);
     followed.schedule();

@@ -1,5 +1,6 @@
 import type { Disposable, SecretStorage } from 'vscode';
 import { BackupError, parseJson, type ContextFile, rememberSecrets } from '../../../engine';
+import { t } from '../../ui/l10n';
 
 /** The fields of a context that may be kept here instead of in its file. */
 export const secretFields = ['password', 'token', 'user_seed'] as const;
@@ -69,8 +70,12 @@ export class ContextSecrets {
     const missing = lackedBy(file, kept);
     if (missing.length === 0) return file;
     if (kept.of !== identityOf(file)) {
-      const message = `The file of context "${name}" was changed after its ${missing.join(', ')} was typed into VS Code.`;
-      throw new BackupError('invalidContext', `${message} Edit the context and type it again.`, { context: name });
+      const message = t(
+        'The file of context "{0}" was changed after its {1} was typed into VS Code.',
+        name,
+        missing.join(', '),
+      );
+      throw new BackupError('invalidContext', t('{0} Edit the context and type it again.', message), { context: name });
     }
     return { ...file, ...Object.fromEntries(missing.map((field) => [field, kept.secrets[field]])) };
   }

@@ -11,6 +11,7 @@ import {
   type ConfigurationSource,
   type SourceConfiguration,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import { readBackupUri, type BackupConfiguration } from './uris';
 
 /** How long a source that was read stays known: the documents of one comparison are asked for together. In ms. */
@@ -39,7 +40,8 @@ export class BackupDocuments {
     try {
       return await this.write(this.kept.get(uri.query) ?? (await this.read(of)), of.form);
     } catch (error) {
-      return `// The configuration of ${visible(of.consumer ?? of.stream)} cannot be read.\n// ${visible(messageOf(error))}\n`;
+      const text = t('The configuration of {0} cannot be read.', visible(of.consumer ?? of.stream));
+      return `// ${text}\n// ${visible(messageOf(error))}\n`;
     }
   }
 

@@ -32,7 +32,7 @@ export interface Draft {
 
 /** Drafts that are kept, so that one that was closed can be opened again. */
 const draftsKept = 20;
-/** Documents in this folder have the language of drafts: see `contributes.languages` of the manifest. */
+// Not translated: documents in this folder have the language of drafts, by `contributes.languages` of the manifest.
 const folder = '/JetStream drafts';
 
 /**

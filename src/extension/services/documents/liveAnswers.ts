@@ -1,5 +1,6 @@
 import { isBackupError, visible, type JetStreamApi, type LiveConfigurationOf } from '../../../engine';
 import { consumerInformation, streamInformation } from '../../ui/informationText';
+import { t } from '../../ui/l10n';
 import type { LiveConfiguration } from './uris';
 
 /** Undefined where the server has no such stream or consumer. */
@@ -24,12 +25,14 @@ export async function liveOf(
 export async function informationOf(api: JetStreamApi, { stream, consumer }: LiveConfiguration): Promise<string> {
   if (consumer === undefined) {
     const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
-    return textOfLines([`Information for Stream ${stream}`, '', ...streamInformation({ info, consumers })]);
+    return textOfLines([t('Information for Stream {0}', stream), '', ...streamInformation({ info, consumers })]);
   }
   const info = await api.findConsumer(stream, consumer);
-  const title = `Information for Consumer ${consumer} of Stream ${stream}`;
+  const title = t('Information for Consumer {0} of Stream {1}', consumer, stream);
   return textOfLines(
-    info === undefined ? [`Stream ${stream} has no consumer ${consumer}.`] : [title, '', ...consumerInformation(info)],
+    info === undefined
+      ? [t('Stream {0} has no consumer {1}.', stream, consumer)]
+      : [title, '', ...consumerInformation(info)],
   );
 }
 
@@ -40,7 +43,10 @@ function textOfLines(lines: readonly string[]): string {
 
 /** The text of a document whose server did not answer: a comment where it would be JSON. */
 export function cannotBeRead({ context, stream, consumer, inWords }: LiveConfiguration, problem: string): string {
-  const what = consumer === undefined ? `stream ${stream}` : `consumer ${consumer} of stream ${stream}`;
-  const lines = [`The configuration of ${visible(what)} in context ${context} cannot be read.`, visible(problem)];
+  const what = consumer === undefined ? t('stream {0}', stream) : t('consumer {0} of stream {1}', consumer, stream);
+  const lines = [
+    t('The configuration of {0} in context {1} cannot be read.', visible(what), context),
+    visible(problem),
+  ];
   return lines.map((line) => `${inWords ? '' : '// '}${line}\n`).join('');
 }

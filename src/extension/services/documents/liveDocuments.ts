@@ -13,6 +13,7 @@ import {
   type StreamConfig,
 } from '../../../engine';
 import { uriSchemes } from '../../ids';
+import { t } from '../../ui/l10n';
 import type { ConnectionChange, Connections } from '../contexts/connections';
 import type { ConnectionState } from '../contexts/sharedConnection';
 import { cannotBeRead, informationOf, liveOf } from './liveAnswers';
@@ -92,8 +93,15 @@ export class LiveDocuments implements Disposable {
     const known = this.open.get(uri.toString());
     if (known !== undefined && this.announced.delete(uri.toString())) return known.text;
     const of = readLiveUri(uri);
-    if (of === undefined) return 'This is not the address of a configuration.';
-    const document = known ?? { uri, of, answer: { problem: 'It was not read yet.' }, text: '', form: '', askedAt: 0 };
+    if (of === undefined) return t('This is not the address of a configuration.');
+    const document = known ?? {
+      uri,
+      of,
+      answer: { problem: t('It was not read yet.') },
+      text: '',
+      form: '',
+      askedAt: 0,
+    };
     this.open.set(uri.toString(), document);
     this.follow();
     const expected = this.expected.get(uri.query);

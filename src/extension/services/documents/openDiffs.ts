@@ -1,4 +1,5 @@
 import { commands, type Uri } from 'vscode';
+import { t } from '../../ui/l10n';
 import { nothingUri, withPathOf } from './uris';
 
 /** Diffs that one editor opens; VS Code loads both sides of all of them. */
@@ -39,8 +40,8 @@ export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: Diff
   if (first === undefined) return;
   if (diffs.length === 1) {
     const { name } = first;
-    const left = first.left ?? nothingUri('nothing', name);
-    const right = first.right ?? nothingUri('nothing', name);
+    const left = first.left ?? nothingUri(t('nothing'), name);
+    const right = first.right ?? nothingUri(t('nothing'), name);
     const of = sides.left === undefined ? name : `${name} (${sides.left})`;
     await commands.executeCommand('vscode.diff', left, right, title ?? `${of} ↔ ${sides.right}`);
     return;
@@ -51,7 +52,7 @@ export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: Diff
     return [shown ?? left, original, shown && withPathOf(original, shown)];
   });
   // VS Code itself adds how many files these are.
-  const more = diffs.length > mostDiffs ? `, the first ${mostDiffs} of ${diffs.length}` : '';
-  const between = `${sides.left ?? 'files'} ↔ ${sides.right}`;
+  const more = diffs.length > mostDiffs ? `, ${t('the first {0} of {1}', mostDiffs, diffs.length)}` : '';
+  const between = `${sides.left ?? t('files')} ↔ ${sides.right}`;
   await commands.executeCommand('vscode.changes', `${title ?? between}${more}`, resources);
 }

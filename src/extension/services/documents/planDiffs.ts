@@ -8,6 +8,7 @@ import {
   type PlannedConfiguration,
 } from '../../../engine';
 import { uriSchemes } from '../../ids';
+import { t } from '../../ui/l10n';
 import { openDiffs, type ConfigurationDiff } from './openDiffs';
 import { liveUri } from './uris';
 
@@ -21,8 +22,8 @@ export interface ShownPlan {
 export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
   const changed = plan.items.filter(({ change }) => change.action !== 'unchanged' && change.error === undefined);
   const diffs = changed.map((item) => diffOf(item, uri, plan));
-  const title = diffs.length > 1 ? `${uri.path.slice(1)}: live ↔ after Apply` : undefined;
-  await openDiffs(diffs, { left: `live in ${plan.context}`, right: 'after Apply' }, title);
+  const title = diffs.length > 1 ? t('{0}: live ↔ after Apply', uri.path.slice(1)) : undefined;
+  await openDiffs(diffs, { left: t('live in {0}', plan.context), right: t('after Apply') }, title);
   if (title === undefined) return;
   const tabs = window.tabGroups.all.flatMap((group) => group.tabs);
   await window.tabGroups.close(

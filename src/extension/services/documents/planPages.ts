@@ -12,6 +12,7 @@ import {
 } from 'vscode';
 import { withUpdates, type ConfigurationPlan, type RestoreConfigurationResult } from '../../../engine';
 import { contextKeys, uriSchemes } from '../../ids';
+import { t } from '../../ui/l10n';
 import { hasDiffs, openPlanDiffsBeside, type ShownPlan } from './planDiffs';
 import { tabsOf } from './tabs';
 
@@ -138,7 +139,7 @@ export class PlanPages implements Disposable {
   private freePath(context: string): string {
     const shown = [...this.pages.values()].filter(({ uri }) => tabsOf(uri).length > 0).map(({ uri }) => uri.path);
     for (let number = 1; ; number += 1) {
-      const path = `/Plan ${number === 1 ? '' : `${number} `}for ${context}`;
+      const path = `/${number === 1 ? t('Plan for {0}', context) : t('Plan {0} for {1}', number, context)}`;
       if (!shown.includes(path)) return path;
     }
   }

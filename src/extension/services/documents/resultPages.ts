@@ -3,6 +3,7 @@ import { compareNames, type RestoreResult, type StreamRestoreResult } from '../.
 import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
 import type { LiveStream } from '../../ui/informationText';
+import { t } from '../../ui/l10n';
 
 /** One restored stream, with what the server says of it; without where it does not answer. */
 export interface RestoredStream {
@@ -50,10 +51,10 @@ export class ResultPages implements Disposable {
     const [first] = streams;
     const what =
       streams.length === 1 && first !== undefined
-        ? `Stream ${first.result.restoredAs}`
+        ? t('Stream {0}', first.result.restoredAs)
         : countOf(streams.length, 'Stream');
     const at = new Date();
-    const path = `/Information for ${what.replaceAll('/', '∕')}`;
+    const path = `/${t('Information for {0}', what).replaceAll('/', '∕')}`;
     const uri = Uri.from({ scheme: uriSchemes.result, path, query: String(at.getTime()) });
     const page = { uri, context, from, streams, at };
     this.keep(page);

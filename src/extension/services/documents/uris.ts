@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import { Uri } from 'vscode';
 import { configurationFileName, parseJson } from '../../../engine';
 import { uriSchemes } from '../../ids';
+import { t } from '../../ui/l10n';
 
 /** A stream's or consumer's configuration on a server. */
 export interface LiveConfiguration {
@@ -27,16 +28,17 @@ export interface BackupConfiguration {
  * @param side what this side of a diff is called, and the folder that the document seems to be in: `live in prod`
  * @param name of the file that the document stands beside; made of the names where it is left out
  */
-export function liveUri(live: LiveConfiguration, side = `live in ${live.context}`, name?: string): Uri {
+export function liveUri(live: LiveConfiguration, side = t('live in {0}', live.context), name?: string): Uri {
   return toUri(uriSchemes.live, side, name, live);
 }
 
 /** The address of a document that tells all of a stream or consumer in words. The manifest gives it its language by this path. */
 export function informationUri(live: Omit<LiveConfiguration, 'form' | 'inWords'>): Uri {
   const { stream, consumer } = live;
-  const what = consumer === undefined ? `Stream ${stream}` : `Consumer ${consumer} of ${stream}`;
+  const what = consumer === undefined ? t('Stream {0}', stream) : t('Consumer {0} of {1}', consumer, stream);
   // A slash in a name would be a folder.
-  return liveUri({ ...live, inWords: true }, undefined, `Information for ${what.replaceAll('/', '∕')}`);
+  // Not translated: the manifest knows the document by these words.
+  return liveUri({ ...live, inWords: true }, `live in ${live.context}`, `Information for ${what.replaceAll('/', '∕')}`);
 }
 
 export function backupUri(backup: BackupConfiguration, side: string, name?: string): Uri {

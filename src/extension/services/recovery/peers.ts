@@ -15,6 +15,7 @@ import {
   type StepDownResult,
   type StreamRemoval,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import { signalOf } from '../runs/cancellation';
@@ -49,7 +50,7 @@ export class Peers {
     token?: CancellationToken,
   ): Promise<RemovePeerResult> {
     const request = { ...removal, settings: await this.resolve(context) };
-    const title = `Taking ${removal.peer} out of streams of ${context}`;
+    const title = t('Taking {0} out of streams of {1}', removal.peer, context);
     const result = await this.runner.run(title, (signal) => removePeer(request, signal), token);
     this.requests.request({ context });
     return result;
@@ -90,12 +91,16 @@ export class Peers {
   ): Promise<RemovePeerResult> {
     const missing = othersAtStake(context, plan).find((name) => others.every((permit) => permit.context !== name));
     if (missing !== undefined) {
-      const text = `Streams of context "${missing}" lose messages by the removal of ${plan.peer}, and nobody let it be written to.`;
+      const text = t(
+        'Streams of context "{0}" lose messages by the removal of {1}, and nobody let it be written to.',
+        missing,
+        plan.peer,
+      );
       throw new BackupError('confirmationRequired', text, { option: 'confirmContext' });
     }
     const [settings, systemSettings] = await Promise.all([this.resolve(context), this.resolve(system.context)]);
     const request = { settings, systemSettings, plan };
-    const title = `Removing ${plan.peer} from the cluster of ${context}`;
+    const title = t('Removing {0} from the cluster of {1}', plan.peer, context);
     const result = await this.runner.run(title, (signal) => removeServer(request, signal), token);
     this.requests.request({ context });
     return result;
@@ -119,7 +124,7 @@ export class Peers {
     token?: CancellationToken,
   ): Promise<ScaleReplicasResult> {
     const request = { settings: await this.resolve(context), streams };
-    const title = `Waiting for replicas in ${context}`;
+    const title = t('Waiting for replicas in {0}', context);
     return await this.runner.run(title, (signal) => awaitReplicas(request, signal), token);
   }
 
@@ -127,9 +132,10 @@ export class Peers {
   systemOf(context: string, chosen?: string): string {
     const system = chosen ?? this.settings.systemContextOf(context);
     if (system !== undefined) return system;
-    const text =
-      `This needs a user of the system account. Name a context of it in the option "systemContext", or for ${context} in the ` +
-      'setting "jetstream.systemContexts".';
+    const text = t(
+      'This needs a user of the system account. Name a context of it in the option "systemContext", or for {0} in the setting "jetstream.systemContexts".',
+      context,
+    );
     throw new BackupError('invalidOption', text, { option: 'systemContext' });
   }
 }

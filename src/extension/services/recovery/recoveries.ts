@@ -9,6 +9,7 @@ import {
   type VerifiedBackup,
 } from '../../../engine';
 import { backupAge } from '../../ui/backupAge';
+import { t } from '../../ui/l10n';
 import type { StreamOrder } from '../../ui/verdicts';
 import type { BackupSets } from '../backups/backupSets';
 import { signalOf } from '../runs/cancellation';
@@ -60,7 +61,7 @@ export class Recoveries implements Disposable {
     for await (const event of assessRecovery({ settings, backups, failures, ...systemSettings }, signal)) {
       if (event.kind === 'finished') return event.result;
     }
-    throw new BackupError('internal', 'The assessment ended without a report.');
+    throw new BackupError('internal', t('The assessment ended without a report.'));
   }
 
   /** The newest verified backup of each stream of a context, in the workspace and in opened folders. No server is asked. */

@@ -1,5 +1,6 @@
 import type { CancellationToken } from 'vscode';
 import { cleanUpRestore, type CleanUpRestoreResult, type ConnectionSettings } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { FailedRestores } from '../runs/failedRestores';
@@ -27,7 +28,7 @@ export class RestoreCleanUps {
     streams: readonly string[] | undefined,
     token?: CancellationToken,
   ): Promise<CleanUpRestoreResult> {
-    const title = `Looking for what failed restores left in ${context}`;
+    const title = t('Looking for what failed restores left in {0}', context);
     return await this.run(title, context, { streams, confirmed: [] }, token);
   }
 
@@ -43,7 +44,7 @@ export class RestoreCleanUps {
     confirmed: readonly string[],
     token?: CancellationToken,
   ): Promise<CleanUpRestoreResult> {
-    const title = `Deleting what failed restores left in ${context}`;
+    const title = t('Deleting what failed restores left in {0}', context);
     const result = await this.run(title, context, { streams, confirmed }, token);
     this.requests.request({ context });
     return result;

@@ -19,6 +19,7 @@ import {
   type RunbookStep,
 } from '../../../engine';
 import { uriSchemes } from '../../ids';
+import { t } from '../../ui/l10n';
 import type { RefreshRequests } from '../refreshRequests';
 import { signalOf } from '../runs/cancellation';
 import type { Recoveries } from './recoveries';
@@ -140,6 +141,6 @@ function isOver({ runbook, offline }: RunbookPage): boolean {
 
 function uriOf(context: string): Uri {
   // A slash in a name would be a folder.
-  const path = `/Runbook for ${context.replaceAll('/', '∕')}`;
+  const path = `/${t('Runbook for {0}', context).replaceAll('/', '∕')}`;
   return Uri.from({ scheme: uriSchemes.runbook, path, query: context });
 }

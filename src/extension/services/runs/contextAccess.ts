@@ -8,6 +8,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Connections } from '../contexts/connections';
 import type { Protection } from '../contexts/contextGuard';
 import type { Contexts } from '../contexts/contexts';
@@ -69,7 +70,7 @@ export class ContextAccess {
     await this.ask(context, async (api) => {
       if (consumer === undefined) return void (await api.streamInfo(stream));
       if ((await api.findConsumer(stream, consumer)) !== undefined) return;
-      const text = `Stream ${stream} of ${context} has no consumer ${consumer}.`;
+      const text = t('Stream {0} of {1} has no consumer {2}.', stream, context, consumer);
       throw new BackupError('invalidOption', text, { option: 'consumer' });
     });
   }

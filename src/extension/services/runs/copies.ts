@@ -6,6 +6,7 @@ import {
   type RestoreRequest,
   type RestoreResult,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { ContextRequest } from './contextRequest';
 import { notCopied } from './notCopied';
@@ -71,7 +72,7 @@ export class Copies {
         ...{ context, streams, backupFolder: this.places.safetyFolder() },
         ...{ data: true, consumers: true, checkMessages: false, keepPartial: false },
       },
-      `Reading ${what} of ${context}`,
+      t('Reading {0} of {1}', what, context),
       token,
     );
     const { directory } = saved;

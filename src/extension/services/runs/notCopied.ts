@@ -5,6 +5,7 @@ import {
   type PlainError,
   type StreamRestoreResult,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 
 /**
  * The streams of a copy that end with their backup, each with its reason. Of a run that was cancelled nothing is kept, also
@@ -29,7 +30,7 @@ function failed(name: string, error: PlainError): StreamRestoreResult {
     outcome: error.code === 'cancelled' ? 'cancelled' : 'failed',
     expected: { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 },
     compared: 'notCompared',
-    notComparedBecause: 'Nothing was restored.',
+    notComparedBecause: t('Nothing was restored.'),
     differences: [],
     explained: [],
     leftBehind: 'nothing',
@@ -38,10 +39,10 @@ function failed(name: string, error: PlainError): StreamRestoreResult {
 }
 
 function withoutMessages(name: string, from: string): PlainError {
-  const message = `Stream ${name} of ${from} cannot be backed up with its messages, and is not copied.`;
+  const message = t('Stream {0} of {1} cannot be backed up with its messages, and is not copied.', name, from);
   return toPlainError(new BackupError('notSupported', message));
 }
 
 function cancelled(name: string): PlainError {
-  return toPlainError(new BackupError('cancelled', `The copy of stream ${name} was cancelled.`));
+  return toPlainError(new BackupError('cancelled', t('The copy of stream {0} was cancelled.', name)));
 }

@@ -11,6 +11,7 @@ import {
   type SeenMirror,
   type WantedPromotion,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Copies } from './copies';
@@ -42,7 +43,7 @@ export class Promotions {
   /** @throws BackupError where it is no mirror, or cannot be read */
   async look(context: string, stream: string, token?: CancellationToken): Promise<SeenMirror> {
     const settings = await this.resolve(context);
-    const title = `Looking at mirror ${stream} of ${context}`;
+    const title = t('Looking at mirror {0} of {1}', stream, context);
     const seen = await this.runner.run(title, (signal) => lookAtMirror({ settings, stream }, signal), token);
     if (seen.subjectsAreKnown) return seen;
     const subjects = await this.subjectsInFile(context, seen.origin);
@@ -64,7 +65,7 @@ export class Promotions {
       return await this.copies.copy(permit, { from: context, streams: [stream], ...promotion.restore, check }, token);
     }
     const request = { settings: await this.resolve(context), stream, ...wanted, subjects: promotion.subjects };
-    const title = `Making mirror ${stream} of ${context} a stream of its own`;
+    const title = t('Making mirror {0} of {1} a stream of its own', stream, context);
     const result = await this.runner.run(title, (signal) => promoteInPlace(request, signal), token);
     this.requests.request({ context });
     return result;

@@ -1,5 +1,6 @@
 import type { CancellationToken, Disposable } from 'vscode';
 import { BackupError, onAbort, type RunEvent } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { setRunning, withRunProgress } from '../../ui/progress';
 import { endWayBack } from '../../ui/wayBack';
@@ -94,7 +95,7 @@ export class Runner implements Disposable {
           return event.result;
       }
     }
-    throw new BackupError('internal', 'The run ended without a result.');
+    throw new BackupError('internal', t('The run ended without a result.'));
   }
 
   private tell(level: 'info' | 'warning' | 'error', text: string): void {

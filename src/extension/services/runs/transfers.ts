@@ -15,6 +15,7 @@ import {
   type RestoreRequest,
   type RestoreResult,
 } from '../../../engine';
+import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from './runner';
@@ -77,7 +78,7 @@ export class Transfers {
   /** @throws BackupError when no plan can be made */
   async planRestore(asked: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
     const request = await this.fullRequest(asked);
-    const title = `Verifying the backup for ${asked.context}`;
+    const title = t('Verifying the backup for {0}', asked.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }
 
@@ -93,7 +94,7 @@ export class Transfers {
     const toolVersion = this.installation.version;
     const request = { ...(await this.fullRequest({ ...of, context })), undoFolder, safetyFolder, toolVersion };
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
-    const title = `Restoring ${countOf(count, 'stream')} into ${context}`;
+    const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);
     const began = new Date();
     const result = await this.runner.run(title, (signal) => replaceStreams(request, plan, signal), token);
     await this.failedRestores.learn(context, began, result);
@@ -113,7 +114,7 @@ export class Transfers {
     if (folder !== undefined) return join(folder.uri.fsPath, path);
     throw new BackupError(
       'invalidOption',
-      `No folder is open, so "${path}" is nowhere. Open a folder, or name the directory by its whole path.`,
+      t('No folder is open, so "{0}" is nowhere. Open a folder, or name the directory by its whole path.', path),
       { option: 'directory' },
     );
   }

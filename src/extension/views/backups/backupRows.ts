@@ -3,6 +3,7 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import { formatBytes, type BackupError } from '../../../engine';
 import type { BackupFolder, BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeTime, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf, type Line } from '../linesOf';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
@@ -66,7 +67,7 @@ abstract class BackupRow<Backup extends WholeBackup> extends Row {
   override tooltip(): MarkdownString {
     const { condition, path } = this.backup;
     const damaged = condition.state === 'damaged';
-    const lines: Line[] = [...this.lines(), ['State', damaged ? '' : condition.reason], ['Folder', path]];
+    const lines: Line[] = [...this.lines(), [t('State'), damaged ? '' : condition.reason], [t('Folder'), path]];
     return linesOf(this.labels().label, lines, damaged ? { text: condition.reason } : undefined);
   }
 
@@ -87,13 +88,13 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
       condition.state === 'damaged'
         ? [icons.damaged, stateNames.damaged]
         : failed + cancelled > 0
-          ? [icons.incomplete, `incomplete, ${stateNames[condition.state]}`]
+          ? [icons.incomplete, t('incomplete, {0}', stateNames[condition.state])]
           : backedUp === 0
-            ? [icons.configuration, 'configuration only']
+            ? [icons.configuration, t('configuration only')]
             : [icons[condition.state], stateNames[condition.state]];
     const size = backedUp === 0 ? '' : formatBytes(summary.bytes);
     // A narrow view cuts what stands last.
-    const more = added > 0 ? `${countOf(added, 'file')} added` : '';
+    const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
     const label = nameOfSet(this.backup);
     const of = label === summary.context ? '' : summary.context;
     return { label, description: phrase(this.age, of, describeStreams(summary), size, more), icon, state };
@@ -103,21 +104,21 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const { serverVersion, started, finished, outcomes } = this.backup.summary;
     const lost = outcomes.failed + outcomes.cancelled;
     return [
-      ['Server', `nats-server ${serverVersion}`],
-      ['Begun', describeTime(Date.parse(started))],
-      ['Ended', describeTime(Date.parse(finished))],
-      ['Holds', describeSet(this.backup.summary)],
-      ['Not backed up', lost > 0 ? countOf(lost, 'stream') : ''],
+      [t('Server'), t('nats-server {0}', serverVersion)],
+      [t('Begun'), describeTime(Date.parse(started))],
+      [t('Ended'), describeTime(Date.parse(finished))],
+      [t('Holds'), describeSet(this.backup.summary)],
+      [t('Not backed up'), lost > 0 ? countOf(lost, 'stream') : ''],
     ];
   }
 }
 
 type OtherKind = Exclude<WholeBackup['kind'], 'set'>;
 
-const writtenAs: Readonly<Record<OtherKind, string>> = {
-  accountFolder: 'an account',
-  flatFolder: 'an account, or exported from a backup',
-  streamFolder: 'a stream',
+const writtenBy: Readonly<Record<OtherKind, string>> = {
+  accountFolder: t('the nats command line, as the backup of an account'),
+  flatFolder: t('the nats command line, as the backup of an account, or exported from a backup'),
+  streamFolder: t('the nats command line, as the backup of a stream'),
   damaged: '',
 };
 
@@ -130,11 +131,10 @@ class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
   }
 
   protected lines(): readonly Line[] {
-    const written = writtenAs[this.backup.kind];
     return [
-      ['Written by', written === '' ? '' : `the nats command line, as the backup of ${written}`],
-      ['Holds', this.figures()],
-      ['Last written to', describeTime(this.backup.time)],
+      [t('Written by'), writtenBy[this.backup.kind]],
+      [t('Holds'), this.figures()],
+      [t('Last written to'), describeTime(this.backup.time)],
     ];
   }
 
@@ -144,8 +144,8 @@ class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
     if (backup.kind === 'flatFolder') {
       // `nats backup --data` left the data of the last stream only.
       const { archives, configurations } = backup;
-      const more = configurations > archives ? `configuration of ${configurations.toLocaleString('en')}` : '';
-      return more === '' ? countOf(archives, 'stream') : `data of ${countOf(archives, 'stream')}, ${more}`;
+      const more = configurations > archives ? t('configuration of {0}', configurations.toLocaleString('en')) : '';
+      return more === '' ? countOf(archives, 'stream') : t('data of {0}, {1}', countOf(archives, 'stream'), more);
     }
     if (backup.kind !== 'streamFolder' || backup.stream === undefined) return '';
     const { name } = backup.stream;

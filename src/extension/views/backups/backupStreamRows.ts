@@ -16,6 +16,7 @@ import type { BackupSets } from '../../services/backups/backupSets';
 import { placeOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
 import { phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
@@ -37,7 +38,7 @@ export async function streamRows(sets: BackupSets, backup: ListedBackup, parent:
   const added = (changes?.added ?? []).map((path) => new AddedRow(parent, join(source.path, path)));
   const rows: Row[] = [...held, ...others, ...configured, ...added];
   if (whole !== undefined) rows.unshift(new ErrorRow(parent, new BackupError('archiveDamaged', whole)));
-  return rows.length > 0 ? rows : [new InfoRow(parent, 'No streams')];
+  return rows.length > 0 ? rows : [new InfoRow(parent, t('No streams'))];
 }
 
 /** A stream with data. */
@@ -82,15 +83,15 @@ class StreamWithDataRow extends Row {
     const reason = this.condition?.reason ?? '';
     const damaged = this.state === 'damaged';
     const lines = [
-      ['State', damaged ? '' : reason],
-      ['Holds', describeFigures(this.content)],
-      ['Beside the server', manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
-      ['Taken', manifestEntry?.takenAt],
-      ['Sequences', manifestEntry && `${manifestEntry.firstSeq} to ${manifestEntry.lastSeq}`],
-      ['Consumers', manifestEntry && String(manifestEntry.consumers)],
-      ['Kept in the manifest', missingConsumers.map((consumer) => consumer.name).join(', ')],
-      ['Archive', formatBytes(archiveBytes)],
-      ['Folder', folder],
+      [t('State'), damaged ? '' : reason],
+      [t('Holds'), describeFigures(this.content)],
+      [t('Beside the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
+      [t('Taken'), manifestEntry?.takenAt],
+      [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],
+      [t('Consumers'), manifestEntry && String(manifestEntry.consumers)],
+      [t('Kept in the manifest'), missingConsumers.map((consumer) => consumer.name).join(', ')],
+      [t('Archive'), formatBytes(archiveBytes)],
+      [t('Folder'), folder],
     ] as const;
     return linesOf(name, lines, damaged ? { text: reason } : undefined);
   }
@@ -140,8 +141,8 @@ class StreamWithoutDataRow extends Row {
   override tooltip(): MarkdownString {
     const { name, outcome, error } = this.entry;
     const lines = [
-      ['State', `${outcomeNames[outcome]}; the backup holds no data of it`],
-      ['Cause', error?.message],
+      [t('State'), t('{0}; the backup holds no data of it', outcomeNames[outcome])],
+      [t('Cause'), error?.message],
     ] as const;
     return linesOf(name, lines, ...this.problems.map(({ problem }) => ({ text: problem.message })));
   }
@@ -161,10 +162,10 @@ class StreamWithoutDataRow extends Row {
 }
 
 const outcomeNames: Readonly<Record<ManifestStream['outcome'], string>> = {
-  backedUp: 'backed up',
-  configurationOnly: 'configuration only',
-  failed: 'failed',
-  cancelled: 'cancelled',
+  backedUp: t('backed up'),
+  configurationOnly: t('configuration only'),
+  failed: t('failed'),
+  cancelled: t('cancelled'),
 };
 
 /** @param stream `place` tells it from another of the same name, which may have the same files */
@@ -178,7 +179,7 @@ async function fileRows(
   const changed = changes?.byStream.get(stream.name) ?? [];
   const problems = new Map(changed.map(({ path, problem }) => [join(backup.path, path), problem.message]));
   const rows = files.map((file) => new FileRow(parent, file, problems.get(file.path), stream.place));
-  return rows.length === 0 ? [new InfoRow(parent, 'No files')] : rows;
+  return rows.length === 0 ? [new InfoRow(parent, t('No files'))] : rows;
 }
 
 export class FileRow extends Row {
@@ -200,7 +201,7 @@ export class FileRow extends Row {
 
   override item(): TreeItem {
     const { kind, bytes, path } = this.file;
-    const state = bytes === undefined ? 'missing' : this.problem === undefined ? undefined : 'changed';
+    const state = bytes === undefined ? t('missing') : this.problem === undefined ? undefined : t('changed');
     const json = kind !== 'archive' && kind !== 'other';
     const icon =
       state !== undefined ? icons.damaged : json ? icons.json : kind === 'archive' ? icons.archive : icons.file;
@@ -208,14 +209,14 @@ export class FileRow extends Row {
     const id = `file:${this.of}:${path}`;
     const item = treeItem(this, { id, label: basename(path), description, icon, contextValue: 'file' });
     if (json && bytes !== undefined) {
-      item.command = { command: 'vscode.open', title: 'Open', arguments: [Uri.file(path), { preview: true }] };
+      item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     }
     return item;
   }
 
   override tooltip(): MarkdownString {
     const note = this.problem === undefined ? undefined : { text: this.problem };
-    return linesOf(basename(this.path), [['File', this.path]], note);
+    return linesOf(basename(this.path), [[t('File'), this.path]], note);
   }
 }
 
@@ -230,7 +231,7 @@ class AddedRow extends Row {
 
   override item(): TreeItem {
     const { path } = this;
-    const description = 'added since the backup';
+    const description = t('added since the backup');
     return treeItem(this, {
       id: `added:${path}`,
       label: basename(path),
@@ -241,6 +242,6 @@ class AddedRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(basename(this.path), [['File', this.path]], { text: 'It came after the backup was made.' });
+    return linesOf(basename(this.path), [[t('File'), this.path]], { text: t('It came after the backup was made.') });
   }
 }

@@ -3,6 +3,7 @@ import { viewIds } from '../../ids';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import { Disposables } from '../../services/disposables';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Row } from '../row';
 import { createRowView, RowTree } from '../rowTree';
 import { backupRows } from './backupRows';
@@ -53,7 +54,7 @@ async function findRow(rows: readonly Row[], path: string): Promise<Row | undefi
 function badgeOf(listed: readonly ListedBackup[]): ViewBadge | undefined {
   const damaged = new Set(listed.filter(({ condition }) => condition.state === 'damaged').map(({ path }) => path));
   if (damaged.size === 0) return undefined;
-  return { value: damaged.size, tooltip: `${countOf(damaged.size, 'backup')} damaged` };
+  return { value: damaged.size, tooltip: t('{0} damaged', countOf(damaged.size, 'backup')) };
 }
 
 /** A single folder of the workspace needs no row of its own, nor does what the user opened if it is one backup. */

@@ -5,6 +5,7 @@ import type { ListedBackup } from '../../services/backups/backupSets';
 import { setTimeOf } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
 import { countOf, describeTime, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
@@ -45,10 +46,10 @@ export class ConfigurationFolderRow extends Row {
 
   override tooltip(): MarkdownString {
     return linesOf(nameOfConfigurationFolder(this.path), [
-      ['Holds', this.holds],
-      ['Last written to', describeTime(this.folder.time)],
-      ['Saved before changes', this.undo && countOf(this.undo.saved.length, 'time')],
-      ['Folder', this.path],
+      [t('Holds'), this.holds],
+      [t('Last written to'), describeTime(this.folder.time)],
+      [t('Saved before changes'), this.undo && countOf(this.undo.saved.length, 'time')],
+      [t('Folder'), this.path],
     ]);
   }
 
@@ -64,7 +65,7 @@ export class ConfigurationFolderRow extends Row {
   /** `configuration of 4 streams, 6 consumers` */
   private get holds(): string {
     const { streams, consumers } = this.folder;
-    const text = `configuration of ${countOf(streams, 'stream')}`;
+    const text = t('configuration of {0}', countOf(streams, 'stream'));
     return consumers === 0 ? text : `${text}, ${countOf(consumers, 'consumer')}`;
   }
 }
@@ -86,8 +87,8 @@ export class UndoRow extends Row {
     const context = this.parent instanceof ConfigurationFolderRow ? '' : nameOfConfigurationFolder(path);
     const item = {
       id: `undo:${path}`,
-      label: 'Before changes',
-      description: phrase(context, `saved ${countOf(this.folder.saved.length, 'time')}`),
+      label: t('Before changes'),
+      description: phrase(context, t('saved {0}', countOf(this.folder.saved.length, 'time'))),
       icon: icons.saved,
       contextValue: 'undo',
       open: 'collapsed' as const,
@@ -96,9 +97,9 @@ export class UndoRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf('Before changes', [
-      ['Holds', 'the configuration of what was changed, as it was before'],
-      ['Folder', this.path],
+    return linesOf(t('Before changes'), [
+      [t('Holds'), t('the configuration of what was changed, as it was before')],
+      [t('Folder'), this.path],
     ]);
   }
 
@@ -130,8 +131,8 @@ class SavedRow extends Row {
 
   override tooltip(): MarkdownString {
     return linesOf(this.label, [
-      ['To undo the change', 'Restore Configuration, with updates'],
-      ['Folder', this.path],
+      [t('To undo the change'), t('Restore Configuration, with updates')],
+      [t('Folder'), this.path],
     ]);
   }
 
@@ -144,13 +145,13 @@ class SavedRow extends Row {
   }
 
   private get label(): string {
-    return `Before the change of ${describeTime(setTimeOf(this.path) ?? NaN)}`;
+    return t('Before the change of {0}', describeTime(setTimeOf(this.path) ?? NaN));
   }
 }
 
 async function fileRows(parent: Row, folder: string): Promise<Row[]> {
   const files = await configurationFilesIn(folder);
-  if (files.length === 0) return [new InfoRow(parent, 'No configuration files')];
+  if (files.length === 0) return [new InfoRow(parent, t('No configuration files'))];
   return files.map((file) => new ConfigurationFileRow(parent, file));
 }
 

@@ -2,19 +2,20 @@ import { basename } from 'node:path';
 import { formatBytes, isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 
 /** `3 streams`, or of how many it has them: `498 of 500 streams`. */
 export function describeStreams({ outcomes }: SetSummary): string {
   const { backedUp, configurationOnly, failed, cancelled } = outcomes;
   const held = backedUp + configurationOnly;
   const asked = countOf(held + failed + cancelled, 'stream');
-  return failed + cancelled > 0 ? `${held.toLocaleString('en')} of ${asked}` : asked;
+  return failed + cancelled > 0 ? t('{0} of {1}', held.toLocaleString('en'), asked) : asked;
 }
 
 /** `3 streams · 560 messages · 1.2 MiB`; of a set without data `configuration of 3 streams`. */
 export function describeSet(summary: SetSummary): string {
   const streams = describeStreams(summary);
-  if (summary.outcomes.backedUp === 0) return `configuration of ${streams}`;
+  if (summary.outcomes.backedUp === 0) return t('configuration of {0}', streams);
   return phrase(streams, countOf(summary.messages, 'message'), formatBytes(summary.bytes));
 }
 
@@ -55,13 +56,13 @@ export function figuresOf({ manifestEntry, state }: SourceStream): { messages: n
 /** `500 messages · 44 KiB`, or how large the archive is where nothing else is known. */
 export function describeFigures(stream: SourceStream): string {
   const figures = figuresOf(stream);
-  if (figures === undefined) return stream.archiveBytes > 0 ? `${formatBytes(stream.archiveBytes)} archive` : '';
+  if (figures === undefined) return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
   const { announced = 0, compared } = stream.manifestEntry ?? {};
   // What was published while it was read is no loss.
   const messages =
     announced > figures.messages
-      ? `${figures.messages.toLocaleString('en')} of ${countOf(announced, 'message')}`
+      ? t('{0} of {1}', figures.messages.toLocaleString('en'), countOf(announced, 'message'))
       : countOf(figures.messages, 'message');
-  const notCompared = compared === 'notCompared' ? 'not compared with the server' : '';
+  const notCompared = compared === 'notCompared' ? t('not compared with the server') : '';
   return phrase(messages, formatBytes(figures.bytes), notCompared);
 }

@@ -2,6 +2,7 @@ import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
 import type { BackupError } from '../../../engine';
 import type { BackupFolder, BackupSets } from '../../services/backups/backupSets';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
@@ -34,12 +35,12 @@ export class FolderRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(this.folder.name, [['Folder', this.path]]);
+    return linesOf(this.folder.name, [[t('Folder'), this.path]]);
   }
 
   protected override async load(): Promise<Row[]> {
     const rows = await backupRows(this.sets, this.folder, this);
-    return rows.length > 0 ? rows : [new InfoRow(this, 'No backups in this folder')];
+    return rows.length > 0 ? rows : [new InfoRow(this, t('No backups in this folder'))];
   }
 
   protected override failure(error: BackupError): Row {

@@ -3,6 +3,7 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import { nameOfContextFolder } from '../../ui/describeAccount';
 import { describeTime } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { Row } from '../row';
 import { icons, treeItem } from './treeItem';
@@ -24,7 +25,7 @@ export class PartialRow extends Row {
     const item = {
       id: `partial:${path}`,
       label: nameOfContextFolder(dirname(path)),
-      description: abandoned ? 'abandoned, can be removed' : 'being written',
+      description: abandoned ? t('abandoned, can be removed') : t('being written'),
       icon: abandoned ? icons.abandoned : icons.writing,
       contextValue: abandoned ? 'partial abandoned' : 'partial',
     };
@@ -33,11 +34,11 @@ export class PartialRow extends Row {
 
   override tooltip(): MarkdownString {
     const state = this.backup.abandoned
-      ? 'The process that wrote it is gone. It holds no complete backup and can be removed.'
-      : 'A backup is being written here.';
+      ? t('The process that wrote it is gone. It holds no complete backup and can be removed.')
+      : t('A backup is being written here.');
     return linesOf(describeTime(startOf(this.path)), [
-      ['State', state],
-      ['Folder', this.path],
+      [t('State'), state],
+      [t('Folder'), this.path],
     ]);
   }
 }

@@ -1,4 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, workspace } from 'vscode';
+import { t } from '../../ui/l10n';
 import { shown } from '../../ui/shown';
 import type { Row } from '../row';
 
@@ -54,4 +55,4 @@ export const icons = {
 } as const;
 
 /** What is known of data, in words. */
-export const stateNames = { verified: 'verified', notVerified: 'not verified', damaged: 'damaged' } as const;
+export const stateNames = { verified: t('verified'), notVerified: t('not verified'), damaged: t('damaged') } as const;

@@ -1,6 +1,7 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { AccountInfo } from '../../../engine';
 import { describeAccount, fullness } from '../../ui/describeAccount';
+import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { accountTooltip } from './tooltips';
 
@@ -20,7 +21,7 @@ export class AccountRow extends Row {
   }
 
   override item(): TreeItem {
-    const item = new TreeItem('Account');
+    const item = new TreeItem(t('Account'));
     item.id = `${this.parent?.context}//account`;
     item.description = describeAccount(this.account);
     item.iconPath = this.isNearlyFull
@@ -31,7 +32,7 @@ export class AccountRow extends Row {
   }
 
   override inWords() {
-    return [this.isNearlyFull ? 'nearly full' : ''];
+    return [this.isNearlyFull ? t('nearly full') : ''];
   }
 
   override tooltip(): MarkdownString {

@@ -9,6 +9,7 @@ import {
 } from '../../../engine';
 import type { ListedStreams } from '../../services/backups/lastBackups';
 import { AccountReader, type AccountReading } from '../../services/contexts/accountReader';
+import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import type { Row } from '../row';
 import { AccountRow } from './accountRow';
@@ -36,7 +37,7 @@ export class AccountRows {
     if (this.refusal !== undefined) return [this.account, this.refusal];
     return [
       this.account,
-      ...(this.streams.size === 0 ? [new InfoRow(this.parent, 'No streams')] : this.streams.values()),
+      ...(this.streams.size === 0 ? [new InfoRow(this.parent, t('No streams'))] : this.streams.values()),
     ];
   }
 

@@ -1,6 +1,7 @@
 import { ThemeColor, ThemeIcon } from 'vscode';
 import type { Protection } from '../../services/contexts/contextGuard';
 import type { ConnectionState } from '../../services/contexts/sharedConnection';
+import { t } from '../../ui/l10n';
 
 /** What the row of a context shows of its connection, or of a file that cannot be read. */
 export interface ConnectionLook {
@@ -11,19 +12,19 @@ export interface ConnectionLook {
 const warning = new ThemeColor('list.warningForeground');
 const failure = new ThemeColor('list.errorForeground');
 
-export const damagedFile: ConnectionLook = { icon: new ThemeIcon('error', failure), text: 'damaged file' };
+export const damagedFile: ConnectionLook = { icon: new ThemeIcon('error', failure), text: t('damaged file') };
 
 /** A protected context has a lock instead. That tells a connection by its colour alone, so it is said too. */
 export function lookOf(state: ConnectionState, protection: Protection): ConnectionLook {
   const { icon, text } = plainLooks[state.kind];
   if (protection === 'none' || state.kind === 'connecting') return { icon, text };
-  return { icon: new ThemeIcon('lock', icon.color), text: state.kind === 'connected' ? 'connected' : text };
+  return { icon: new ThemeIcon('lock', icon.color), text: state.kind === 'connected' ? t('connected') : text };
 }
 
 const plainLooks: Readonly<Record<ConnectionState['kind'], ConnectionLook>> = {
   closed: { icon: new ThemeIcon('circle-outline'), text: '' },
   connecting: { icon: new ThemeIcon('loading~spin'), text: '' },
   connected: { icon: new ThemeIcon('plug', new ThemeColor('testing.iconPassed')), text: '' },
-  disconnected: { icon: new ThemeIcon('debug-disconnect', warning), text: 'connection lost, reconnecting' },
-  failed: { icon: new ThemeIcon('debug-disconnect', failure), text: 'not connected' },
+  disconnected: { icon: new ThemeIcon('debug-disconnect', warning), text: t('connection lost, reconnecting') },
+  failed: { icon: new ThemeIcon('debug-disconnect', failure), text: t('not connected') },
 };

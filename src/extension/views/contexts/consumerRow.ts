@@ -2,6 +2,7 @@ import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import { troubleOfGroup, type ConsumerInfo, type ReplicaTrouble } from '../../../engine';
 import type { Drift } from '../../services/configuration/drift';
 import { describeBacklog } from '../../ui/describeAccount';
+import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { markUri, type Mark } from './decorations';
 import { changeLines, markOf, noteOf } from './driftMarks';
@@ -35,14 +36,14 @@ export class ConsumerRow extends Row {
     item.id = `${this.context}/${this.stream}/${this.consumer}`;
     item.description = describeBacklog(this.info);
     item.iconPath = new ThemeIcon(this.isPush ? 'broadcast' : 'inbox');
-    const kind = this.info.config.durable_name === undefined ? 'consumer ephemeral' : 'consumer durable';
-    item.contextValue = `${kind}${isClustered(this.info) ? ' clustered' : ''}`;
+    const kind = this.info.config.durable_name === undefined ? 'ephemeral' : 'durable';
+    item.contextValue = `consumer ${kind}${isClustered(this.info) ? ' clustered' : ''}`;
     if (this.mark !== undefined) item.resourceUri = markUri(this.mark, item.id);
     return item;
   }
 
   override inWords() {
-    return [this.isPush ? 'push consumer' : 'pull consumer', this.mark?.text];
+    return [this.isPush ? t('push consumer') : t('pull consumer'), this.mark?.text];
   }
 
   override tooltip(): MarkdownString {

@@ -1,6 +1,7 @@
 import type { ConsumerInfo, JetStreamApi, StreamInfo } from '../../../engine';
 import { Pace } from '../../services/contexts/pace';
 import type { Drift } from '../../services/configuration/drift';
+import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import type { Row } from '../row';
 import { ConsumerRow } from './consumerRow';
@@ -20,7 +21,7 @@ export class ConsumerRows {
 
   get rows(): readonly Row[] {
     const consumers = [...(this.consumers?.values() ?? [])];
-    const rows = consumers.length === 0 ? [new InfoRow(this.parent, 'No consumers')] : consumers;
+    const rows = consumers.length === 0 ? [new InfoRow(this.parent, t('No consumers'))] : consumers;
     return [...(this.replicas === undefined ? [] : [this.replicas]), ...rows];
   }
 

@@ -4,6 +4,7 @@ import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import { phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { ErrorRow, withoutContext } from '../noteRows';
 import { Row } from '../row';
@@ -44,30 +45,31 @@ export class ContextRow extends Row {
     item.id = this.context;
     const look = file === undefined ? damagedFile : lookOf(this.connections.stateOf(this.context), this.protection);
     item.iconPath = look.icon;
-    const state = this.problem === undefined ? look.text : 'not up to date';
+    const state = this.problem === undefined ? look.text : t('not up to date');
     const address = file && publicUrl(file.url ?? '');
-    item.description = phrase(this.selected ? 'selected' : '', protectionNames[this.protection], state, address);
+    item.description = phrase(this.selected ? t('selected') : '', protectionNames[this.protection], state, address);
     item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;
     return item;
   }
 
   override inWords() {
     const { kind } = this.connections.stateOf(this.context);
-    return [this.protection === 'protected' ? 'protected' : '', kind === 'connected' ? 'connected' : ''];
+    return [this.protection === 'protected' ? t('protected') : '', kind === 'connected' ? t('connected') : ''];
   }
 
   override tooltip(): MarkdownString {
     const { file, path, error } = this.entry;
     const state = this.connections.stateOf(this.context);
-    const connection = 'error' in state ? withoutContext(state.error.message, this.context) : state.kind;
+    const connection =
+      'error' in state ? withoutContext(state.error.message, this.context) : connectionNames[state.kind];
     return linesOf(this.context, [
-      ['Error', error?.message],
-      ['Description', file?.description],
-      ['Servers', file && publicUrl(file.url ?? '')],
-      ['Connection', file && connection],
-      ['Not up to date', this.problem && withoutContext(this.problem.message, this.context)],
-      ['Protection', protectionTexts[this.protection]],
-      ['File', path],
+      [t('Error'), error?.message],
+      [t('Description'), file?.description],
+      [t('Servers'), file && publicUrl(file.url ?? '')],
+      [t('Connection'), file && connection],
+      [t('Not up to date'), this.problem && withoutContext(this.problem.message, this.context)],
+      [t('Protection'), protectionTexts[this.protection]],
+      [t('File'), path],
     ]);
   }
 
@@ -148,23 +150,25 @@ class ConnectRow extends Row {
   }
 
   override item(): TreeItem {
-    const item = new TreeItem('Connect');
-    item.description = 'a protected context connects only when asked';
+    const item = new TreeItem(t('Connect'));
+    item.description = t('a protected context connects only when asked');
     item.iconPath = new ThemeIcon('plug');
     item.contextValue = 'connect';
-    item.command = { command: commandId('connectContext'), title: 'Connect', arguments: [this] };
+    item.command = { command: commandId('connectContext'), title: t('Connect'), arguments: [this] };
     return item;
   }
 }
 
 const protectionTexts: Readonly<Record<Protection, string | undefined>> = {
   none: undefined,
-  protected: 'Connects only when asked, and its name is typed for every write.',
-  readOnly: 'Connects only when asked, and is never written to.',
+  protected: t('Connects only when asked, and its name is typed for every write.'),
+  readOnly: t('Connects only when asked, and is never written to.'),
 };
 
 /** What the lock says is not repeated. */
-const protectionNames: Readonly<Record<Protection, string>> = { none: '', protected: '', readOnly: 'read-only' };
+const protectionNames: Readonly<Record<Protection, string>> = { none: '', protected: '', readOnly: t('read-only') };
+
+const connectionNames = { closed: t('closed'), connecting: t('connecting'), connected: t('connected') };
 
 function onlyBackupError(error: unknown): BackupError {
   if (isBackupError(error)) return error;

@@ -2,6 +2,7 @@ import { basename } from 'node:path';
 import type { FieldChange, PlainValue } from '../../../engine';
 import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import type { Line, Note } from '../linesOf';
 
 /** How a row differs from the files in the workspace. */
@@ -23,13 +24,13 @@ export function markOf(state: DriftState | undefined): DriftMark | undefined {
     case 'same':
       return undefined;
     case 'withoutFile':
-      return { kind: 'withoutFile', text: 'Not in the configuration files' };
+      return { kind: 'withoutFile', text: t('Not in the configuration files') };
     case 'unreadable':
-      return { kind: 'unreadable', text: `Its file ${basename(state.file)} cannot be used` };
+      return { kind: 'unreadable', text: t('Its file {0} cannot be used', basename(state.file)) };
     case 'differs':
       return {
         kind: 'differs',
-        text: `Differs from ${basename(state.file)} in ${countOf(state.changes.length, 'field')}`,
+        text: t('Differs from {0} in {1}', basename(state.file), countOf(state.changes.length, 'field')),
       };
   }
 }
@@ -40,13 +41,16 @@ export function noteOf(state: DriftState | undefined): Note | undefined {
   return mark && { icon: 'git-compare', text: `${mark.text}. ${nextStepOf(mark)}` };
 }
 
-export const goneMark: DriftMark = { kind: 'onlyInFiles', text: 'Not on the server, only in the configuration files' };
+export const goneMark: DriftMark = {
+  kind: 'onlyInFiles',
+  text: t('Not on the server, only in the configuration files'),
+};
 
 const nextSteps: Readonly<Record<DriftMarkKind, string>> = {
-  differs: 'Compare with Live shows it; Back Up Configuration for Git writes what is live.',
-  withoutFile: 'Back Up Configuration for Git writes it.',
-  onlyInFiles: 'Restore Configuration creates it.',
-  unreadable: 'Correct it, or write it anew with Back Up Configuration for Git.',
+  differs: t('Compare with Live shows it; Back Up Configuration for Git writes what is live.'),
+  withoutFile: t('Back Up Configuration for Git writes it.'),
+  onlyInFiles: t('Restore Configuration creates it.'),
+  unreadable: t('Correct it, or write it anew with Back Up Configuration for Git.'),
 };
 
 /** What a person can do about it: a sentence. */
@@ -59,7 +63,7 @@ export function changeLines(state: DriftState | undefined): Line[] {
   if (state?.kind !== 'differs') return [];
   const lines = state.changes.slice(0, fieldsShown).map(lineOf);
   const more = state.changes.length - fieldsShown;
-  return more > 0 ? [...lines, ['And', countOf(more, 'more field')]] : lines;
+  return more > 0 ? [...lines, [t('And'), countOf(more, 'more field')]] : lines;
 }
 
 function lineOf({ field, from, to }: FieldChange): Line {
@@ -67,7 +71,7 @@ function lineOf({ field, from, to }: FieldChange): Line {
 }
 
 function shown(value: PlainValue): string {
-  if (value === null) return 'not set';
+  if (value === null) return t('not set');
   // An integer beyond 2^53 comes as a text of digits.
   const text = typeof value === 'string' && /^-?\d{16,}$/.test(value) ? value : JSON.stringify(value);
   return text.length > longestValue ? `${text.slice(0, longestValue)}…` : text;

@@ -5,7 +5,8 @@ import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { nameOfKey } from '../../services/configuration/contextDrift';
 import type { Drift } from '../../services/configuration/drift';
-import { countOf, phrase } from '../../ui/format';
+import { countOf, firstNames, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { InfoRow } from '../noteRows';
 import { Row } from '../row';
@@ -34,7 +35,7 @@ export class FilesRow extends Row {
   }
 
   override item(): TreeItem {
-    const item = new TreeItem('Configuration files', TreeItemCollapsibleState.Collapsed);
+    const item = new TreeItem(t('Configuration files'), TreeItemCollapsibleState.Collapsed);
     const folder = this.report?.folders[0];
     if (folder !== undefined) this.source = this.path = folder;
     item.id = `${this.context}//files`;
@@ -46,11 +47,11 @@ export class FilesRow extends Row {
 
   override tooltip(): MarkdownString {
     const { report } = this;
-    return linesOf('Configuration files', [
-      ['State', report && summaryOf(report)],
-      ['Without a file', report && listed(withoutFile(report))],
-      ['Compared', 'all streams, and the consumers of those that were opened'],
-      ['Folder', report?.folders.join(', ')],
+    return linesOf(t('Configuration files'), [
+      [t('State'), report && summaryOf(report)],
+      [t('Without a file'), report && listed(withoutFile(report))],
+      [t('Compared'), t('all streams, and the consumers of those that were opened')],
+      [t('Folder'), report?.folders.join(', ')],
     ]);
   }
 
@@ -67,8 +68,8 @@ export class FilesRow extends Row {
       ...report.problems.map((problem) => new ProblemRow(this, this.context, problem)),
     ];
     const without = withoutFile(report);
-    if (without.length > 0) rows.push(new InfoRow(this, `Without a file: ${listed(without)}`));
-    return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, 'No file differs from what is live')]);
+    if (without.length > 0) rows.push(new InfoRow(this, t('Without a file: {0}', listed(without))));
+    return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from what is live'))]);
   }
 
   private get report(): DriftReport | undefined {
@@ -100,10 +101,10 @@ class DifferenceRow extends Row {
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}//files/${stream}/${consumer ?? ''}`;
     const fields = state.changes.map(({ field }) => field).join(', ');
-    item.description = phrase(consumer === undefined ? '' : `consumer of ${stream}`, fields);
+    item.description = phrase(consumer === undefined ? '' : t('consumer of {0}', stream), fields);
     item.iconPath = new ThemeIcon('diff');
     item.contextValue = 'file differs';
-    item.command = { command: commandId('compareWithLive'), title: 'Compare with Live', arguments: [this] };
+    item.command = { command: commandId('compareWithLive'), title: t('Compare with Live'), arguments: [this] };
     const mark = markOf(state);
     if (mark !== undefined) item.resourceUri = markUri(mark, item.id);
     return item;
@@ -111,7 +112,7 @@ class DifferenceRow extends Row {
 
   override tooltip(): MarkdownString {
     const { state, stream, consumer } = this;
-    return linesOf(consumer ?? stream, [...changeLines(state), ['File', state.file]], noteOf(state));
+    return linesOf(consumer ?? stream, [...changeLines(state), [t('File'), state.file]], noteOf(state));
   }
 }
 
@@ -140,18 +141,18 @@ export class FileOnlyRow extends Row {
     const inList = this.parent instanceof FilesRow;
     const item = new TreeItem(consumer ?? stream);
     item.id = `${this.context}/${inList ? '/files' : stream}/only/${stream}/${consumer ?? ''}`;
-    const of = inList && consumer !== undefined ? `consumer of ${stream}` : '';
-    item.description = phrase(of, 'not on the server', basename(path));
+    const of = inList && consumer !== undefined ? t('consumer of {0}', stream) : '';
+    item.description = phrase(of, t('not on the server'), basename(path));
     item.iconPath = new ThemeIcon('json');
     item.contextValue = 'file only';
     item.resourceUri = markUri(goneMark, item.id);
-    item.command = { command: 'vscode.open', title: 'Open', arguments: [Uri.file(path), { preview: true }] };
+    item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     return item;
   }
 
   override tooltip(): MarkdownString {
     const note = { icon: 'git-compare', text: `${goneMark.text}. ${nextStepOf(goneMark)}` };
-    return linesOf(this.consumer ?? this.stream, [['File', this.path]], note);
+    return linesOf(this.consumer ?? this.stream, [[t('File'), this.path]], note);
   }
 }
 
@@ -176,12 +177,12 @@ class ProblemRow extends Row {
     item.contextValue = 'file unusable';
     const at = Math.max(0, (line ?? 1) - 1);
     const options = { preview: true, selection: new Range(at, 0, at, 0) };
-    item.command = { command: 'vscode.open', title: 'Open', arguments: [Uri.file(file), options] };
+    item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(file), options] };
     return item;
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(basename(this.path), [['Cannot be used', this.problem.error.message]]);
+    return linesOf(basename(this.path), [[t('Cannot be used'), this.problem.error.message]]);
   }
 }
 
@@ -193,12 +194,12 @@ function summaryOf(report: DriftReport): string {
   const gone = onlyStreams(report).length;
   const unusable = report.problems.length;
   const text = phrase(
-    differing > 0 ? `${differing.toLocaleString('en')} ${differing === 1 ? 'differs' : 'differ'}` : '',
-    without > 0 ? `${without.toLocaleString('en')} without a file` : '',
-    gone > 0 ? `${gone.toLocaleString('en')} not on the server` : '',
-    unusable > 0 ? `${countOf(unusable, 'file')} unusable` : '',
+    differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', differing.toLocaleString('en')) : '',
+    without > 0 ? t('{0} without a file', without.toLocaleString('en')) : '',
+    gone > 0 ? t('{0} not on the server', gone.toLocaleString('en')) : '',
+    unusable > 0 ? t('{0} unusable', countOf(unusable, 'file')) : '',
   );
-  return text === '' ? 'as on the server' : text;
+  return text === '' ? t('as on the server') : text;
 }
 
 /** A consumer of such a stream comes with it. */
@@ -213,13 +214,12 @@ function withoutFile({ states }: DriftReport): string[] {
   const streams = new Set(names.flatMap(({ stream, consumer }) => (consumer === undefined ? [stream] : [])));
   return names.flatMap(({ stream, consumer }) => {
     if (consumer === undefined) return [stream];
-    return streams.has(stream) ? [] : [`${consumer} of ${stream}`];
+    return streams.has(stream) ? [] : [t('{0} of {1}', consumer, stream)];
   });
 }
 
 function listed(names: string[]): string {
-  const more = names.length - 10;
-  return more > 0 ? `${names.slice(0, 10).join(', ')} and ${more} more` : names.join(', ');
+  return firstNames(names, 10);
 }
 
 function compareRows(a: DifferenceRow, b: DifferenceRow): number {

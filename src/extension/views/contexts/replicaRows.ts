@@ -1,6 +1,7 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { troubleOfGroup, type ClusterInfo, type ReplicaInfo, type ReplicaTrouble } from '../../../engine';
 import { countOf, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { markUri } from './decorations';
 import { replicaTooltip } from './tooltips';
@@ -24,7 +25,7 @@ export class ReplicasRow extends Row {
     const { leader, name } = this.cluster;
     const item = new TreeItem(countOf(this.count, 'replica'), TreeItemCollapsibleState.Collapsed);
     item.id = `${this.parent?.context}/${this.parent?.stream}//replicas`;
-    item.description = phrase(leader === undefined ? 'no leader' : `leader ${leader}`, `cluster ${name}`);
+    item.description = phrase(leader === undefined ? t('no leader') : t('leader {0}', leader), t('cluster {0}', name));
     item.iconPath = new ThemeIcon('server-environment');
     item.contextValue = 'replicas';
     if (this.trouble !== undefined) item.resourceUri = markUri(this.trouble, item.id);
@@ -71,14 +72,15 @@ class ReplicaRow extends Row {
     item.contextValue = 'replica';
     item.iconPath = new ThemeIcon('server');
     if (!('current' in replica)) {
-      item.description = 'leader';
+      item.description = t('leader');
     } else if (replica.offline) {
-      item.description = 'offline';
+      item.description = t('offline');
       item.iconPath = new ThemeIcon('server', new ThemeColor('list.errorForeground'));
     } else if (replica.current) {
-      item.description = 'current';
+      item.description = t('current');
     } else {
-      item.description = replica.lag > 0 ? `lagging, ${replica.lag.toLocaleString('en')} behind` : 'not current';
+      item.description =
+        replica.lag > 0 ? t('lagging, {0} behind', replica.lag.toLocaleString('en')) : t('not current');
       item.iconPath = new ThemeIcon('server', new ThemeColor('list.warningForeground'));
     }
     return item;

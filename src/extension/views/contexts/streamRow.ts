@@ -10,6 +10,7 @@ import {
 import { backupAge } from '../../ui/backupAge';
 import { describeStream, kindOf, streamKindNames, type StreamKind } from '../../ui/describeAccount';
 import { countOf, phrase } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { linesOf } from '../linesOf';
 import { Row } from '../row';
@@ -53,18 +54,18 @@ export class StreamRow extends Row {
     const item = new TreeItem(stream, TreeItemCollapsibleState.Collapsed);
     item.id = `${this.context}/${stream}`;
     const backup = this.backupAge;
-    const description = info === undefined ? 'no answer' : describeStream(info);
+    const description = info === undefined ? t('no answer') : describeStream(info);
     // A narrow view cuts what stands last.
     item.description = this.isOverdue ? phrase(backup, description) : phrase(description, backup);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
-    item.contextValue = info === undefined ? 'stream unanswered' : menuValueOf(info);
+    item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info);
     if (mark !== undefined) item.resourceUri = markUri(mark, item.id);
     return item;
   }
 
   override inWords() {
     const { info, mark } = this;
-    return [info && streamKindNames[kindOf(info.config)], info?.config.sealed ? 'sealed' : '', mark?.text];
+    return [info && streamKindNames[kindOf(info.config)], info?.config.sealed ? t('sealed') : '', mark?.text];
   }
 
   override tooltip(): MarkdownString {
@@ -173,14 +174,14 @@ export class StreamRow extends Row {
   }
 }
 
-const nameOnly = 'The name is taken, and nothing is there: a restore of it failed, or goes on';
+const nameOnly = t('The name is taken, and nothing is there: a restore of it failed, or goes on');
 
 function partial({ state }: StreamInfo): string {
-  return `${countOf(state.messages, 'message')}, and it takes no others: a restore of it failed, or goes on`;
+  return t('{0}, and it takes no others: a restore of it failed, or goes on', countOf(state.messages, 'message'));
 }
 
 /** What the conditions of the manifest's menus ask for. */
-function menuValueOf(info: StreamInfo): string {
+function contextValueOf(info: StreamInfo): string {
   const { storage = 'file', mirror } = info.config;
   return `stream ${storage}${mayBeLeftByRestore(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;
 }

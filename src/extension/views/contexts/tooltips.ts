@@ -9,6 +9,7 @@ import {
 } from '../../../engine';
 import { bytesOfLimit, describeConsumer } from '../../ui/describeAccount';
 import { countOf, describeAge, describeTime } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf, type Line, type Note } from '../linesOf';
 
 /** What is to be said above what a row is. */
@@ -20,19 +21,19 @@ export interface Remarks {
 
 /** Of a stream's last verified backup, when, what and where. */
 export function backupLines(backup: VerifiedBackup | undefined): Line[] {
-  if (backup === undefined) return [['Last verified backup', 'none in the workspace and in opened folders']];
+  if (backup === undefined) return [[t('Last verified backup'), t('none in the workspace and in opened folders')]];
   const { takenAt, messages, directory } = backup;
   const time = Date.parse(takenAt);
   const when = `${describeTime(time)}, ${describeAge(time, Date.now())}, ${countOf(messages, 'message')}`;
   return [
-    ['Last verified backup', when],
-    ['In', directory],
+    [t('Last verified backup'), when],
+    [t('In'), directory],
   ];
 }
 
 /** @param days after which the user wants to be reminded */
 export function overdueNote(days: number): Note {
-  return { text: `It has no verified backup of the last ${countOf(days, 'day')}. Back Up Streams makes one.` };
+  return { text: t('It has no verified backup of the last {0}. Back Up Streams makes one.', countOf(days, 'day')) };
 }
 
 export function streamTooltip(
@@ -46,20 +47,20 @@ export function streamTooltip(
     [
       ...remarks.changes,
       ...remarks.backup,
-      ['Subjects', config.subjects?.join(', ')],
-      ['Mirror of', typeof mirror === 'string' ? mirror : ''],
-      ['Sources', sources?.join(', ')],
-      ['Messages', state.messages.toLocaleString('en')],
-      ['Bytes', formatBytes(state.bytes)],
-      ['Sequences', state.lastSeq === 0n ? '' : `${state.firstSeq} to ${state.lastSeq}`],
-      ['Deleted inside', state.numDeleted > 0 ? state.numDeleted.toLocaleString('en') : ''],
-      ['Last message', state.messages > 0 ? timeOf(state.lastTime) : ''],
-      ['Consumers', state.consumerCount.toLocaleString('en')],
-      ['Storage', config.storage],
-      ['Retention', config.retention],
-      ['Replicas', String(config.num_replicas ?? 1)],
-      ['Leader', cluster?.leader],
-      ['Created', timeOf(created)],
+      [t('Subjects'), config.subjects?.join(', ')],
+      [t('Mirror of'), typeof mirror === 'string' ? mirror : ''],
+      [t('Sources'), sources?.join(', ')],
+      [t('Messages'), state.messages.toLocaleString('en')],
+      [t('Bytes'), formatBytes(state.bytes)],
+      [t('Sequences'), state.lastSeq === 0n ? '' : t('{0} to {1}', state.firstSeq, state.lastSeq)],
+      [t('Deleted inside'), state.numDeleted > 0 ? state.numDeleted.toLocaleString('en') : ''],
+      [t('Last message'), state.messages > 0 ? timeOf(state.lastTime) : ''],
+      [t('Consumers'), state.consumerCount.toLocaleString('en')],
+      [t('Storage'), config.storage],
+      [t('Retention'), config.retention],
+      [t('Replicas'), String(config.num_replicas ?? 1)],
+      [t('Leader'), cluster?.leader],
+      [t('Created'), timeOf(created)],
     ],
     ...remarks.notes,
   );
@@ -72,16 +73,19 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): Markd
     consumer.name,
     [
       ...remarks.changes,
-      ['State', describeConsumer(consumer)],
-      ['Filter', typeof filter === 'string' ? filter : ''],
+      [t('State'), describeConsumer(consumer)],
+      [t('Filter'), typeof filter === 'string' ? filter : ''],
       [
-        'Delivered up to',
-        `stream sequence ${position.delivered.stream}, consumer sequence ${position.delivered.consumer}`,
+        t('Delivered up to'),
+        t('stream sequence {0}, consumer sequence {1}', position.delivered.stream, position.delivered.consumer),
       ],
-      ['Ack floor', `stream sequence ${position.ackFloor.stream}, consumer sequence ${position.ackFloor.consumer}`],
-      ['Replicas', config.num_replicas ? String(config.num_replicas) : "as the stream's"],
-      ['Leader', consumer.cluster?.leader],
-      ['Created', timeOf(consumer.created)],
+      [
+        t('Ack floor'),
+        t('stream sequence {0}, consumer sequence {1}', position.ackFloor.stream, position.ackFloor.consumer),
+      ],
+      [t('Replicas'), config.num_replicas ? String(config.num_replicas) : t("as the stream's")],
+      [t('Leader'), consumer.cluster?.leader],
+      [t('Created'), timeOf(consumer.created)],
     ],
     ...remarks.notes,
   );
@@ -89,22 +93,22 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): Markd
 
 export function accountTooltip(account: AccountInfo, server: string): MarkdownString {
   const { limits } = account;
-  return linesOf('JetStream account', [
-    ['File storage', bytesOfLimit(account.storage, limits.maxStorage)],
-    ['Memory storage', bytesOfLimit(account.memory, limits.maxMemory)],
-    ['Streams', String(account.streams)],
-    ['Consumers', String(account.consumers)],
-    ['Domain', account.domain],
-    ['Server', server],
+  return linesOf(t('JetStream account'), [
+    [t('File storage'), bytesOfLimit(account.storage, limits.maxStorage)],
+    [t('Memory storage'), bytesOfLimit(account.memory, limits.maxMemory)],
+    [t('Streams'), String(account.streams)],
+    [t('Consumers'), String(account.consumers)],
+    [t('Domain'), account.domain],
+    [t('Server'), server],
   ]);
 }
 
 export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
   const seconds = Number(replica.active) / 1e9;
   return linesOf(replica.name, [
-    ['State', replica.offline ? 'offline' : replica.current ? 'current' : 'not current'],
-    ['Behind the leader', replica.lag > 0 ? `${replica.lag.toLocaleString('en')} operations` : ''],
-    ['Last heard', replica.active === 0 ? '' : `${seconds.toFixed(1)} s before this was read`],
+    [t('State'), replica.offline ? t('offline') : replica.current ? t('current') : t('not current')],
+    [t('Behind the leader'), replica.lag > 0 ? t('{0} operations', replica.lag.toLocaleString('en')) : ''],
+    [t('Last heard'), replica.active === 0 ? '' : t('{0} s before this was read', seconds.toFixed(1))],
   ]);
 }
 

@@ -9,7 +9,8 @@ import type {
 } from '../../../engine';
 import type { ShownRecovery } from '../../services/recovery/recoveries';
 import { backupAge } from '../../ui/backupAge';
-import { countOf, phrase, withLocalTimes } from '../../ui/format';
+import { countOf, joinWithAnd, phrase, withLocalTimes } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { countVerdicts, streamOrders, verdictText, type StreamOrder } from '../../ui/verdicts';
 import { linesOf } from '../linesOf';
 import { ErrorRow, InfoRow } from '../noteRows';
@@ -43,12 +44,12 @@ class AccountRow extends Row {
     const { supposed, error } = this.shown;
     const { onlyInBackups = [] } = this.report;
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
-    const condition = supposed.length === 0 ? '' : `if ${supposed.join(' and ')} were lost`;
+    const condition = supposed.length === 0 ? '' : t('if {0} were lost', joinWithAnd(supposed));
     item.description = phrase(
-      error === undefined ? '' : 'not up to date',
+      error === undefined ? '' : t('not up to date'),
       condition,
-      countVerdicts(this.report.streams) || 'no streams',
-      onlyInBackups.length === 0 ? '' : `${onlyInBackups.length.toLocaleString('en')} only in backups`,
+      countVerdicts(this.report.streams) || t('no streams'),
+      onlyInBackups.length === 0 ? '' : t('{0} only in backups', onlyInBackups.length.toLocaleString('en')),
     );
     item.iconPath = new ThemeIcon(supposed.length === 0 ? 'pulse' : 'question');
     item.contextValue = `recovery${supposed.length === 0 ? '' : ' supposed'}`;
@@ -61,7 +62,7 @@ class AccountRow extends Row {
     return linesOf(
       this.context,
       [
-        ['Seen', at],
+        [t('Seen'), at],
         ['nats-server', serverVersion],
       ],
       ...notes,
@@ -70,12 +71,18 @@ class AccountRow extends Row {
 
   protected override load(): Promise<readonly Row[]> {
     const { quorumOfMeta: meta, servers, notKnown, clustered, onlyInBackups = [] } = this.report;
-    const of = meta?.size === undefined ? '' : ` of ${meta.size} servers, ${meta.needed} needed`;
-    const held = meta?.held === true ? 'has its quorum' : 'has no quorum: no stream can be made, moved or restored';
+    const group =
+      meta?.size === undefined
+        ? t('The meta group')
+        : t('The meta group of {0} servers, {1} needed', meta.size, meta.needed ?? '?');
+    const quorum =
+      meta?.held === true
+        ? t('{0} has its quorum', group)
+        : t('{0} has no quorum: no stream can be made, moved or restored', group);
     return Promise.resolve([
       clustered
-        ? new InfoRow(this, `The meta group${of} ${held}`, meta?.held === true ? 'pass' : 'error')
-        : new InfoRow(this, 'One server, without a cluster'),
+        ? new InfoRow(this, quorum, meta?.held === true ? 'pass' : 'error')
+        : new InfoRow(this, t('One server, without a cluster')),
       ...servers.map((server) => new ServerRow(this, server)),
       ...notKnown.map((text) => new InfoRow(this, text)),
       ...(onlyInBackups.length === 0 ? [] : [new SavedStreamsRow(this, this.context, onlyInBackups)]),
@@ -99,7 +106,7 @@ class ServerRow extends Row {
   override item(): TreeItem {
     const { name, online, version, cluster, offlineSince } = this.seen;
     const item = new TreeItem(name);
-    item.description = phrase(online ? 'online' : away(offlineSince), version, cluster);
+    item.description = phrase(online ? t('online') : away(offlineSince), version, cluster);
     item.iconPath = stateIcon(online ? 'met' : 'notMet', 'server');
     item.contextValue = online ? 'server' : 'server offline';
     return item;
@@ -125,15 +132,15 @@ class StreamRow extends Row {
   override item(): TreeItem {
     const { name, verdict, replicas, current, lastVerifiedBackup, command } = this.recovery;
     const item = new TreeItem(name, TreeItemCollapsibleState.Collapsed);
-    const copies = current === replicas ? `R${replicas}` : `${current} of ${countOf(replicas, 'replica')} current`;
+    const copies =
+      current === replicas ? `R${replicas}` : t('{0} of {1} current', current, countOf(replicas, 'replica'));
     item.description = phrase(
       verdictText[verdict],
       copies,
-      backupAge(lastVerifiedBackup?.takenAt) || 'no verified backup',
+      backupAge(lastVerifiedBackup?.takenAt) || t('no verified backup'),
     );
     item.iconPath = verdictIcons[verdict];
-    const left = verdict === 'leftByRestore' ? ' left' : '';
-    item.contextValue = `recovery stream ${command?.id ?? ''}`.trim() + left;
+    item.contextValue = `recovery stream ${command?.id ?? ''}`.trim() + (verdict === 'leftByRestore' ? ' left' : '');
     return item;
   }
 
@@ -142,11 +149,11 @@ class StreamRow extends Row {
     return linesOf(
       name,
       [
-        ['Verdict', verdictText[verdict]],
-        ['Quorum needed', String(quorumNeeded)],
-        ['Leader', leader],
-        ['Mirrors (no backup: deletes are not carried)', mirrors.join(', ')],
-        ['Sourced by', sourcedBy.join(', ')],
+        [t('Verdict'), verdictText[verdict]],
+        [t('Quorum needed'), String(quorumNeeded)],
+        [t('Leader'), leader],
+        [t('Mirrors (no backup: deletes are not carried)'), mirrors.join(', ')],
+        [t('Sourced by'), sourcedBy.join(', ')],
       ],
       { text: why, icon: 'info' },
     );
@@ -163,10 +170,10 @@ class StreamRow extends Row {
 }
 
 const conditionNames: readonly [keyof RecoveryConditions, string][] = [
-  ['replicas', 'Three replicas or more'],
-  ['quorum', 'Quorum'],
-  ['freeServer', 'A free server'],
-  ['peersRemoved', 'Dead servers removed'],
+  ['replicas', t('Three replicas or more')],
+  ['quorum', t('Quorum')],
+  ['freeServer', t('A free server')],
+  ['peersRemoved', t('Dead servers removed')],
 ];
 
 class ConditionRow extends Row {
@@ -206,8 +213,8 @@ class PeerRow extends Row {
   override item(): TreeItem {
     const { server, state, lag, offlineSince, holds } = this.peer;
     const item = new TreeItem(server);
-    const behind = lag === undefined ? 'lagging' : `lagging by ${countOf(lag, 'entry')}`;
-    const text = state === 'offline' ? away(offlineSince) : state === 'lagging' ? behind : state;
+    const behind = lag === undefined ? t('lagging') : t('lagging by {0}', countOf(lag, 'entry'));
+    const text = state === 'offline' ? away(offlineSince) : state === 'lagging' ? behind : t('current');
     item.description = phrase(text, holds && countOf(holds.messages, 'message'));
     item.iconPath = stateIcon(state === 'current' ? 'met' : 'notMet', 'server');
     item.contextValue = state === 'offline' ? 'peer offline' : 'peer';
@@ -216,7 +223,7 @@ class PeerRow extends Row {
 }
 
 function away(since: string | undefined): string {
-  return since === undefined ? 'offline' : `offline since ${withLocalTimes(since)}`;
+  return since === undefined ? t('offline') : t('offline since {0}', withLocalTimes(since));
 }
 
 function stateIcon(state: RecoveryCondition['state'], icon: string): ThemeIcon {

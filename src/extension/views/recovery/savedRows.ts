@@ -2,6 +2,7 @@ import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } fr
 import type { SavedStream } from '../../../engine';
 import { backupAge } from '../../ui/backupAge';
 import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { Row } from '../row';
 
@@ -20,7 +21,7 @@ export class SavedStreamsRow extends Row {
 
   override item(): TreeItem {
     const { Collapsed, Expanded } = TreeItemCollapsibleState;
-    const item = new TreeItem('Only in backups', this.streams.length > mostAtOnce ? Collapsed : Expanded);
+    const item = new TreeItem(t('Only in backups'), this.streams.length > mostAtOnce ? Collapsed : Expanded);
     item.description = countOf(this.streams.length, 'stream');
     item.iconPath = new ThemeIcon('archive');
     item.contextValue = 'savedStreams';
@@ -57,10 +58,13 @@ class SavedStreamRow extends Row {
 
   override tooltip(): MarkdownString {
     const { messages, directory } = this.saved.lastVerifiedBackup;
-    const text = `${this.context} does not have it. If it was deleted on purpose, there is nothing to do; else Restore Streams brings it back.`;
+    const text = t(
+      '{0} does not have it. If it was deleted on purpose, there is nothing to do; else Restore Streams brings it back.',
+      this.context,
+    );
     const lines = [
-      ['Holds', countOf(messages, 'message')],
-      ['In', directory],
+      [t('Holds'), countOf(messages, 'message')],
+      [t('In'), directory],
     ] as const;
     return linesOf(this.stream, lines, { text, icon: 'info' });
   }
