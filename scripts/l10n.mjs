@@ -1,0 +1,9 @@
+// npm run l10n: writes l10n/bundle.l10n.json from the texts of src/extension, and names those that cannot be translated.
+import { writeFileSync } from 'node:fs';
+import { bundleOfSource, bundlePath } from './l10n/bundle.mjs';
+
+const { bundle, problems } = bundleOfSource();
+writeFileSync(bundlePath, `${JSON.stringify(bundle, undefined, 2)}\n`);
+for (const problem of problems) console.error(problem);
+console.log(`${bundlePath}: ${Object.keys(bundle).length} texts`);
+process.exitCode = problems.length === 0 ? 0 : 1;

@@ -1,0 +1,110 @@
+import ts from 'typescript';
+
+/**
+ * @typedef {object} Texts
+ * @property {string[]} messages what `t` and `countOf` ask the bundle for
+ * @property {string[]} problems what keeps a text from being translated, each with its file and line
+ */
+
+/** The one file that makes a message itself, of the engine's count. */
+const counting = 'src/extension/ui/format.ts';
+
+/**
+ * The texts of a source file of the extension.
+ * @param {string} path in the repository, with `/`
+ * @param {string} source
+ * @returns {Texts}
+ */
+export function readTexts(path, source) {
+  const file = ts.createSourceFile(path, source, ts.ScriptTarget.Latest, true);
+  /** @type {Texts} */
+  const texts = { messages: [], problems: [] };
+
+  /** @type {(node: ts.Node, problem: string) => void} */
+  const report = (node, problem) => {
+    texts.problems.push(`${path}:${file.getLineAndCharacterOfPosition(node.getStart()).line + 1}: ${problem}`);
+  };
+
+  /** @type {(message: ts.Node, values: number) => void} */
+  const readMessage = (message, values) => {
+    if (ts.isStringLiteralLike(message)) {
+      texts.messages.push(message.text);
+      if (!hasPlacesFor(message.text, values)) report(message, 'placeholders and values differ');
+    } else if (path !== counting) {
+      report(message, 'the message of t is not written out');
+    }
+  };
+
+  /** @type {(noun: ts.Node) => void} */
+  const readNoun = (noun) => {
+    if (ts.isConditionalExpression(noun)) [noun.whenTrue, noun.whenFalse].forEach(readNoun);
+    else if (ts.isStringLiteralLike(noun)) texts.messages.push(`{0} ${noun.text}`, `{0} ${pluralOf(noun.text)}`);
+    else report(noun, 'the noun of countOf is not written out');
+  };
+
+  /** @type {(node: ts.Node) => void} */
+  const visit = (node) => {
+    const called = ts.isCallExpression(node) && ts.isIdentifier(node.expression) ? node.expression.text : undefined;
+    const [first, ...others] = ts.isCallExpression(node) ? node.arguments : [];
+    if (called === 't' && first !== undefined) {
+      readMessage(first, others.length);
+      others.forEach(visit);
+    } else if (called === 'countOf' && first !== undefined) {
+      visit(first);
+      others.forEach(readNoun);
+    } else if (isEnglishHelper(node) && path !== counting) {
+      report(node, `import ${node.getText()} from ui/format`);
+    } else {
+      if (isProse(node) && !ts.findAncestor(node, staysEnglish)) report(node, `${node.getText()} is outside of t`);
+      ts.forEachChild(node, visit);
+    }
+  };
+
+  visit(file);
+  return texts;
+}
+
+/** @type {(message: string, values: number) => boolean} */
+function hasPlacesFor(message, values) {
+  const places = new Set([...message.matchAll(/\{(\d+)\}/g)].map(([, index]) => Number(index)));
+  return places.size === values && [...places].every((index) => index < values);
+}
+
+/** @param {string} noun */
+function pluralOf(noun) {
+  return `${noun.replace(/(?<=[^aeiou])y$/, 'ie')}s`;
+}
+
+/** @param {ts.Node} node */
+function isEnglishHelper(node) {
+  if (!ts.isImportSpecifier(node) || !['countOf', 'joinNames'].includes((node.propertyName ?? node.name).text))
+    return false;
+  return node.parent.parent.parent.moduleSpecifier.getText().includes('/engine');
+}
+
+/**
+ * A word and a space, or one word with a capital. One word in lower case cannot be told from an id.
+ * @param {ts.Node} node
+ */
+function isProse(node) {
+  if (!ts.isStringLiteralLike(node) && !ts.isTemplateExpression(node)) return false;
+  const parts = ts.isTemplateExpression(node)
+    ? [node.head, ...node.templateSpans.map(({ literal }) => literal)]
+    : [node];
+  const text = parts.map((part) => part.text).join('{}');
+  const words = text.replace(/\$\([^)]*\)/g, '');
+  return (/[a-z]{2}/i.test(words) && words.includes(' ')) || /^[A-Z][a-z-]+[.…:?]?$/.test(words);
+}
+
+/**
+ * Types, what menus go by, errors of programming, and what a comment gives a reason for.
+ * @param {ts.Node} node
+ */
+function staysEnglish(node) {
+  if (ts.isSourceFile(node)) return false;
+  if (ts.isTypeNode(node) || (ts.isNewExpression(node) && node.expression.getText() === 'Error')) return true;
+  const isNamed = ts.isPropertyAssignment(node) || ts.isVariableDeclaration(node) || ts.isFunctionDeclaration(node);
+  const name = isNamed ? node.name : ts.isBinaryExpression(node) ? node.left : undefined;
+  if (/\bcontextValue(Of)?$/.test(name?.getText() ?? '')) return true;
+  return node.getFullText().slice(0, node.getLeadingTriviaWidth()).includes('// Not translated: ');
+}

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type * as Bundle from '../../../scripts/l10n/bundle.mjs';
+import type * as Reader from '../../../scripts/l10n/readTexts.mjs';
+import { countOf, firstNames, joinNames } from '../../../src/extension/ui/format';
+import { inEnglish, t, translateBy } from '../../../src/extension/ui/l10n';
+import { scriptModule } from '../../support/scriptModule';
+import { repositoryRoot } from '../../support/servers/tools';
+
+const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
+const textsIn = (path: string) => JSON.parse(read(path)) as Record<string, string>;
+
+function assertSame(wanted: readonly string[], found: readonly string[], advice: string): void {
+  const difference = [
+    ...wanted.filter((each) => !found.includes(each)).map((each) => `missing: ${each}`),
+    ...found.filter((each) => !wanted.includes(each)).map((each) => `not used: ${each}`),
+  ];
+  assert.ok(difference.length === 0, [advice, ...difference].join('\n'));
+}
+
+describe('the texts of the extension', () => {
+  let source: ReturnType<typeof Bundle.bundleOfSource>;
+  let readTexts: typeof Reader.readTexts;
+  before(async () => {
+    source = (await scriptModule<typeof Bundle>('l10n/bundle.mjs')).bundleOfSource();
+    ({ readTexts } = await scriptModule<typeof Reader>('l10n/readTexts.mjs'));
+  });
+  afterEach(() => translateBy(inEnglish));
+
+  it('are those of the English bundle', () => {
+    const bundle = textsIn('l10n/bundle.l10n.json');
+    assertSame(Object.keys(source.bundle), Object.keys(bundle), 'Run npm run l10n.');
+    assert.deepEqual(bundle, source.bundle);
+  });
+
+  it('can all be translated', () => {
+    assert.ok(source.problems.length === 0, ['See "Texts" in CONTRIBUTING.md.', ...source.problems].join('\n'));
+  });
+
+  it('are named where they cannot', () => {
+    const problems = {
+      "show('Remove')": "'Remove' is outside of t",
+      "t('See {0}', `${name} is gone`)": '`${name} is gone` is outside of t',
+      't(`Remove ${name}`)': 'the message of t is not written out',
+      "t('{0} of {1}', name)": 'placeholders and values differ',
+      "t('Remove {1}', name)": 'placeholders and values differ',
+      "t('Remove', name)": 'placeholders and values differ',
+      'countOf(2, kind)': 'the noun of countOf is not written out',
+      "import { joinNames } from '../engine'": 'import joinNames from ui/format',
+    };
+    for (const [code, problem] of Object.entries(problems)) {
+      const after = `// Not translated: a folder.\nopen('My Files');\n${code}`;
+      assert.deepEqual(readTexts('a.ts', after).problems, [`a.ts:3: ${problem}`]);
+    }
+  });
+
+  it('have counts and lists that are looked up as the bundle has them', () => {
+    translateBy((message, ...values) => inEnglish(`«${source.bundle[message]}»`, ...values));
+    assert.deepEqual(
+      [countOf(1, 'entry'), countOf(2, 'entry'), countOf(2, 'day'), countOf(1200n, 'more stream')],
+      ['«1 entry»', '«2 entries»', '«2 days»', '«1,200 more streams»'],
+    );
+    assert.deepEqual([[], ['A'], ['A', 'B'], ['A', 'B', 'C']].map(joinNames), ['', 'A', '«A and B»', '«A, B and C»']);
+    assert.equal(firstNames(['A', 'B', 'C'], 2), '«A, B and 1 more»');
+  });
+
+  it('leave a name as it is that looks like a placeholder', () => {
+    assert.equal(t('{0} of {1}', '{1}', '$&'), '{1} of $&');
+  });
+});
+
+describe('the texts of the manifest', () => {
+  it('are those of package.nls.json', () => {
+    const keys = [...read('package.json').matchAll(/"%([^%"]+)%"/g)].map(([, key = '']) => key);
+    assertSame(keys, Object.keys(textsIn('package.nls.json')), 'package.nls.json differs from package.json.');
+  });
+});
