@@ -1,4 +1,5 @@
-import { joinNames, type Removal, type RemoveResult } from '../../../engine';
+import type { Removal, RemoveResult } from '../../../engine';
+import { countOf, firstNames, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** The title of the questions before something is deleted. */
@@ -58,9 +59,7 @@ function deleted(removal: Removal, streams: readonly string[], messages: number)
     case 'stream':
       return streams.length === 1 ? t('Deleted stream {0}.', names) : t('Deleted streams {0}.', names);
     case 'messages':
-      return messages === 1
-        ? t('Deleted 1 message of {0}.', names)
-        : t('Deleted {0} messages of {1}.', messages.toLocaleString('en'), names);
+      return t('Deleted {0} of {1}.', countOf(messages, 'message'), names);
     case 'message':
       return t('Deleted message {0} of {1}.', removal.seq, names);
     case 'consumer':
@@ -69,7 +68,6 @@ function deleted(removal: Removal, streams: readonly string[], messages: number)
 }
 
 function namesOf(names: readonly string[]): string {
-  const first = names.slice(0, 10);
-  const more = names.length - first.length;
-  return more === 0 ? joinNames(names) : t('{0} and {1} more', first.join(', '), more);
+  const most = 10;
+  return names.length > most ? firstNames(names, most) : joinNames(names);
 }
