@@ -35,6 +35,11 @@ export async function ourselves(parallel) {
   let directory = '';
   const run = async (/** @type {import('./engine.mjs').Order} */ order) => {
     const idle = resetPeak(engine.pid);
+    if (order.what !== 'verify') {
+      // As in VS Code, the first thread starts while the command's question is answered. Its memory counts.
+      engine.send({ what: 'prepare', kind: order.what === 'backup' ? 'backup' : 'verify' });
+      await once(engine, 'message');
+    }
     const begin = performance.now();
     engine.send(order);
     const [answer] = /** @type {[import('./engine.mjs').Answer]} */ (await once(engine, 'message'));

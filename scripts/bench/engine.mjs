@@ -1,12 +1,14 @@
 // The engine in a process of its own, as it runs in VS Code: loaded and idle until it is told what to do.
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { root } from '../launch.mjs';
 
 /**
  * @typedef {{ what: 'backup', url: string, folder: string, parallel: number }
  *   | { what: 'restore', url: string, source: string, parallel: number }
- *   | { what: 'verify', source: string, parallel: number }} Order
+ *   | { what: 'verify', source: string, parallel: number }
+ *   | { what: 'prepare', kind: 'backup' | 'verify' }} Order
  * @typedef {{ error?: string, directory?: string }} Answer
  */
 
@@ -16,6 +18,8 @@ const engine = /** @type {typeof import('../../src/engine/index.js')} */ (
 );
 const workerFile = join(root, 'dist', 'worker.js');
 const never = new AbortController().signal;
+/** What a quick person takes for a question. */
+const answerMs = 500;
 
 process.on('message', (/** @type {Order} */ order) => {
   carryOut(order).then(
@@ -31,6 +35,10 @@ process.send?.('ready');
  * @returns {Promise<Answer>}
  */
 async function carryOut(order) {
+  if (order.what === 'prepare') {
+    engine.prepareThread(workerFile, order.kind);
+    return await delay(answerMs, {});
+  }
   const { parallel } = order;
   if (order.what === 'verify') {
     const { source } = order;

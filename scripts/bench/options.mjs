@@ -33,7 +33,8 @@ export function benchOptions(args) {
     },
   });
   const { quick, only, json } = values;
-  const chosen = only ?? workloads.flatMap(({ id, inQuick }) => (quick && !inQuick ? [] : [id]));
+  const chosen =
+    only ?? workloads.flatMap(({ id, inQuick, onlyByName }) => (onlyByName || (quick && !inQuick) ? [] : [id]));
   const inVscode = only === undefined || only.includes(vscodeId);
   return {
     workloads: chosen.filter((id) => id !== vscodeId).map(workloadOf),

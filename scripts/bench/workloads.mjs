@@ -9,6 +9,7 @@
  * @property {number} roundTripMs added to the link; 0 is the loopback as it is
  * @property {boolean} cluster three servers instead of one
  * @property {boolean} inQuick whether `--quick` has it
+ * @property {boolean} [onlyByName] measured only where `--only` names it
  */
 
 /** @type {Workload[]} */
@@ -37,6 +38,12 @@ export const workloads = [
     id: 'big',
     title: 'one stream of 1.1 GB, loopback',
     ...{ streams: 1, messages: 1_000_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
+  },
+  {
+    id: 'huge',
+    title: 'one stream of 10 GB, loopback',
+    ...{ streams: 1, messages: 9_500_000, messageSize: 1024, roundTripMs: 0, cluster: false, inQuick: false },
+    onlyByName: true,
   },
   {
     id: 'far',

@@ -22,10 +22,16 @@ else serveTransfers(port);
 function serveTransfers(port: MessagePort): void {
   const running = new Map<number, AbortController>();
   const turns = new Map<number, () => void>();
-  const thread = { backups: new BackupReceiver(new SpoolThread(__filename)), restores: new RestoreSender() };
+  const spool = new SpoolThread(__filename);
+  const thread = { backups: new BackupReceiver(spool), restores: new RestoreSender() };
   const send = (message: FromWorker) => port.postMessage(message);
 
   port.on('message', (message: ToWorker) => {
+    if (message.type === 'prepare') {
+      if (message.kind === 'backup') spool.start();
+      if (message.kind === 'backup' || message.kind === 'restore') void import('./nats/connection/dial.js');
+      return;
+    }
     if (message.type === 'abort') {
       running.get(message.id)?.abort();
       return;

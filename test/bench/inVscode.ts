@@ -57,6 +57,8 @@ export async function run(): Promise<void> {
     assert.ok(extension?.isActive === false, 'the extension is active although nobody needed it');
     await measure('activation', async () => void (await extension.activate()));
 
+    // These rows are made by the tests' own modules, whose client library is many files where the bundle has one.
+    await import('../../src/engine/nats/connection/dial.js');
     writeContext('bench', { url });
     const { tree } = createContextsTree(owned);
     const context = (await tree.getChildren()).find((row) => row.context === 'bench');
@@ -84,6 +86,9 @@ export async function run(): Promise<void> {
       async () => await commands.executeCommand<BackupResult>('jetstream.backupAccount', options),
     );
     assert.equal(made.streams.length, rows.filter(({ stream }) => stream !== undefined).length);
+    await measure('its comparison with live', async () => {
+      await commands.executeCommand('jetstream.compareWithLive', { context: 'bench', source: made.directory });
+    });
     writeContext('other', { url: other });
     const back = { context: 'other', source: made.directory };
     const result = await measure(

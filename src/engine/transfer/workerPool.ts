@@ -3,6 +3,7 @@ import { BackupError, fromPlainError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { onAbort } from '../util/abort';
 import { settledWithin } from '../util/withTimeout';
+import { takeSpareThread } from './spareThread';
 import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorker, ToWorker } from './workerProtocol';
@@ -56,8 +57,8 @@ export class WorkerPool {
   }
 
   /** Starts a thread before it is needed. */
-  prepare(): void {
-    if (this.all.size === 0) this.spawn();
+  prepare(kind: TransferTask['kind']): void {
+    if (this.all.size === 0) this.spawn().post({ type: 'prepare', kind });
   }
 
   /** Ends all threads; one that hangs is not waited for, and does nothing more when it wakes. */
@@ -79,10 +80,14 @@ export class WorkerPool {
   }
 }
 
-/** Gives the body workers, of which the first starts at once, and ends them with it. */
-export async function withWorkers<T>(workerFile: string, body: (pool: WorkerPool) => Promise<T>): Promise<T> {
+/** Gives the body workers, of which the first starts at once for tasks of this kind, and ends them with it. */
+export async function withWorkers<T>(
+  workerFile: string,
+  kind: TransferTask['kind'],
+  body: (pool: WorkerPool) => Promise<T>,
+): Promise<T> {
   const pool = new WorkerPool(workerFile);
-  pool.prepare();
+  pool.prepare(kind);
   try {
     return await body(pool);
   } finally {
@@ -97,7 +102,7 @@ class TransferWorker {
   private id = 0;
 
   constructor(file: string) {
-    this.worker = startThread(file);
+    this.worker = takeSpareThread(file) ?? startThread(file);
     this.worker.on('message', (message: FromWorker) => this.take(message));
     this.worker.on('error', (cause) =>
       this.end(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
@@ -156,7 +161,7 @@ class TransferWorker {
     this.end(() => new BackupError('internal', 'The worker was ended in the middle of its task.'));
   }
 
-  private post(message: ToWorker): void {
+  post(message: ToWorker): void {
     this.worker.postMessage(message);
   }
 

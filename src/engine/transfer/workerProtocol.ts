@@ -7,10 +7,14 @@ export const progressIntervalMs = 100;
 
 /**
  * What crosses the thread: tasks and aborts one way, progress at a bounded rate and results the other. A restore asks for
- * its turn at the server when it is ready, and has it when it is answered.
+ * its turn at the server when it is ready, and has it when it is answered. Before its first task a worker may hear what
+ * to prepare for.
  */
 export type ToWorker =
-  { type: 'run'; id: number; task: TransferTask } | { type: 'abort'; id: number } | { type: 'turn'; id: number };
+  | { type: 'prepare'; kind: TransferTask['kind'] }
+  | { type: 'run'; id: number; task: TransferTask }
+  | { type: 'abort'; id: number }
+  | { type: 'turn'; id: number };
 
 export type FromWorker =
   | { type: 'progress'; id: number; progress: TransferProgress }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
+import { prepareThread } from '../../../src/engine/transfer/spareThread';
 import type { VerifyTask } from '../../../src/engine/transfer/transferTasks';
 import { WorkerPool } from '../../../src/engine/transfer/workerPool';
 import type { TransferProgress } from '../../../src/engine/progress';
@@ -109,6 +110,22 @@ describe('WorkerPool', () => {
     await workers[0]?.terminate();
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
     assert.equal(workers.length, 2);
+  });
+
+  it('takes the thread that was started ahead, once', async () => {
+    prepareThread(workerFile, 'verify');
+    prepareThread(workerFile, 'verify');
+    await pool.run(small('a', 1), never);
+    assert.equal(workers.length, 1);
+    await Promise.all([pool.run(small('a', 1), never), pool.run(small('b', 1), never)]);
+    assert.equal(workers.length, 2);
+  });
+
+  it('does without a thread that was started ahead and has died', async () => {
+    prepareThread(workerFile, 'verify');
+    const [spare] = (await once(process, 'worker')) as [Worker];
+    await spare.terminate();
+    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
   });
 
   it('says why a worker cannot start', async () => {

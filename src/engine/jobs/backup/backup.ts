@@ -49,7 +49,7 @@ interface BackupRun extends Pick<SelectedStreams, 'streams' | 'unreachable'> {
 async function runBackup(request: BackupRequest, emit: Emit, signal: AbortSignal): Promise<BackupResult> {
   checkStreamNames(request.streams);
   if (!request.data) return await backUpWith(undefined, request, emit, signal);
-  return await withWorkers(request.workerFile, (pool) => backUpWith(pool, request, emit, signal));
+  return await withWorkers(request.workerFile, 'backup', (pool) => backUpWith(pool, request, emit, signal));
 }
 
 async function backUpWith(

@@ -78,7 +78,7 @@ async function verifyAndExtract(
   const overrides = request.config === undefined ? {} : { config: request.config };
   let verified: Verified[];
   try {
-    verified = await withWorkers(request.workerFile, (pool) =>
+    verified = await withWorkers(request.workerFile, 'verify', (pool) =>
       verifySources(chosen, { ...request, overrides }, pool, told, signal),
     );
   } catch (error) {

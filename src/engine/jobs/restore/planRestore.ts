@@ -56,7 +56,7 @@ type Emit = (event: PlanEvent) => void;
 
 async function makePlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
   assertSpelling('config', request.overrides.config);
-  return await withWorkers(request.workerFile, (pool) => planWith(pool, request, emit, signal));
+  return await withWorkers(request.workerFile, 'verify', (pool) => planWith(pool, request, emit, signal));
 }
 
 async function planWith(

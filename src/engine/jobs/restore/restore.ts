@@ -46,7 +46,9 @@ async function runRestore(
   const results = new Map(plan.streams.map((planned) => [planned.name, notRestored(planned)]));
   const tell = (result: StreamRestoreResult) => void results.set(result.restoredAs, result);
   if (wanted.length > 0) {
-    await withWorkers(request.workerFile, (pool) => restoreAll(request, plan, wanted, pool, tell, emit, signal));
+    await withWorkers(request.workerFile, 'restore', (pool) =>
+      restoreAll(request, plan, wanted, pool, tell, emit, signal),
+    );
   }
   const updates = plan.streams.filter((planned) => planned.action === 'update');
   if (plan.configuration !== undefined && updates.length > 0) {

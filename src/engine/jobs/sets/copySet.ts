@@ -71,7 +71,7 @@ async function copy(
     try {
       const name = basename(source);
       const meter = new RunMeter('copy', [[name, bytes]]);
-      await withWorkers(workerFile, (pool) =>
+      await withWorkers(workerFile, 'copy', (pool) =>
         pool.run(
           { kind: 'copy', stream: name, from: source, to: partial, files },
           (progress) => emit({ kind: 'progress', progress: meter.report(progress) }),

@@ -22,6 +22,7 @@ export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Com
       return await transfers.backupAccounts(requests, prompts.titleOfSeveral(requests), readToken(options));
     },
     prompt: async (selection) => {
+      transfers.prepare('backup');
       const contexts = await prompts.accounts(selection);
       if (contexts === undefined) return;
       const data = await prompts.withData(contexts);

@@ -25,6 +25,7 @@ export function backupStream(transfers: Transfers, prompts: BackupPrompts): Comm
       return await transfers.backup({ ...request, data: true }, prompts.title(request), readToken(options));
     },
     prompt: async (selection) => {
+      transfers.prepare('backup');
       const selected = await prompts.selected(selection);
       if (selected === undefined) return;
       const requests: Parameters<BackupPrompts['backUpEach']>[0][number][] = [];

@@ -158,6 +158,7 @@ export class RestorePrompts {
       };
       planned.push({ request, from, plan: await this.transfers.planRestore(request) });
     }
+    this.transfers.prepare('restore');
     return planned;
   }
 

@@ -20,6 +20,9 @@ export function restoreStream(
       const plan = await transfers.planRestore(request, token);
       return await transfers.restore(permit, request, plan, token);
     },
-    prompt: (selection) => prompts.restore(selection),
+    prompt: async (selection) => {
+      transfers.prepare('verify');
+      await prompts.restore(selection);
+    },
   };
 }

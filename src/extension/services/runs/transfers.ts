@@ -5,6 +5,7 @@ import {
   backupAccounts,
   BackupError,
   planRestore,
+  prepareThread,
   replaceStreams,
   toPlainError,
   type AccountBackup,
@@ -46,6 +47,11 @@ export class Transfers {
     private readonly undoPlaces: UndoPlaces,
     private readonly failedRestores: FailedRestores,
   ) {}
+
+  /** To be called before the question that such a run follows: its thread starts while the person answers. */
+  prepare(kind: 'backup' | 'verify' | 'restore'): void {
+    prepareThread(this.installation.workerFile, kind);
+  }
 
   /** @throws BackupError when the run cannot start */
   async backup(asked: ContextRequest<BackupRequest>, title: string, token?: CancellationToken): Promise<BackupResult> {
