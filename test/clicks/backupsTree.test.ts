@@ -258,13 +258,6 @@ describe('the Backups tree by clicks', () => {
   it('renames by F2, shows what pruning would remove, and deletes by the Delete key', async () => {
     await vscode.openContainer('JetStream');
     await vscode.runCommand('Notifications: Clear All Notifications');
-    await (await vscode.treeRow('Backups', /498 of 500/)).click();
-    await vscode.page.keyboard.press('F2');
-    await vscode.inputPrompt(/Its name from now on/);
-    await vscode.screenshot('backups-rename');
-    await vscode.typeInput('before-migration');
-    await vscode.treeRow('Backups', /^before-migration.* · 498 of 500 streams/);
-
     await vscode.runCommand('JetStream: Prune Backups…');
     await vscode.pickQuickPick('Other…');
     await vscode.typeInput('last 1');
@@ -288,6 +281,14 @@ describe('the Backups tree by clicks', () => {
     await vscode.treeRowGone('Backups', old);
     assert.ok(!existsSync(join(backups, 'local', '2026-01-02T03-04-05Z')));
     assert.ok(existsSync(set));
+
+    // Last: the renamed set takes the focus when it is shown, and its streams push other sets out of sight.
+    await (await vscode.treeRow('Backups', /498 of 500/)).click();
+    await vscode.page.keyboard.press('F2');
+    await vscode.inputPrompt(/Its name from now on/);
+    await vscode.screenshot('backups-rename');
+    await vscode.typeInput('before-migration');
+    await vscode.treeRow('Backups', /^before-migration.* · 498 of 500 streams/);
   });
 
   it('keeps and shows a backup that is made without a workspace', async () => {
