@@ -1,4 +1,4 @@
-// Bundles the extension and its worker. With --boundaries it bundles the engine alone with nothing external but Node's
+// Bundles the extension, the program and their worker. With --boundaries it bundles the engine alone with nothing external but Node's
 // own modules: an import of vscode below src/engine, in any run-time form, then fails to resolve. It also looks at what is read
 // when the extension is activated.
 import { build, context, transform } from 'esbuild';
@@ -30,13 +30,13 @@ const shared = {
 
 /**
  * What only `import()` names is a file of its own, which is read when it is needed. esbuild splits nothing but ES modules, and VS
- * Code loads CommonJS, so each piece is translated.
+ * Code loads CommonJS, so each piece is translated. The engine is a piece that the extension and the program share.
  *
  * @type {import('esbuild').BuildOptions}
  */
 const extension = {
   ...shared,
-  entryPoints: { extension: 'src/extension/extension.ts' },
+  entryPoints: { extension: 'src/extension/extension.ts', cli: 'src/cli/main.ts' },
   external: ['vscode'],
   format: 'esm',
   splitting: true,
@@ -76,8 +76,12 @@ function assertClientIsReadLater({ outputs }) {
 }
 
 if (flags.has('--boundaries')) {
-  await build({ ...shared, entryPoints: ['src/engine/index.ts', 'src/engine/worker.ts'], write: false });
-  console.log('boundaries: the engine bundles without vscode');
+  await build({
+    ...shared,
+    entryPoints: ['src/engine/index.ts', 'src/engine/worker.ts', 'src/cli/main.ts'],
+    write: false,
+  });
+  console.log('boundaries: the engine and the program bundle without vscode');
   const { metafile } = await build({ ...extension, plugins: [] });
   assertClientIsReadLater(metafile);
   console.log('boundaries: the client library is read when a server is first connected to');

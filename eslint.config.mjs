@@ -129,6 +129,7 @@ export default tseslint.config(
   forbid(['src/engine/**'], [vscode, nats]),
   forbid(['src/engine/archive/**', 'src/engine/config/**', 'src/engine/nats/**'], [vscode, nats, files]),
   forbid(['src/engine/nats/connection/**'], [vscode, files]),
+  forbid(['src/cli/**'], [vscode, nats, engineInside]),
   forbid(['src/extension/**'], [nats, engineInside]),
   forbid(['src/extension/commands/**'], [nats, engineInside, rows], ['src/extension/commands/options/selection.ts']),
   {

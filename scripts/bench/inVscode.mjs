@@ -39,7 +39,7 @@ export async function benchInVscode(version, streams) {
       JETSTREAM_BENCH_OTHER: other?.url,
       JETSTREAM_BENCH_RESULT: result,
     };
-    await runInside(join('test', 'bench', 'inVscode.js'), { env });
+    await runInside(join('test', 'bench', 'inVscode.js'), { env, inactive: true });
     const measured = /** @type {InVscode[]} */ (JSON.parse(readFileSync(result, 'utf8')));
     print(version, streams, measured);
     return measured;

@@ -17,9 +17,10 @@ const logFile = join(root, 'test-results', 'served-vscode.log');
  * Has a real VS Code run a module in its extension host: the desktop one where it can be had, else the served one. VS Code
  * calls the module's `run`, and ends with it.
  * @param {string} entry path of the compiled module below `out`
- * @param {{ vsix?: string | undefined, env?: NodeJS.ProcessEnv }} [options] `vsix` is installed and used instead of this folder
+ * @param {{ vsix?: string | undefined, env?: NodeJS.ProcessEnv, inactive?: boolean }} [options] `vsix` is installed and used
+ * instead of this folder; `inactive` leaves it to the module to activate the extension
  */
-export async function runInside(entry, { vsix, env = {} } = {}) {
+export async function runInside(entry, { vsix, env = {}, inactive = false } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'inside-vscode-'));
   try {
     const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
@@ -32,9 +33,10 @@ export async function runInside(entry, { vsix, env = {} } = {}) {
     else say('VS Code', desktop.path);
     if (vsix !== undefined) await install(vsix, desktop.path, { userDataDir, extensionsDir });
     rmSync(logFile, { force: true });
+    const unpacked = inactive ? inactiveCopy(folder) : root;
     await runTests({
       vscodeExecutablePath: desktop.path ?? join(root, 'scripts', 'servedVscode.mjs'),
-      extensionDevelopmentPath: vsix === undefined ? root : emptyExtension(folder),
+      extensionDevelopmentPath: vsix === undefined ? unpacked : emptyExtension(folder),
       extensionTestsPath: join(root, 'out', entry),
       launchArgs: [workspace, `--user-data-dir=${userDataDir}`, `--extensions-dir=${extensionsDir}`],
       // The contexts of whoever runs this stay out of it.
@@ -59,6 +61,20 @@ async function install(vsix, desktop, folders) {
   const [program = '', ...args] = resolveCliArgsFromVSCodeExecutablePath(desktop, { reuseMachineInstall: true });
   const where = [`--user-data-dir=${folders.userDataDir}`, `--extensions-dir=${folders.extensionsDir}`];
   await runProgramOk(program, [...args, ...where, '--install-extension', vsix]);
+}
+
+/**
+ * The extension without the events that activate it at the start of VS Code.
+ * @param {string} folder
+ */
+function inactiveCopy(folder) {
+  const copy = join(folder, 'inactive');
+  for (const name of ['dist', 'media', 'package.nls.json']) {
+    cpSync(join(root, name), join(copy, name), { recursive: true });
+  }
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  writeFileSync(join(copy, 'package.json'), JSON.stringify({ ...manifest, activationEvents: [] }));
+  return copy;
 }
 
 /**

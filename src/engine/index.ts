@@ -18,6 +18,7 @@ export type {
 } from './backupSet/configuration/configurationSource';
 export { filesOfStream, type StreamFile, type StreamFileKind } from './backupSet/read/filesOfStream';
 export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
+export { newestSetOf } from './backupSet/read/setsOfContext';
 export { KnownSummaries } from './backupSet/read/knownSummaries';
 export { inspectSource } from './backupSet/read/inspectSource';
 export { changesOfSet, type ChangedFile, type SetChanges } from './backupSet/manifest/changesOfSet';
@@ -106,6 +107,13 @@ export { renamedSet, setNameProblem } from './jobs/sets/nameOfSet';
 export { planPruning, type PruneRequest } from './jobs/sets/planPruning';
 export type { Proved } from './jobs/sets/rateSet';
 export type { RetentionRule } from './jobs/sets/retention';
+export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/report/report';
+export { reportBackup } from './jobs/report/reportBackup';
+export { reportDrift } from './jobs/report/reportDrift';
+export { reportVerification } from './jobs/report/reportVerification';
+export { follow } from './jobs/run/follow';
+export { shortestPauseMs, type BackupSchedule } from './jobs/schedule/nextBackup';
+export { ScheduledBackup } from './jobs/schedule/scheduledBackup';
 export { verifyBackup } from './jobs/verify/verify';
 export {
   compareBackups,
@@ -150,6 +158,7 @@ export { inParallel } from './util/inParallel';
 export { isObject } from './util/isObject';
 export { joinNames } from './util/joinNames';
 export { parseJson, stringifyJson } from './util/losslessJson';
+export { redactedJson } from './util/redactedJson';
 export { RepeatedNameError } from './util/repeatedName';
 export { OneAtATime } from './util/oneAtATime';
 export { inTurns, Turns } from './util/turns';

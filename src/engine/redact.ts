@@ -29,6 +29,11 @@ export function redactName(name: string): string {
   );
 }
 
+/** Whether the name of a field says that its value is a secret: `password`, `metadata.api_token`. */
+export function namesSecret(name: string): boolean {
+  return `${name}=value`.search(namedValue) >= 0;
+}
+
 /** Whether the text holds an NKEY seed, a JWT, a PEM block or a credentials file, wherever it may stand. */
 export function holdsKey(text: string): boolean {
   return keyShapes.some(({ shape }) => text.search(shape) >= 0);

@@ -60,6 +60,8 @@ export interface BackupResult {
   directory?: string;
   /** Present in a backup of several accounts, each with a set of its own. */
   accounts?: AccountBackup[];
+  /** Why the account may have a stream that is not in `streams`; absent where its listing is sure. For one account. */
+  mayLackStreams?: string;
   streams: StreamBackupResult[];
   seconds: number;
 }

@@ -127,6 +127,21 @@ export interface BackupAccountOptions extends Omit<BackupOptions, 'context'> {
   streams?: string | string[];
 }
 
+/**
+ * `jetstream.scheduleBackups`: a set of the whole account every so many hours, while any window of VS Code is open. It replaces
+ * the schedule that the context has. For a protected or read-only context a person is asked each time.
+ */
+export interface ScheduleBackupsOptions {
+  /** Name of the context. */
+  context: string;
+  /** From the last set to the next, 1 to 8,760; 0 ends the schedule. */
+  hours: number;
+  /** As {@link BackupOptions.directory}. It is kept as an absolute path. */
+  directory?: string;
+  /** With the messages; true unless told. */
+  data?: boolean;
+}
+
 /** `jetstream.restoreStream`: every stream found in a folder, or the chosen ones. */
 export interface RestoreStreamOptions extends Cancellable, Writing {
   /** Name of the context that is restored into. */
@@ -386,6 +401,8 @@ export interface CompareWithLiveOptions extends Cancellable {
   source: string;
   /** Only these streams and their consumers. */
   streams?: string | string[];
+  /** False for the result alone; true unless told. */
+  openDiffs?: boolean;
 }
 
 /** `jetstream.compareBackups`: opens what differs between the configurations of two backups as diffs. */
@@ -393,6 +410,8 @@ export interface CompareBackupsOptions extends Cancellable {
   /** As {@link CompareWithLiveOptions.source}. */
   left: string;
   right: string;
+  /** False for the result alone; true unless told. */
+  openDiffs?: boolean;
 }
 
 /** `jetstream.assessRecovery`: whether each stream of an account would survive, and what heals it. */
@@ -555,6 +574,8 @@ export interface JetStreamVerbs {
   /** Resolves with what became of each stream; rejects only if the run could not start. */
   backupStream(options: BackupStreamOptions): Promise<BackupResult>;
   backupAccount(options: BackupAccountOptions): Promise<BackupResult>;
+  /** Resolves once the schedule is saved; a backup that is due begins then. */
+  scheduleBackups(options: ScheduleBackupsOptions): Promise<void>;
   /** Resolves with the files that were written; each is rewritten only where it changed. */
   backupConfiguration(options: BackupConfigurationOptions): Promise<BackupConfigurationResult>;
   /** Resolves with the plan and what became of it. What is updated is saved first; nothing is ever deleted. */

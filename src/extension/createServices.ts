@@ -39,6 +39,7 @@ import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
 import { UndoPlaces } from './services/runs/undoPlaces';
+import { Schedules } from './services/schedules/schedules';
 import { Settings } from './services/settings';
 import { Log } from './ui/log';
 import { Notifier } from './ui/notify';
@@ -51,6 +52,7 @@ export interface Services extends CommandServices {
   lastBackups: LastBackups;
   live: LiveUpdates;
   liveDocuments: LiveDocuments;
+  schedules: Schedules;
 }
 
 /** Builds all services, each from those that it needs. Those that hold something belong to the context's subscriptions. */
@@ -120,8 +122,11 @@ export function createServices(context: ExtensionContext): Services {
   const fileContexts = new FileContexts(contexts, backupSets);
   const drift = new Drift(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
+  const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
+  const schedules = new Schedules({ contexts, guard, transfers, notifier, log }, requests, scheduleFolder);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
+  context.subscriptions.push(schedules);
   context.subscriptions.push(followedRecovery, recoveryLive, messages);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
   return {
@@ -162,6 +167,7 @@ export function createServices(context: ExtensionContext): Services {
       drift,
       lastBackups,
       live,
+      schedules,
     },
   };
 }

@@ -14,6 +14,7 @@ import { registerPlanPages } from './editors/planPage';
 import { registerResultPages } from './editors/resultPage';
 import { registerRunbookPages } from './editors/runbookPage';
 import { keepSavedFiles } from './editors/savedFiles';
+import { registerTasks } from './tasks/registerTasks';
 import { createBackupsView } from './views/backups/backupsView';
 import { createRecoveryView } from './views/recovery/recoveryView';
 import { createContextsView } from './views/contexts/contextsView';
@@ -43,6 +44,7 @@ export function activate(context: ExtensionContext): JetStreamBackupApi {
     registerMessagePages(services.messages),
     registerRunbookPages(services.runbooks),
     registerTools(verbs, services),
+    registerTasks(verbs, services),
   );
   return verbs;
 }

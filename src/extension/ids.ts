@@ -109,6 +109,7 @@ export const commandEffects: Readonly<Record<Verb | RowVerb, Effect>> = {
   revealBackup: 'local',
   revealBackupInOS: 'local',
   scaleReplicas: 'destroys',
+  scheduleBackups: 'reads',
   selectContext: 'local',
   showConfiguration: 'reads',
   showInformation: 'reads',

@@ -309,6 +309,7 @@ describe('the Contexts tree by clicks', () => {
     const usual = [
       'Back Up Account…',
       'Restore Streams…',
+      'Schedule Backups…',
       'Back Up Configuration for Git…',
       'Compare with Live',
       'Assess Recovery…',
@@ -320,7 +321,7 @@ describe('the Contexts tree by clicks', () => {
       'Refresh',
     ];
     assert.deepEqual(await vscode.menuEntries('Contexts', /^clicked/), usual);
-    const ofDamaged = usual.slice(6).filter((entry) => entry !== 'Test Connection');
+    const ofDamaged = usual.slice(7).filter((entry) => entry !== 'Test Connection');
     assert.deepEqual(await vscode.menuEntries('Contexts', /^damaged/), ofDamaged);
     await vscode.contextMenu('Contexts', /^wrong-user/, 'Test Connection');
     await vscode.clickNotification(/the server refuses the user or the password/, 'Edit Context');

@@ -14,6 +14,8 @@ describe('protected contexts by clicks', () => {
   let server: NatsServer;
   /** Tells whether anybody has connected. */
   let link: Relay;
+  /** The same of a context that only schedules and tasks use. */
+  let idleLink: Relay;
   let vscode: VscodePage;
 
   before(async () => {
@@ -21,14 +23,21 @@ describe('protected contexts by clicks', () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
     await makeSampleStreams(server.url);
     link = await startRelay({ target: `127.0.0.1:${server.port}` });
-    const settings = { 'jetstream.protectedContexts': ['prod*'], 'jetstream.readOnlyContexts': ['archive'] };
-    const contexts = { 'prod-eu': { url: link.url }, archive: { url: server.url }, dev: { url: server.url } };
+    idleLink = await startRelay({ target: `127.0.0.1:${server.port}` });
+    const settings = {
+      'jetstream.protectedContexts': ['prod*'],
+      'jetstream.readOnlyContexts': ['archive'],
+      // Then the text of a terminal is in the page.
+      'terminal.integrated.gpuAcceleration': 'off',
+    };
+    const contexts = { 'prod-eu': { url: link.url }, archive: { url: idleLink.url }, dev: { url: server.url } };
     vscode = await openWithContexts(folder, contexts, { settings });
     await vscode.openContainer('JetStream');
   });
   after(async () => {
     await vscode?.close();
     await link?.cut();
+    await idleLink?.cut();
     await server?.stop();
     rmSync(folder, { recursive: true, force: true });
   });
@@ -72,5 +81,26 @@ describe('protected contexts by clicks', () => {
     await vscode.contextMenu('Contexts', 'archive', 'Restore Streams…');
     await vscode.notification(/"archive" is read-only: nothing is changed there/);
     await vscode.screenshot('read-only-context');
+  });
+
+  it('are backed up by a schedule only after a yes', async () => {
+    await vscode.runCommand('Notifications: Clear All Notifications');
+    await vscode.contextMenu('Contexts', /^archive/, 'Schedule Backups…');
+    await vscode.pickQuickPick('Every 6 hours');
+    await vscode.pickQuickPick('Configuration and data');
+    await vscode.treeRow('Contexts', /^archive.*backup due/);
+    assert.equal(idleLink.sent + idleLink.received, 0, 'somebody connected');
+    await vscode.clickNotification(/scheduled backup of archive is due/, 'Back Up Now');
+    await vscode.treeRow('Contexts', /^archive.*next backup \d\d:\d\d/);
+    await vscode.screenshot('scheduled-context');
+  });
+
+  it('are connected to by a task only after a yes', async () => {
+    await vscode.runCommand('Tasks: Run Task');
+    await vscode.pickQuickPick('Show All Tasks...');
+    await vscode.pickQuickPick('jetstream: backup archive');
+    await vscode.dialog(/May this task connect to archive\?/);
+    await vscode.answerDialog('Cancel');
+    await vscode.page.locator('.xterm-rows', { hasText: /may not connect to archive/ }).waitFor();
   });
 });

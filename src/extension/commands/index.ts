@@ -80,6 +80,7 @@ import { planEditedRestore, RestoreChanges } from './restore/restoreChanges';
 import { RestorePrompts } from './restore/restorePrompts';
 import { restoreStream } from './restore/restoreStream';
 import { addContext, editContext } from './contexts/saveContext';
+import { scheduleBackups } from './backup/scheduleBackups';
 import { selectContext } from './contexts/selectContext';
 import { showConfiguration, showInformation } from './contexts/showLive';
 import { testContext } from './contexts/testContext';
@@ -175,6 +176,7 @@ export function createCommands(services: CommandServices): {
     testContext: testContext(services.connections, connection, contextPrompts),
     backupStream: backupStream(transfers, backupPrompts),
     backupAccount: backupAccount(transfers, backupPrompts),
+    scheduleBackups: scheduleBackups(services, contextPrompts, backupPrompts),
     backupConfiguration: backupConfiguration(configurations, configurationBackups),
     restoreConfiguration: restoreConfiguration(configurations, guard, configurationPrompts),
     compareWithLive: compareWithLive(comparisons, comparing),

@@ -1,4 +1,4 @@
-import type { ConfigurationKind, FieldChange, PlainValue } from '../../configurationResults';
+import type { ConfigurationKind, ComparedField, PlainValue } from '../../configurationResults';
 import type { Integer } from '../../model';
 import { formatBytes } from '../../util/formatBytes';
 import { formatDuration } from '../../util/formatDuration';
@@ -29,7 +29,7 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
  *
  * @returns undefined where the numbers say it all, or the field is no quantity
  */
-export function describeChange(kind: ConfigurationKind, { field, from, to }: FieldChange): string | undefined {
+export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
   const meaning = meaningOf(kind, field);
   if (meaning === undefined) return undefined;
   const values = [from, to].map((value) => integersOf(value));

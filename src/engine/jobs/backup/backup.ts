@@ -74,7 +74,7 @@ async function backUpWith(
       void created.then((late) => late.discard()).catch(() => undefined);
       throw error;
     });
-    return await endSoonAfterAbort(
+    const result = await endSoonAfterAbort(
       fillSet(set, run),
       signal,
       () => set.answers(),
@@ -84,6 +84,7 @@ async function backUpWith(
         return allFailed(run, error);
       },
     );
+    return unsure ? { ...result, mayLackStreams } : result;
   } finally {
     await server.close();
   }

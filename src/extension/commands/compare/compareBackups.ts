@@ -3,18 +3,18 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { flag, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 
 /** Opens what differs between the configurations of two backups as diffs. */
 export function compareBackups(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareBackups'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['left', 'right']);
+      refuseOthers(options, ['left', 'right', 'openDiffs']);
       const raw = rawOptions(options);
       const side = (option: 'left' | 'right') => ({ source: absolutePath(requiredText(raw, option), option) });
       const request = { left: side('left'), right: side('right') };
-      return resultOf(await comparisons.ofBackups(request, readToken(options)));
+      return resultOf(await comparisons.ofBackups(request, readToken(options), flag(raw, 'openDiffs', true)));
     },
     prompt: (selection) => prompts.ofBackups(selection),
   };

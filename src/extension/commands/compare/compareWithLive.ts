@@ -3,20 +3,23 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import { checkedStreams, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { flag, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Opens what differs between a backup and the server as diffs: backup left, live right. */
 export function compareWithLive(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareWithLive'> {
   return {
-    run: async (options) => resultOf(await comparisons.withLive(readLiveComparison(options), readToken(options))),
+    run: async (options) => {
+      const withDiffs = flag(rawOptions(options), 'openDiffs', true);
+      return resultOf(await comparisons.withLive(readLiveComparison(options), readToken(options), withDiffs));
+    },
     prompt: (selection) => prompts.withLive(selection),
   };
 }
 
 function readLiveComparison(options: object): ContextRequest<CompareConfigurationRequest> {
-  refuseOthers(options, ['context', 'source', 'streams']);
+  refuseOthers(options, ['context', 'source', 'streams', 'openDiffs']);
   const raw = rawOptions(options);
   const streams = checkedStreams(raw);
   return {

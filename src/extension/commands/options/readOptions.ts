@@ -55,6 +55,13 @@ export function optionalInteger(
   throw invalidOption(option, `must be an integer from ${bounds.min} to ${bounds.max}`);
 }
 
+/** @throws BackupError `invalidOption` unless it is an integer within the bounds */
+export function requiredInteger(options: RawOptions, option: string, bounds: { min: number; max: number }): number {
+  const value = optionalInteger(options, option, bounds);
+  if (value === undefined) throw invalidOption(option, 'is missing');
+  return value;
+}
+
 /** A list of texts; one text is a list of one. @throws BackupError `invalidOption` */
 export function optionalTexts(options: RawOptions, option: string): string[] | undefined {
   const value = options[option];

@@ -37,11 +37,12 @@ export class Comparisons {
   async withLive(
     { context, ...rest }: ContextRequest<CompareConfigurationRequest>,
     token?: CancellationToken,
+    withDiffs = true,
   ): Promise<LiveComparison> {
     const request = { ...rest, settings: await this.resolve(context), workerFile: this.workerFile };
     const title = `Comparing configuration with ${context}`;
     const comparison = await this.runner.run(title, (signal) => compareConfiguration(request, signal), token);
-    await this.openLive(context, comparison);
+    if (withDiffs) await this.openLive(context, comparison);
     return comparison;
   }
 
@@ -49,6 +50,7 @@ export class Comparisons {
   async ofBackups(
     sides: Omit<CompareBackupsRequest, 'workerFile'>,
     token?: CancellationToken,
+    withDiffs = true,
   ): Promise<BackupComparison> {
     const request = { ...sides, workerFile: this.workerFile };
     const comparison = await this.runner.run(
@@ -56,7 +58,7 @@ export class Comparisons {
       (signal) => compareBackups(request, signal),
       token,
     );
-    await this.openBackups(comparison);
+    if (withDiffs) await this.openBackups(comparison);
     return comparison;
   }
 

@@ -4,6 +4,7 @@ import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import { phrase } from '../../ui/format';
+import { describeNextBackup, scheduleLines } from '../../ui/scheduleText';
 import { linesOf } from '../linesOf';
 import { ErrorRow, withoutContext } from '../noteRows';
 import { Row } from '../row';
@@ -46,7 +47,9 @@ export class ContextRow extends Row {
     item.iconPath = look.icon;
     const state = this.problem === undefined ? look.text : 'not up to date';
     const address = file && publicUrl(file.url ?? '');
-    item.description = phrase(this.selected ? 'selected' : '', protectionNames[this.protection], state, address);
+    const schedule = this.services.schedules?.stateOf(this.context);
+    const next = schedule && describeNextBackup(schedule);
+    item.description = phrase(this.selected ? 'selected' : '', protectionNames[this.protection], state, next, address);
     item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;
     return item;
   }
@@ -67,6 +70,7 @@ export class ContextRow extends Row {
       ['Connection', file && connection],
       ['Not up to date', this.problem && withoutContext(this.problem.message, this.context)],
       ['Protection', protectionTexts[this.protection]],
+      ...scheduleLines(this.services.schedules?.stateOf(this.context)),
       ['File', path],
     ]);
   }

@@ -28,7 +28,8 @@ export class ContextsTree extends RowTree {
     requests: RefreshRequests,
   ) {
     super(() => this.contextRows());
-    const { connections, drift, lastBackups } = services;
+    const { connections, drift, lastBackups, schedules } = services;
+    if (schedules) this.listeners.add(schedules.onDidChange((context) => this.scheduleChanged(context)));
     this.listeners.add(drift.onDidChange((change) => void this.driftChanged(change)));
     this.listeners.add(lastBackups.onDidChange((change) => this.backupsChanged(change)));
     this.listeners.add(contexts.onDidChange((change) => this.contextsChanged(change)));
@@ -53,8 +54,7 @@ export class ContextsTree extends RowTree {
       this.forgetContext(name);
       this.rows.delete(name);
     }
-    const { connections, drift, lastBackups } = this.services;
-    const services = { connections, drift, lastBackups, redraw: (row: Row) => this.redraw(row) };
+    const services = { ...this.services, redraw: (row: Row) => this.redraw(row) };
     return entries.map((entry) => {
       const row = this.rows.get(entry.name) ?? new ContextRow(entry, services);
       this.rows.set(entry.name, row);
@@ -95,6 +95,11 @@ export class ContextsTree extends RowTree {
       const changed = row.streamRow(stream);
       if (changed !== undefined) this.redraw(changed);
     }
+  }
+
+  private scheduleChanged(context: string): void {
+    const row = this.rows.get(context);
+    if (row !== undefined) this.redraw(row);
   }
 
   private contextsChanged({ names }: ContextsChange): void {

@@ -69,7 +69,7 @@ const changes: ['stream' | 'consumer', field: string, from: PlainValue, to: Plai
 describe('describeChange', () => {
   for (const [kind, field, from, to, text] of changes) {
     it(`says ${text ?? 'nothing'} of ${field} ${JSON.stringify(from)} to ${JSON.stringify(to)}`, () => {
-      assert.equal(describeChange(kind, { field, from, to, verdict: 'applies' }), text);
+      assert.equal(describeChange(kind, { field, from, to }), text);
     });
   }
 });

@@ -1,0 +1,22 @@
+import { BackupError, ContextStore, isBackupError, resolveContext, type ConnectionSettings } from '../engine';
+import type { Invocation } from './readArguments';
+
+/** The context that is meant, chosen as the `nats` command line does. @throws BackupError `invalidOption`, `fileAccess` */
+export async function contextOf({ context }: Invocation): Promise<string> {
+  const name = context ?? (process.env['NATS_CONTEXT'] || (await new ContextStore().selected()));
+  if (name !== undefined) return name;
+  throw new BackupError('invalidOption', 'No context is selected. Name one with --context or NATS_CONTEXT.');
+}
+
+/** How to reach that context, over connections that refuse to write. @throws BackupError why it cannot be used */
+export async function settingsOf(invocation: Invocation, signal: AbortSignal): Promise<ConnectionSettings> {
+  const name = await contextOf(invocation);
+  const file = await new ContextStore().read(name);
+  const { allowPrograms } = invocation;
+  try {
+    return { ...(await resolveContext(name, file, { allowPrograms, signal })), readOnly: true };
+  } catch (error) {
+    if (!isBackupError(error) || error.option !== 'allowPrograms') throw error;
+    throw new BackupError('invalidOption', `${error.message} Give it with --allow-programs.`, { cause: error });
+  }
+}

@@ -1,0 +1,93 @@
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { BackupError, checkStreamNames, messageOf } from '../engine';
+
+const options = {
+  context: { type: 'string' },
+  directory: { type: 'string' },
+  stream: { type: 'string', multiple: true },
+  'no-data': { type: 'boolean' },
+  'no-consumers': { type: 'boolean' },
+  parallel: { type: 'string' },
+  'allow-programs': { type: 'boolean' },
+  json: { type: 'boolean' },
+  quiet: { type: 'boolean' },
+  version: { type: 'boolean' },
+  help: { type: 'boolean', short: 'h' },
+} as const;
+
+const common = ['context', 'directory', 'json', 'quiet'];
+const optionsOf = {
+  backup: [...common, 'stream', 'no-data', 'no-consumers', 'parallel', 'allow-programs'],
+  verify: [...common, 'parallel'],
+  drift: [...common, 'stream', 'allow-programs'],
+};
+
+/** What a command line asks for. Paths are absolute. */
+export interface Invocation {
+  command: keyof typeof optionsOf;
+  context: string | undefined;
+  source: string | undefined;
+  streams: string[] | undefined;
+  directory: string;
+  data: boolean;
+  consumers: boolean;
+  parallel: number;
+  allowPrograms: boolean;
+  quiet: boolean;
+}
+
+/**
+ * Nothing on a command line is passed over: not a second context, nor the empty text of a variable that was not set.
+ *
+ * @throws BackupError `invalidOption`
+ */
+export function readArguments(args: string[]): Invocation | 'help' | 'version' {
+  const { values, positionals, tokens } = parse(args);
+  if (values.help) return 'help';
+  if (values.version) return 'version';
+  const [command = '', ...sources] = positionals;
+  if (!isCommand(command)) throw invalid('The command must be backup, verify or drift.');
+  const seen = new Set<string>();
+  for (const { name, value } of tokens.filter((token) => token.kind === 'option')) {
+    if (!optionsOf[command].includes(name)) throw invalid(`${command} has no option --${name}.`);
+    if (value === '') throw invalid(`--${name} is empty.`);
+    if (seen.has(name) && name !== 'stream') throw invalid(`--${name} is given twice.`);
+    seen.add(name);
+  }
+  const [source] = sources;
+  if (command === 'backup' && source !== undefined) throw invalid('backup takes options only, such as --stream.');
+  if (sources.length > 1 || source === '') throw invalid(`${command} takes one source, which is not empty.`);
+  const { parallel = '2' } = values;
+  if (!/^[1-8]$/.test(parallel)) throw invalid('--parallel must be a number from 1 to 8.');
+  checkStreamNames(values.stream, '--stream');
+  return {
+    command,
+    context: values.context,
+    source: source && resolve(source),
+    streams: values.stream,
+    directory: resolve(values.directory ?? 'jetstream-backups'),
+    data: !values['no-data'],
+    consumers: !values['no-consumers'],
+    parallel: Number(parallel),
+    allowPrograms: values['allow-programs'] === true,
+    quiet: values.quiet === true,
+  };
+}
+
+function parse(args: string[]) {
+  try {
+    return parseArgs({ args, options, allowPositionals: true, tokens: true });
+  } catch (error) {
+    // After its first sentence Node tells how to pass an argument that begins with a dash.
+    throw invalid(`${messageOf(error).split(/\.\s/)[0]}.`);
+  }
+}
+
+function isCommand(word: string): word is Invocation['command'] {
+  return Object.hasOwn(optionsOf, word);
+}
+
+function invalid(problem: string): BackupError {
+  return new BackupError('invalidOption', `${problem} See --help.`);
+}

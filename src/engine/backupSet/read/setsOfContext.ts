@@ -1,0 +1,31 @@
+import { join } from 'node:path';
+import { BackupError } from '../../errors';
+import { isSetFolderName, setFolderName } from '../layout/layout';
+import { lookIfThere } from '../layout/lookInto';
+import { contextFolderName } from '../layout/names';
+
+/**
+ * The absolute paths of a context's sets that are named for their time, the newest first. None is opened, so damaged ones are
+ * among them. Dates in the future are left out: such a set would stay the newest for good.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function setsOfContext(backupFolder: string, context: string): Promise<string[]> {
+  const look = await lookIfThere(join(backupFolder, contextFolderName(context)));
+  if (look === undefined) return [];
+  if ('problem' in look) throw look.problem;
+  const now = setFolderName(new Date());
+  return look.folders
+    .filter((name) => isSetFolderName(name) && name.slice(0, now.length) <= now)
+    .sort()
+    .reverse()
+    .map((name) => join(look.path, name));
+}
+
+/** The first of {@link setsOfContext}. @throws BackupError `notABackup`, `fileAccess` */
+export async function newestSetOf(backupFolder: string, context: string): Promise<string> {
+  const [newest] = await setsOfContext(backupFolder, context);
+  if (newest !== undefined) return newest;
+  const text = `${backupFolder} has no backup set of context "${context}". Make one, or name the source.`;
+  throw new BackupError('notABackup', text);
+}

@@ -1,0 +1,49 @@
+import type { BackupResult, StreamBackupResult } from '../../results';
+import { countOf } from '../../util/countOf';
+import { formatBytes } from '../../util/formatBytes';
+import { describeComparison } from '../backup/describeComparison';
+import type { RunReport } from './report';
+
+/** Judges the backup of one account. It is `ok` only if a set was kept, with all that was asked of every stream. */
+export function reportBackup({ directory, streams, mayLackStreams, seconds }: BackupResult): RunReport {
+  const details = [...streams.flatMap(detailsOf), ...(mayLackStreams === undefined ? [] : [mayLackStreams])];
+  const complete = streams.filter(isComplete);
+  const kept =
+    directory === undefined
+      ? 'Nothing was kept.'
+      : `${complete.length} of ${countOf(streams.length, 'stream')} complete in ${directory}`;
+  if (streams.some(({ outcome }) => outcome === 'cancelled')) {
+    return { status: 'cancelled', details, summary: `The backup was cancelled. ${kept}` };
+  }
+  if (directory === undefined) {
+    const why = streams.length === 0 ? 'The account has no streams.' : 'The backup failed.';
+    return { status: 'failed', details, summary: `${why} ${kept}` };
+  }
+  if (complete.length < streams.length || mayLackStreams !== undefined) {
+    return { status: 'incomplete', details, summary: `The backup is incomplete. ${kept}` };
+  }
+  return { status: 'ok', details, summary: `${figuresOf(streams)} in ${seconds.toFixed(1)} s: ${directory}` };
+}
+
+/** A memory stream whose messages could not be had has an error too. */
+function isComplete({ error, notRestorable, compared }: StreamBackupResult): boolean {
+  return error === undefined && notRestorable === undefined && compared !== 'notCompared';
+}
+
+function detailsOf(stream: StreamBackupResult): string[] {
+  const { name, error, notRestorable, missingConsumers } = stream;
+  const consumers =
+    missingConsumers.length === 0
+      ? undefined
+      : `${name}: consumers ${missingConsumers.join(', ')} are not in the archive. A restore makes them from the manifest.`;
+  return [error && `${name}: ${error.message}`, notRestorable, describeComparison(stream), consumers].filter(
+    (line) => line !== undefined,
+  );
+}
+
+function figuresOf(streams: readonly StreamBackupResult[]): string {
+  const count = countOf(streams.length, 'stream');
+  if (streams.every(({ outcome }) => outcome === 'configurationOnly')) return `Saved the configuration of ${count}`;
+  const sumOf = (figure: 'messages' | 'bytes') => streams.reduce((sum, stream) => sum + stream[figure], 0);
+  return `Backed up and verified ${count} (${countOf(sumOf('messages'), 'message')}, ${formatBytes(sumOf('bytes'))})`;
+}

@@ -1,0 +1,48 @@
+import { describeChange } from '../../config/fields/describeField';
+import type {
+  ComparedConfiguration,
+  ComparedField,
+  CompareWithLiveResult,
+  LiveState,
+} from '../../configurationResults';
+import { namesSecret } from '../../redact';
+import { countOf } from '../../util/countOf';
+import type { RunReport } from './report';
+
+type Compared = ComparedConfiguration<LiveState>;
+
+/**
+ * Judges a comparison with the server. What could not be compared counts before what differs, so that `drifted` has it all.
+ *
+ * @param asked the streams that it was limited to: a misspelt name must not pass as one without drift
+ */
+export function reportDrift({ compared, problems }: CompareWithLiveResult, asked: readonly string[] = []): RunReport {
+  if (problems.some(({ code }) => code === 'cancelled')) {
+    return { status: 'cancelled', details: [], summary: 'The drift check was cancelled.' };
+  }
+  const seen = new Set([...compared, ...problems].map(({ stream }) => stream));
+  const gaps = [
+    ...problems.map(({ message }) => message),
+    ...asked.filter((name) => !seen.has(name)).map((name) => `${name}: found neither in the files nor on the server.`),
+  ];
+  const drifted = compared.filter(({ state }) => state !== 'same');
+  const details = [...drifted.flatMap(detailsOf), ...gaps];
+  if (compared.length === 0) return { status: 'failed', details, summary: 'Nothing was compared.' };
+  const all = countOf(compared.length, 'configuration');
+  const found = drifted.length === 0 ? `No drift in ${all}.` : `Drift in ${drifted.length} of ${all}.`;
+  if (gaps.length > 0) return { status: 'incomplete', details, summary: `The drift check is incomplete. ${found}` };
+  return { status: drifted.length === 0 ? 'ok' : 'drifted', details, summary: found };
+}
+
+function detailsOf({ kind, stream, consumer, state, changes }: Compared): string[] {
+  const name = consumer === undefined ? `Stream ${stream}` : `Consumer ${consumer} of ${stream}`;
+  if (state === 'onlyInBackup') return [`${name} is only in the files.`];
+  if (state === 'onlyLive') return [`${name} is only on the server.`];
+  return [`${name} differs (files → server):`, ...changes.map((each) => `  ${each.field}: ${valuesOf(kind, each)}`)];
+}
+
+function valuesOf(kind: Compared['kind'], change: ComparedField): string {
+  if (namesSecret(change.field)) return '…';
+  const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
+  return describeChange(kind, change) ?? values.join(' → ');
+}

@@ -1,0 +1,28 @@
+import type { VerifyResult } from '../../results';
+import { countOf } from '../../util/countOf';
+import type { RunReport } from './report';
+
+/** Judges a verification. Sound files are not enough for `ok`: the backup must have got every stream that it was asked for. */
+export function reportVerification({ whole, source, archives, problems, notBackedUp }: VerifyResult): RunReport {
+  const all = [...archives.flatMap((archive) => archive.problems), ...problems];
+  const faults = all.filter(({ code }) => code !== 'cancelled');
+  const details = [
+    ...faults.map(({ file, message }) => `${file}: ${message}`),
+    ...notBackedUp.map((stream) => `${stream}: the backup did not get this stream.`),
+    ...archives.flatMap(({ notRestorable }) => notRestorable ?? []),
+  ];
+  if (faults.length > 0) {
+    const summary = `The backup is not whole (${countOf(faults.length, 'problem')}): ${source}`;
+    return { status: 'damaged', details, summary };
+  }
+  if (!whole) return { status: 'cancelled', details, summary: `The verification was cancelled: ${source}` };
+  if (details.length > 0) {
+    return { status: 'incomplete', details, summary: `The backup is undamaged but incomplete: ${source}` };
+  }
+  const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
+  const figures =
+    archives.length === 0
+      ? 'configuration only'
+      : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
+  return { status: 'ok', details, summary: `The backup is whole (${figures}): ${source}` };
+}

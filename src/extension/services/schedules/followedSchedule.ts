@@ -1,0 +1,149 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Disposable } from 'vscode';
+import {
+  OneAtATime,
+  reportError,
+  ScheduledBackup,
+  shortestPauseMs,
+  type BackupResult,
+  type BackupSchedule,
+  type RunReport,
+} from '../../../engine';
+import { t } from '../../ui/l10n';
+import type { Log } from '../../ui/log';
+import type { Notifier } from '../../ui/notify';
+import { describeDue, type ScheduleState } from '../../ui/scheduleText';
+import type { ContextGuard } from '../contexts/contextGuard';
+import type { Contexts } from '../contexts/contexts';
+import type { Transfers } from '../runs/transfers';
+import { writeSchedule } from './scheduleSetting';
+
+/** What a schedule is carried out with. */
+export interface ScheduleServices {
+  contexts: Contexts;
+  guard: ContextGuard;
+  transfers: Transfers;
+  notifier: Notifier;
+  log: Log;
+}
+
+const hourMs = 3_600_000;
+
+/** One schedule in this window: backs up when that is due, or asks whether it may, and tells what went wrong. */
+export class FollowedSchedule implements Disposable {
+  /** Undefined until the disk was read. */
+  state: ScheduleState | undefined;
+  private readonly onDisk: ScheduledBackup;
+  private readonly looks = new OneAtATime();
+  private readonly end = new AbortController();
+  private askedAt = 0;
+  /** The person's yes, good for the next look alone. */
+  private isAllowed = false;
+  /** A failure that the disk could not be told of. */
+  private unrecorded: { due: number; problem: string } | undefined;
+
+  constructor(
+    readonly schedule: BackupSchedule,
+    stateFolder: string,
+    private readonly services: ScheduleServices,
+    private readonly changed: () => void,
+  ) {
+    this.onDisk = new ScheduledBackup(schedule, stateFolder);
+  }
+
+  /** Looks at the clock and the disk, and does what is due. */
+  look(): void {
+    this.looks.run(() => this.doWhatIsDue()).catch((error: unknown) => this.services.log.error('schedule', error));
+  }
+
+  /** A backup that is under way goes on. */
+  dispose(): void {
+    this.end.abort();
+  }
+
+  private async doWhatIsDue(): Promise<void> {
+    const { isAllowed } = this;
+    this.isAllowed = false;
+    const state = await this.read();
+    if (this.end.signal.aborted) return;
+    if (state.due > Date.now()) return this.show(state);
+    if (!isAllowed && !(await this.mayConnectUnasked())) {
+      this.show({ ...state, phase: 'asking' });
+      return this.ask();
+    }
+    this.askedAt = 0;
+    this.show({ ...state, phase: 'running' });
+    const report = await this.run();
+    const after = await this.read();
+    this.show(after);
+    if (report !== undefined) this.tell(report, after.due);
+  }
+
+  private async read(): Promise<ScheduleState> {
+    const { due, attempt } = await this.onDisk.next();
+    const { schedule, unrecorded } = this;
+    const next = unrecorded !== undefined && unrecorded.due > due ? unrecorded : { due, problem: attempt?.problem };
+    return { ...schedule, ...next, phase: 'waiting' };
+  }
+
+  private async run(): Promise<RunReport | undefined> {
+    try {
+      return await this.onDisk.runIfDue(() => this.backUp(), this.end.signal);
+    } catch (error) {
+      const report = reportError(error);
+      this.unrecorded = { due: Date.now() + shortestPauseMs, problem: report.summary };
+      return report;
+    }
+  }
+
+  private backUp(): Promise<BackupResult> {
+    const { context, directory: backupFolder, data } = this.schedule;
+    const request = { context, backupFolder, data, consumers: true, checkMessages: false, keepPartial: false };
+    return this.services.transfers.backup(request, t('Scheduled backup of {0}', context));
+  }
+
+  /** No password manager opens out of the blue either. A context that cannot be read fails in the backup, which tells why. */
+  private async mayConnectUnasked(): Promise<boolean> {
+    const { guard, contexts } = this.services;
+    const { context } = this.schedule;
+    return guard.mayConnectUnasked(context) && !(await contexts.runsPrograms(context).catch(() => false));
+  }
+
+  private ask(): void {
+    const { context, hours } = this.schedule;
+    if (Date.now() - this.askedAt < hours * hourMs) return;
+    this.askedAt = Date.now();
+    const allow = () => {
+      this.isAllowed = true;
+      this.look();
+    };
+    this.services.notifier.warn(
+      t('The scheduled backup of {0} is due. This context connects only when you ask for it.', context),
+      { title: t('Back Up Now'), run: allow },
+      this.endAction(),
+    );
+  }
+
+  private tell({ status, summary, details }: RunReport, due: number): void {
+    const { log, notifier } = this.services;
+    const { context } = this.schedule;
+    for (const line of details) log.warn(line);
+    if (status === 'ok' || status === 'cancelled') return log.info(summary);
+    const cause = [...details.slice(0, 1), summary].join(' ');
+    notifier.warn(
+      t('The scheduled backup of {0} did not succeed; the next try is at {1}. {2}', context, describeDue(due), cause),
+      notifier.showLog(),
+      this.endAction(),
+    );
+  }
+
+  private endAction() {
+    return { title: t('End Schedule'), run: () => writeSchedule(this.schedule.context) };
+  }
+
+  private show(state: ScheduleState): void {
+    if (isDeepStrictEqual(state, this.state)) return;
+    this.state = state;
+    this.changed();
+  }
+}

@@ -1,0 +1,77 @@
+import { isDeepStrictEqual } from 'node:util';
+import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
+import { joinNames } from '../../../engine';
+import { t } from '../../ui/l10n';
+import type { ScheduleState } from '../../ui/scheduleText';
+import { Disposables } from '../disposables';
+import type { RefreshRequests } from '../refreshRequests';
+import { FollowedSchedule, type ScheduleServices } from './followedSchedule';
+import { mostHours, readSchedules, scheduleSetting } from './scheduleSetting';
+
+/** Timers stand still while a machine sleeps. So none runs until a backup is due: the clock is looked at this often. */
+const lookMs = 60_000;
+
+/** Carries out the schedules of the user's settings while this window is open. Without any it reads nothing. */
+export class Schedules implements Disposable {
+  private readonly owned = new Disposables();
+  private readonly changes = this.owned.add(new EventEmitter<string>());
+  /** There is something else to say of this context's schedule. */
+  readonly onDidChange: Event<string> = this.changes.event;
+  private readonly followed = new Map<string, FollowedSchedule>();
+  private readonly timer = setInterval(() => this.lookAtAll(), lookMs);
+
+  /** @param stateFolder absolute; the same in all windows */
+  constructor(
+    private readonly services: ScheduleServices,
+    requests: RefreshRequests,
+    private readonly stateFolder: string,
+  ) {
+    this.owned.add(requests.onDidRequest(() => this.lookAtAll()));
+    this.owned.add(
+      workspace.onDidChangeConfiguration(
+        (event) => event.affectsConfiguration(scheduleSetting) && this.followSetting(),
+      ),
+    );
+    this.followSetting();
+  }
+
+  /** Undefined without a schedule, and until the disk was read. */
+  stateOf(context: string): ScheduleState | undefined {
+    return this.followed.get(context)?.state;
+  }
+
+  dispose(): void {
+    clearInterval(this.timer);
+    for (const each of this.followed.values()) each.dispose();
+    this.owned.dispose();
+  }
+
+  private followSetting(): void {
+    const { schedules, invalid } = readSchedules();
+    for (const [context, each] of this.followed) {
+      if (schedules.some((schedule) => isDeepStrictEqual(schedule, each.schedule))) continue;
+      each.dispose();
+      this.followed.delete(context);
+      this.changes.fire(context);
+    }
+    for (const schedule of schedules.filter(({ context }) => !this.followed.has(context))) {
+      const changed = () => this.changes.fire(schedule.context);
+      this.followed.set(schedule.context, new FollowedSchedule(schedule, this.stateFolder, this.services, changed));
+    }
+    if (invalid.length > 0) this.services.notifier.warn(describeInvalid(invalid));
+    this.lookAtAll();
+  }
+
+  private lookAtAll(): void {
+    for (const each of this.followed.values()) each.look();
+  }
+}
+
+function describeInvalid(contexts: readonly string[]): string {
+  return t(
+    'No backups of {0} are scheduled: an entry of the setting "{1}" needs whole "hours" from 1 to {2} and an absolute "directory".',
+    joinNames(contexts),
+    scheduleSetting,
+    mostHours,
+  );
+}

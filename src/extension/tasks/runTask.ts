@@ -1,0 +1,90 @@
+import { resolve } from 'node:path';
+import type { CancellationToken, WorkspaceFolder } from 'vscode';
+import {
+  BackupError,
+  configurationFolderOf,
+  newestSetOf,
+  reportBackup,
+  reportDrift,
+  reportVerification,
+  type RunReport,
+} from '../../engine';
+import type { JetStreamVerbs } from '../api';
+import { checkedStreams } from '../commands/options/backupOptions';
+import { flag, optionalText, requiredText, type RawOptions } from '../commands/options/readOptions';
+import { absolutePath } from '../commands/options/restoreOptions';
+import type { ContextGuard } from '../services/contexts/contextGuard';
+import type { Transfers } from '../services/runs/transfers';
+import { confirm } from '../ui/ask';
+import { t } from '../ui/l10n';
+
+/** What tasks need beside the verbs. */
+export interface TaskServices {
+  guard: ContextGuard;
+  transfers: Transfers;
+}
+
+interface TaskRun extends TaskServices {
+  verbs: JetStreamVerbs;
+  /** That the task belongs to: its paths begin there. */
+  folder: WorkspaceFolder | undefined;
+  print: (line: string) => void;
+  token: CancellationToken;
+}
+
+/** What a task can do, named as the commands of the program are. */
+export const taskActions = ['backup', 'verify', 'drift'] as const;
+
+/** Does what the definition of a task says. @throws BackupError when that cannot start */
+export async function runTask(definition: RawOptions, run: TaskRun): Promise<RunReport> {
+  const action = taskActions.find((each) => each === definition['action']);
+  if (action !== undefined) return await { backup: backUp, verify, drift: checkDrift }[action](definition, run);
+  const message = t('The option "action" must be one of: {0}.', taskActions.join(', '));
+  throw new BackupError('invalidOption', message, { option: 'action' });
+}
+
+async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> {
+  const context = requiredText(definition, 'context');
+  const streams = checkedStreams(definition);
+  const directory = directoryOf(definition, run);
+  const contents = { data: flag(definition, 'data', true), consumers: flag(definition, 'consumers', true) };
+  await askIfProtected(context, run);
+  run.print(t('Backing up {0}…', context));
+  const options = { context, directory, ...contents, ...(streams && { streams }), token: run.token };
+  return reportBackup(await run.verbs.backupAccount(options));
+}
+
+async function verify(definition: RawOptions, run: TaskRun): Promise<RunReport> {
+  const source =
+    sourceOf(definition, run) ?? (await newestSetOf(directoryOf(definition, run), requiredText(definition, 'context')));
+  run.print(t('Verifying {0}…', source));
+  return reportVerification(await run.verbs.verifyBackup({ source, token: run.token }));
+}
+
+async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunReport> {
+  const context = requiredText(definition, 'context');
+  const streams = checkedStreams(definition);
+  const source = sourceOf(definition, run) ?? configurationFolderOf(directoryOf(definition, run), context);
+  await askIfProtected(context, run);
+  run.print(t('Comparing {0} with {1}…', source, context));
+  const options = { context, source, ...(streams && { streams }), openDiffs: false, token: run.token };
+  return reportDrift(await run.verbs.compareWithLive(options), streams);
+}
+
+function directoryOf(definition: RawOptions, { transfers, folder }: TaskRun): string {
+  return transfers.backupFolder(optionalText(definition, 'directory'), folder);
+}
+
+function sourceOf(definition: RawOptions, { folder }: TaskRun): string | undefined {
+  const source = optionalText(definition, 'source');
+  if (source === undefined) return undefined;
+  return folder === undefined ? absolutePath(source) : resolve(folder.uri.fsPath, source);
+}
+
+/** A task is the word of a workspace, and may start by itself when that opens. So nothing in it can answer this. */
+async function askIfProtected(context: string, { guard }: TaskRun): Promise<void> {
+  if (guard.mayConnectUnasked(context)) return;
+  const detail = t('This context connects only when you ask for it. The task changes nothing on the server.');
+  if (await confirm(t('May this task connect to {0}?', context), detail, t('Connect'))) return;
+  throw new BackupError('cancelled', t('The task was cancelled: it may not connect to {0}.', context));
+}

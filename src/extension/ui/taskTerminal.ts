@@ -1,0 +1,44 @@
+import { CancellationTokenSource, EventEmitter, type CancellationToken, type Pseudoterminal } from 'vscode';
+import { exitCodes, reportError, type RunReport } from '../../engine';
+import { t } from './l10n';
+import { shown } from './shown';
+
+const controlC = '\x03';
+const colours = { green: '\x1b[32m', red: '\x1b[31m', plain: '\x1b[0m' };
+
+/** The terminal of a task: it prints the report, and ends with its exit code. Ctrl-C and closing it cancel the run. */
+export class TaskTerminal implements Pseudoterminal {
+  private readonly writes = new EventEmitter<string>();
+  readonly onDidWrite = this.writes.event;
+  private readonly closes = new EventEmitter<number>();
+  readonly onDidClose = this.closes.event;
+  private readonly cancellation = new CancellationTokenSource();
+
+  constructor(private readonly run: (print: (line: string) => void, token: CancellationToken) => Promise<RunReport>) {}
+
+  open(): void {
+    void this.run((line) => this.print(line), this.cancellation.token)
+      .catch(reportError)
+      .then((report) => this.end(report));
+  }
+
+  handleInput(typed: string): void {
+    if (!typed.includes(controlC) || this.cancellation.token.isCancellationRequested) return;
+    this.print(t('Cancelling…'));
+    this.cancellation.cancel();
+  }
+
+  close(): void {
+    this.cancellation.cancel();
+  }
+
+  private end({ status, details, summary }: RunReport): void {
+    for (const line of details) this.print(line);
+    this.print(summary, status === 'ok' ? colours.green : colours.red);
+    this.closes.fire(exitCodes[status]);
+  }
+
+  private print(line: string, colour = colours.plain): void {
+    this.writes.fire(`${colour}${shown(line)}${colours.plain}\r\n`);
+  }
+}

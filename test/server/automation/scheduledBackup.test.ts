@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { ScheduledBackup, shortestPauseMs, type BackupRequest } from '../../../src/engine';
+import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+
+describe('a scheduled backup', () => {
+  const folder = useTempDir();
+  const { signal } = new AbortController();
+  let server: NatsServer;
+  before(async () => {
+    server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS' }));
+  });
+  after(() => server.stop());
+
+  const inNewWindow = () =>
+    new ScheduledBackup({ context: 'test', hours: 6, directory: folder('sets'), data: true }, folder('state'));
+  const backUp = async (more: Partial<BackupRequest> = {}) =>
+    (await runBackup(backupRequest(plainSettings(server.url), folder('sets'), more))).result;
+
+  it('is made by one of the windows that find it due', async () => {
+    const reports = await Promise.all([1, 2, 3].map(() => inNewWindow().runIfDue(backUp, signal)));
+    assert.deepEqual(
+      reports.flatMap((report) => report?.status ?? []),
+      ['ok'],
+    );
+    assert.equal(readdirSync(folder('sets', 'test')).length, 1);
+  });
+
+  it('is due by the last set that has it all, whoever made that', async () => {
+    const { directory = '' } = await backUp();
+    await backUp({ streams: ['ORDERS'] });
+    await backUp({ data: false });
+    const { finished } = await readManifest(directory);
+    assert.equal((await inNewWindow().next()).due, Date.parse(finished) + 6 * 3_600_000);
+    rmSync(join(directory, 'data'), { recursive: true });
+    assert.equal((await inNewWindow().next()).due, 0);
+  });
+
+  it('pauses in all windows after a failure', async () => {
+    const failing = () => backUp({ settings: plainSettings('nats://127.0.0.1:1') });
+    const report = await inNewWindow().runIfDue(failing, signal);
+    assert.equal(report?.status, 'failed');
+    assert.equal(await inNewWindow().runIfDue(backUp, signal), undefined);
+    const { due, attempt } = await inNewWindow().next();
+    assert.deepEqual(attempt, { ended: due - shortestPauseMs, failures: 1, problem: report.summary });
+  });
+});

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { help } from '../../../src/cli/help';
+import { readArguments } from '../../../src/cli/readArguments';
+import { exitCodes } from '../../../src/engine';
+import { repositoryRoot } from '../../support/servers/tools';
+
+describe('the command line of the program', () => {
+  const refused: [string[], RegExp][] = [
+    [[], /must be backup, verify or drift/],
+    [['constructor'], /must be backup/],
+    [['backup', 'ORDERS'], /--stream/],
+    [['backup', '--steam', 'A'], /--steam/],
+    [['backup', '--context', ''], /--context is empty/],
+    [['backup', '--context', 'a', '--context', 'b'], /twice/],
+    [['backup', '--parallel', '9'], /1 to 8/],
+    [['verify', '--stream', 'A'], /no option --stream/],
+    [['verify', 'a', 'b'], /one source/],
+    [['verify', ''], /not empty/],
+  ];
+  for (const [args, message] of refused) {
+    it(`refuses ${JSON.stringify(args)}`, () => {
+      assert.throws(() => readArguments(args), { code: 'invalidOption', message });
+    });
+  }
+
+  it('has every exit code in its help and in the documentation', () => {
+    assert.equal(readArguments(['verify', '-h']), 'help');
+    const page = readFileSync(join(repositoryRoot, 'docs', 'automation.md'), 'utf8');
+    for (const [status, code] of Object.entries(exitCodes)) {
+      for (const text of [help, page]) assert.match(text, new RegExp(`\\b${code}\\W+${status}\\b`));
+    }
+  });
+});
