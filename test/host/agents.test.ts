@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
-import { commands, LanguageModelTextPart, lm } from 'vscode';
+import { symlinkSync, unlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { commands, LanguageModelTextPart, lm, window, workspace } from 'vscode';
+import { keptTempDir } from '../support/disk/tempDir';
+import { startRelay } from '../support/servers/relay';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { makeSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
 const context = 'agents-host';
 
 describe('what an agent may ask', () => {
+  const elsewhere = keptTempDir();
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
@@ -38,10 +43,54 @@ describe('what an agent may ask', () => {
       ['verified'],
     );
     assert.equal((await ask<{ whole: boolean }>('verify', { source })).whole, true);
-    const plan = await ask<{ plan: { action: string }[]; applied: unknown[] }>('plan', { context, source });
-    assert.deepEqual([plan.plan[0]?.action, plan.applied], ['unchanged', []]);
+    await withClient(server.url, (_, jsm) => jsm.streams.update('ORDERS', { description: 'token=abc' }));
+    const { plan } = await ask<{ plan: { action: string }[] }>('plan', { context, source, dryRun: false });
+    assert.deepEqual(
+      plan.map(({ action }) => action),
+      ['update'],
+    );
+    await commands.executeCommand('workbench.action.closeAllEditors');
+    const { same, notSame } = await ask<{ same: number; notSame: unknown[] }>('compare', { context, source });
+    assert.deepEqual([same, notSame.length], [2, 1]);
+    assert.deepEqual(
+      window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label)),
+      [],
+    );
     const report = await ask<{ healthy: number; notHealthy: unknown[] }>('recovery', { context });
     assert.ok(report.healthy + report.notHealthy.length >= 3);
+  });
+
+  it('reads nothing outside the open folders, not by a link either', async () => {
+    const link = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'agents-link');
+    symlinkSync(elsewhere(), link, 'junction');
+    try {
+      for (const source of [elsewhere(), link, '..']) {
+        await assert.rejects(ask('compare', { context, source }), /is not in the workspace/);
+      }
+    } finally {
+      unlinkSync(link);
+    }
+  });
+
+  it('does not connect to a protected context, not as the system context of another either', async () => {
+    const link = await startRelay({ target: `127.0.0.1:${server.port}` });
+    const settings = workspace.getConfiguration('jetstream');
+    const locked = 'agents-locked';
+    writeContext(locked, { url: link.url });
+    try {
+      await settings.update('protectedContexts', [locked], true);
+      await settings.update('systemContexts', { [context]: locked }, true);
+      const refusal = /agents-locked connects only when a person asks/;
+      for (const tool of ['compare', 'plan', 'recovery']) {
+        await assert.rejects(ask(tool, { context: locked, source: '.' }), refusal);
+      }
+      await assert.rejects(ask('recovery', { context }), refusal);
+      assert.equal(link.sent + link.received, 0);
+    } finally {
+      await settings.update('protectedContexts', undefined, true);
+      await settings.update('systemContexts', undefined, true);
+      await link.cut();
+    }
   });
 
   it('names what is wrong with a question', async () => {

@@ -1,34 +1,26 @@
-import { LanguageModelTextPart, LanguageModelToolResult, lm, type Disposable } from 'vscode';
+import { LanguageModelTextPart, LanguageModelToolResult, lm, workspace, type Disposable } from 'vscode';
+import { BackupError } from '../../engine';
 import type { JetStreamVerbs } from '../api';
-import type { BackupSets } from '../services/backups/backupSets';
-import type { ContextGuard } from '../services/contexts/contextGuard';
+import type { RawOptions } from '../commands/options/readOptions';
 import { Disposables } from '../services/disposables';
-import type { ContextAccess } from '../services/runs/contextAccess';
+import { t } from '../ui/l10n';
 import { shown } from '../ui/shown';
 import { answerText } from './answerText';
-import { createTools, type ToolInput } from './tools';
+import { createTools, type ToolServices } from './tools';
 
-/**
- * Lets agents ask what a person can see: nothing here writes. A context that connects only when a person asks for it is asked
- * for by VS Code first.
- */
-export function registerTools(
-  verbs: JetStreamVerbs,
-  services: { access: ContextAccess; backupSets: BackupSets; guard: ContextGuard },
-): Disposable {
+/** Lets agents ask what a person can see, in a workspace that is trusted. */
+export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Disposable {
   const registered = new Disposables();
   for (const [name, tool] of Object.entries(createTools(verbs, services))) {
     registered.add(
-      lm.registerTool<ToolInput>(name, {
-        prepareInvocation: ({ input }) => {
-          const { context } = input;
-          const invocationMessage = shown(tool.title(input));
-          if (context === undefined || services.guard.mayConnectUnasked(context)) return { invocationMessage };
-          const message = shown(`Context ${context} is protected: it connects only when you ask for it.`);
-          return { invocationMessage, confirmationMessages: { title: shown(`Connect to ${context}?`), message } };
+      lm.registerTool<RawOptions>(name, {
+        prepareInvocation: ({ input }) => ({ invocationMessage: shown(tool.title(input)) }),
+        invoke: async ({ input }, token) => {
+          if (!workspace.isTrusted) {
+            throw new BackupError('notSupported', t('Agents can ask about JetStream only in a trusted workspace.'));
+          }
+          return new LanguageModelToolResult([new LanguageModelTextPart(answerText(await tool.answer(input, token)))]);
         },
-        invoke: async ({ input }, token) =>
-          new LanguageModelToolResult([new LanguageModelTextPart(answerText(await tool.answer(input, token)))]),
       }),
     );
   }

@@ -1,86 +1,130 @@
-import type { JetStreamVerbs } from '../api';
-import type { BackupSets, ListedBackup } from '../services/backups/backupSets';
-import type { ContextAccess } from '../services/runs/contextAccess';
 import type { CancellationToken } from 'vscode';
+import type { ComparedConfiguration, JetStreamVerbs } from '../api';
+import { checkedStreams } from '../commands/options/backupOptions';
+import { flag, optionalText, optionalTexts, refuseOthers, type RawOptions } from '../commands/options/readOptions';
+import type { BackupSets, ListedBackup } from '../services/backups/backupSets';
+import type { Connections } from '../services/contexts/connections';
+import type { ContextAccess } from '../services/runs/contextAccess';
+import type { Settings } from '../services/settings';
+import { t } from '../ui/l10n';
+import { AgentLimits } from './agentLimits';
+import { troubleFirst } from './answerText';
 
-/** What a tool is asked with. The manifest has the schema, and VS Code holds the input against it. */
-export interface ToolInput {
-  context?: string;
-  source?: string;
-  other?: string;
-  streams?: string[];
-  updateStreams?: boolean;
-  without?: string[];
-}
-
-/** Something that an agent may ask. No tool writes anything, to a server or to the disk. */
+/** Something that an agent may ask. No tool changes a server or a backup, and none opens an editor. */
 export interface Tool {
   /** What is under way: `Verifying …`. */
-  title(input: ToolInput): string;
-  /** @returns plain data */
-  answer(input: ToolInput, token: CancellationToken): Promise<unknown>;
+  title(input: RawOptions): string;
+  /** @param input not checked yet, and never passed on as a whole @returns plain data */
+  answer(input: RawOptions, token: CancellationToken): Promise<unknown>;
 }
 
-/** Names of the tools, as the manifest has them. */
-export type ToolName =
-  | 'jetstream_contexts'
-  | 'jetstream_backups'
-  | 'jetstream_verify'
-  | 'jetstream_compare'
-  | 'jetstream_plan'
-  | 'jetstream_recovery';
+/** What the tools need beside the verbs. */
+export interface ToolServices {
+  access: ContextAccess;
+  backupSets: BackupSets;
+  connections: Connections;
+  settings: Settings;
+}
 
-export function createTools(
-  verbs: JetStreamVerbs,
-  { access, backupSets }: { access: ContextAccess; backupSets: BackupSets },
-): Readonly<Record<ToolName, Tool>> {
+/** All tools, by their names in the manifest. */
+export function createTools(verbs: JetStreamVerbs, services: ToolServices): Readonly<Record<string, Tool>> {
+  const limits = new AgentLimits(services.connections, services.backupSets);
   return {
-    jetstream_contexts: {
-      title: () => 'Listing JetStream contexts',
-      answer: () => access.known(),
-    },
-    jetstream_backups: {
-      title: () => 'Listing JetStream backups',
-      answer: async ({ context }) => {
-        const backups = (await backupSets.listAll()).map(describeBackup);
-        return context === undefined ? backups : backups.filter((backup) => backup.context === context);
-      },
-    },
-    jetstream_verify: {
-      title: ({ source }) => `Verifying ${source}`,
-      answer: ({ source = '' }, token) => verbs.verifyBackup({ source, token }),
-    },
-    jetstream_compare: {
-      title: ({ source, other, context }) => `Comparing ${source} with ${other ?? context}`,
-      answer: ({ source = '', other, context = '' }, token) =>
-        other === undefined
-          ? verbs.compareWithLive({ context, source, token })
-          : verbs.compareBackups({ left: source, right: other, token }),
-    },
-    jetstream_plan: {
-      title: ({ source, context }) => `Planning the configuration of ${source} for ${context}`,
-      answer: ({ context = '', source = '', updateStreams = true, streams }, token) =>
-        verbs.restoreConfiguration({
-          ...{ context, source, updateStreams, token, dryRun: true },
-          ...(streams === undefined ? {} : { streams }),
-        }),
-    },
-    jetstream_recovery: {
-      title: ({ context }) => `Looking at the recovery of ${context}`,
-      answer: async ({ context = '', without }, token) => {
-        const { streams, ...report } = await verbs.assessRecovery({
-          ...{ context, token },
-          ...(without === undefined ? {} : { without }),
-        });
-        const inTrouble = streams.filter(({ verdict }) => verdict !== 'healthy');
-        return { ...report, healthy: streams.length - inTrouble.length, notHealthy: inTrouble };
-      },
+    jetstream_contexts: { title: () => t('Listing JetStream contexts'), answer: () => services.access.known() },
+    jetstream_backups: backupsTool(services.backupSets),
+    jetstream_verify: verifyTool(verbs, limits),
+    jetstream_compare: compareTool(verbs, limits),
+    jetstream_plan: planTool(verbs, limits),
+    jetstream_recovery: recoveryTool(verbs, limits, services.settings),
+  };
+}
+
+function backupsTool(sets: BackupSets): Tool {
+  return {
+    title: () => t('Listing JetStream backups'),
+    answer: async (input) => {
+      const context = optionalText(input, 'context');
+      const backups = (await sets.listAll()).sort((a, b) => b.time - a.time).map(describeBackup);
+      return context === undefined ? backups : backups.filter((backup) => backup.context === context);
     },
   };
 }
 
 function describeBackup(backup: ListedBackup) {
   const { kind, path, time, condition } = backup;
-  const common = { path, kind, time: new Date(time).toISOString(), state: condition.state, reason: condition.reason };
+  // A model has no clock.
+  const ageHours = Math.round((Date.now() - time) / 360_000) / 10;
+  const common = { path, kind, time: new Date(time), ageHours, state: condition.state, reason: condition.reason };
   return backup.kind === 'set' ? { ...common, ...backup.summary } : { ...common, context: undefined };
+}
+
+function verifyTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
+  return {
+    title: ({ source }) => t('Verifying {0}', String(source)),
+    answer: async (input, token) => {
+      const result = await verbs.verifyBackup({ source: await limits.path(input, 'source'), token });
+      const archives = troubleFirst(result.archives, (each) => each.problems.length > 0 || 'notRestorable' in each);
+      return { ...result, archives };
+    },
+  };
+}
+
+function compareTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
+  const compare = async (input: RawOptions, token: CancellationToken) => {
+    const source = await limits.path(input, 'source');
+    const quietly = { openDiffs: false, token };
+    if (input['other'] !== undefined) {
+      refuseOthers(input, ['source', 'other']);
+      return await verbs.compareBackups({ left: source, right: await limits.path(input, 'other'), ...quietly });
+    }
+    return await verbs.compareWithLive({ context: limits.context(input), source, ...streamsOf(input), ...quietly });
+  };
+  return {
+    title: ({ source, other, context }) => t('Comparing {0} with {1}', String(source), String(other ?? context)),
+    answer: async (input, token) => {
+      const { compared, problems } = await compare(input, token);
+      const notSame = compared.filter(({ state }: ComparedConfiguration<string>) => state !== 'same');
+      return { same: compared.length - notSame.length, notSame, problems };
+    },
+  };
+}
+
+function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
+  return {
+    title: ({ source, context }) => t('Planning the configuration of {0} for {1}', String(source), String(context)),
+    answer: async (input, token) => {
+      const { plan, problems } = await verbs.restoreConfiguration({
+        context: limits.context(input),
+        source: await limits.path(input, 'source'),
+        ...streamsOf(input),
+        updateStreams: flag(input, 'updateStreams', true),
+        dryRun: true,
+        token,
+      });
+      const changes = plan.filter(({ action }) => action !== 'unchanged');
+      const unchanged = plan.length - changes.length;
+      return { unchanged, plan: troubleFirst(changes, ({ action }) => action === 'refused'), problems };
+    },
+  };
+}
+
+function recoveryTool(verbs: JetStreamVerbs, limits: AgentLimits, settings: Settings): Tool {
+  return {
+    title: ({ context }) => t('Looking at the recovery of {0}', String(context)),
+    answer: async (input, token) => {
+      const context = limits.context(input);
+      // An assessment connects to this one too.
+      const systemContext = settings.systemContextOf(context);
+      if (systemContext !== undefined) limits.assertOpen(systemContext);
+      const without = optionalTexts(input, 'without');
+      const { streams, ...report } = await verbs.assessRecovery({ context, ...(without && { without }), token });
+      const notHealthy = streams.filter(({ verdict }) => verdict !== 'healthy');
+      return { ...report, healthy: streams.length - notHealthy.length, notHealthy };
+    },
+  };
+}
+
+function streamsOf(input: RawOptions): { streams?: string[] } {
+  const streams = checkedStreams(input);
+  return streams === undefined ? {} : { streams };
 }

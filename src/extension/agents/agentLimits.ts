@@ -1,0 +1,60 @@
+import { realpath } from 'node:fs/promises';
+import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { workspace } from 'vscode';
+import { BackupError } from '../../engine';
+import { requiredText, type RawOptions } from '../commands/options/readOptions';
+import { absolutePath } from '../commands/options/restoreOptions';
+import type { BackupSets } from '../services/backups/backupSets';
+import type { Connections } from '../services/contexts/connections';
+import { t } from '../ui/l10n';
+
+/**
+ * Keeps an agent to what the person has opened. Its input may be dictated by any text that it has read, and VS Code's own
+ * question before a tool can be answered once for all: so these are refusals, not questions.
+ */
+export class AgentLimits {
+  constructor(
+    private readonly connections: Connections,
+    private readonly sets: BackupSets,
+  ) {}
+
+  /** @throws BackupError `protectedContext` where it connects only when asked, and the person has not connected it */
+  assertOpen(context: string): void {
+    const { connections } = this;
+    if (connections.guard.mayConnectUnasked(context) || connections.stateOf(context).kind === 'connected') return;
+    const text = t('Context {0} connects only when a person asks. Connect it in the Contexts view first.', context);
+    throw new BackupError('protectedContext', text);
+  }
+
+  /** The context that an input names. @throws BackupError `invalidOption`, and as {@link assertOpen} */
+  context(input: RawOptions): string {
+    const context = requiredText(input, 'context');
+    this.assertOpen(context);
+    return context;
+  }
+
+  /** The absolute path that an option names. @throws BackupError `invalidOption` unless it is in an open folder */
+  async path(input: RawOptions, option: string): Promise<string> {
+    const path = resolve(absolutePath(requiredText(input, option), option));
+    const roots = (workspace.workspaceFolders ?? []).map(({ uri }) => uri.fsPath);
+    for (const folder of [...roots, ...this.sets.folders().map((each) => each.path)]) {
+      // By its name first: on Windows a mere look at `\\host\share` signs in there.
+      if (isInside(folder, path) && (await isReallyInside(folder, path))) return path;
+    }
+    const text = t('{0} is not in the workspace or in a folder of the Backups view. Open its folder first.', path);
+    throw new BackupError('invalidOption', text, { option });
+  }
+}
+
+function isInside(folder: string, path: string): boolean {
+  const below = relative(folder, path);
+  return !isAbsolute(below) && below.split(sep)[0] !== '..';
+}
+
+async function isReallyInside(folder: string, path: string): Promise<boolean> {
+  try {
+    return isInside(await realpath(folder), await realpath(path));
+  } catch {
+    return false;
+  }
+}
