@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
@@ -31,6 +31,9 @@ describe('protected contexts by clicks', () => {
       'terminal.integrated.gpuAcceleration': 'off',
     };
     const contexts = { 'prod-eu': { url: link.url }, archive: { url: idleLink.url }, dev: { url: server.url } };
+    const tasks = [{ label: 'Save the archive', type: 'jetstream', action: 'backup', context: 'archive' }];
+    mkdirSync(join(folder, 'workspace', '.vscode'), { recursive: true });
+    writeFileSync(join(folder, 'workspace', '.vscode', 'tasks.json'), JSON.stringify({ version: '2.0.0', tasks }));
     vscode = await openWithContexts(folder, contexts, { settings });
     await vscode.openContainer('JetStream');
   });
@@ -97,9 +100,9 @@ describe('protected contexts by clicks', () => {
 
   it('are connected to by a task only after a yes', async () => {
     await vscode.runCommand('Tasks: Run Task');
-    await vscode.pickQuickPick('Show All Tasks...');
-    await vscode.pickQuickPick('jetstream: backup archive');
+    await vscode.pickQuickPick('Save the archive');
     await vscode.dialog(/May this task connect to archive\?/);
+    await vscode.screenshot('task-asks');
     await vscode.answerDialog('Cancel');
     await vscode.page.locator('.xterm-rows', { hasText: /may not connect to archive/ }).waitFor();
   });

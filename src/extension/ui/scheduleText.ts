@@ -1,6 +1,7 @@
 import type { BackupSchedule } from '../../engine';
 import { describeTime } from './format';
 import { t } from './l10n';
+import { shown } from './shown';
 
 /** Where a schedule stands. */
 export interface ScheduleState extends BackupSchedule {
@@ -12,11 +13,11 @@ export interface ScheduleState extends BackupSchedule {
   problem: string | undefined;
 }
 
-const dayMs = 86_400_000;
+const soonMs = 12 * 3_600_000;
 
-/** `14:30` within the next 24 hours, else with its date. Unlike `in 5 min` it stays true while nobody draws it again. */
+/** `14:30` within the next 12 hours, else with its date. Unlike `in 5 min` it stays true while nobody draws it again. */
 export function describeDue(due: number): string {
-  return describeTime(due).slice(due - Date.now() <= dayMs ? 11 : 0, 16);
+  return describeTime(due).slice(due - Date.now() <= soonMs ? 11 : 0, 16);
 }
 
 /** What the row of a context says of its schedule. */
@@ -32,15 +33,20 @@ export function describeHours(hours: number): string {
   return hours === 1 ? t('Every hour') : t('Every {0} hours', hours);
 }
 
+/** The warning in the tooltip of a context whose last scheduled backup went wrong. */
+export function scheduleNote(state: ScheduleState | undefined): { text: string } | undefined {
+  if (state?.problem === undefined) return undefined;
+  return { text: t('The last scheduled backup did not succeed. {0}', shown(state.problem)) };
+}
+
 /** What the tooltip of a context says of its schedule: names and values. */
-export function scheduleLines(state: ScheduleState | undefined): [string, string | undefined][] {
+export function scheduleLines(state: ScheduleState | undefined): [string, string][] {
   if (state === undefined) return [];
-  const { hours, data, directory, phase, due, problem } = state;
+  const { hours, data, directory, phase, due } = state;
   const next = { waiting: describeTime(due), asking: t('due, and waits for you'), running: t('under way') };
   return [
     [data ? t('Backups with data') : t('Backups of the configuration'), describeHours(hours)],
     [t('Backup folder'), directory],
     [t('Next backup'), next[phase]],
-    [t('Last try'), problem],
   ];
 }

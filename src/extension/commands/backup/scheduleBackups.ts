@@ -46,6 +46,7 @@ export function scheduleBackups(
       await writeSchedule(context, { hours, directory, data });
       notifier.info(
         t('Backups of {0} are scheduled. They go to {1} and stay until you prune them.', context, directory),
+        notifier.showLog(),
       );
     },
   };

@@ -4,8 +4,8 @@ import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import { phrase } from '../../ui/format';
-import { describeNextBackup, scheduleLines } from '../../ui/scheduleText';
-import { linesOf } from '../linesOf';
+import { describeNextBackup, scheduleLines, scheduleNote } from '../../ui/scheduleText';
+import { linesOf, type Line } from '../linesOf';
 import { ErrorRow, withoutContext } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
@@ -63,16 +63,18 @@ export class ContextRow extends Row {
     const { file, path, error } = this.entry;
     const state = this.connections.stateOf(this.context);
     const connection = 'error' in state ? withoutContext(state.error.message, this.context) : state.kind;
-    return linesOf(this.context, [
+    const schedule = this.services.schedules?.stateOf(this.context);
+    const lines: Line[] = [
       ['Error', error?.message],
       ['Description', file?.description],
       ['Servers', file && publicUrl(file.url ?? '')],
       ['Connection', file && connection],
       ['Not up to date', this.problem && withoutContext(this.problem.message, this.context)],
       ['Protection', protectionTexts[this.protection]],
-      ...scheduleLines(this.services.schedules?.stateOf(this.context)),
+      ...scheduleLines(schedule),
       ['File', path],
-    ]);
+    ];
+    return linesOf(this.context, lines, scheduleNote(schedule));
   }
 
   override async children(): Promise<readonly Row[]> {
