@@ -7,6 +7,7 @@ import { startRelay, type Relay } from '../support/servers/relay';
 import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import { natsServerVersions } from '../support/servers/tools';
+import { untilTaken } from '../support/vscode/untilTaken';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
 describe('protected contexts by clicks', () => {
@@ -99,7 +100,10 @@ describe('protected contexts by clicks', () => {
   });
 
   it('are connected to by a task only after a yes', async () => {
-    await vscode.runCommand('Tasks: Run Task');
+    await untilTaken(
+      () => vscode.runCommand('Tasks: Run Task'),
+      () => vscode.quickPickRow('Save the archive').isVisible(),
+    );
     await vscode.pickQuickPick('Save the archive');
     await vscode.dialog(/May this task connect to archive\?/);
     await vscode.screenshot('task-asks');
