@@ -14,5 +14,5 @@ export function troubleFirst<T>(items: readonly T[], isTrouble: (item: T) => boo
 }
 
 function shortened(list: unknown[]): unknown[] {
-  return list.length <= mostItems ? list : [...list.slice(0, mostItems), `… ${list.length - mostItems} more`];
+  return list.length <= mostItems ? list : [...list.slice(0, mostItems), { leftOut: list.length - mostItems }];
 }

@@ -59,7 +59,7 @@ export function optionalInteger(
 /** @throws BackupError `invalidOption` unless it is an integer within the bounds */
 export function requiredInteger(options: RawOptions, option: string, bounds: { min: number; max: number }): number {
   const value = optionalInteger(options, option, bounds);
-  if (value === undefined) throw invalidOption(option, 'is missing');
+  if (value === undefined) throw invalidOption(option, t('is missing'));
   return value;
 }
 

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { joinNames } from '../../../engine';
+import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { ScheduleState } from '../../ui/scheduleText';
 import { Disposables } from '../disposables';
