@@ -121,6 +121,7 @@ function summary(entries: readonly PlanEntry[]): string {
 
 /** What cannot be undone, before everything else; also where an attempt has failed that can be made again. */
 function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
+  if (state === 'cancelled') return [];
   const coming = entries.filter(
     ({ part, change }) => part === 'update' || (state === 'open' && change.action === 'update'),
   );

@@ -64,6 +64,7 @@ describe('the text of a plan', () => {
     assert.equal(summary, '2 to update. Nothing has been sent.');
     assert.equal(first, '⚠ DELETES 400 messages of ORDERS.');
     assert.deepEqual([title, kept], ['Update (2)', '  stream ORDERS']);
+    assert.deepEqual(lines(page([losing], { state: 'cancelled' })).slice(3, 5), ['Cancelled. Nothing was sent.', '']);
     const off = lines(page([{ ...losing, action: 'differs' }]));
     assert.ok(!off.join().includes('DELETES'));
     assert.ok(off.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));

@@ -22,6 +22,7 @@ export function recoveryRowCommands(
     },
     supposeLoss: async () => {
       const { report, context } = shownOf(recoveries);
+      if (report.servers.length === 1) return await recoveries.suppose(report.servers.map(({ name }) => name));
       const online = report.servers.filter((server) => server.online).map(({ name }) => ({ label: name, value: name }));
       const lost = await pickMany(`What if servers of ${context} were lost?`, 'Which servers?', online);
       if (lost !== undefined) await recoveries.suppose(lost);
