@@ -218,3 +218,12 @@ export const contextKeys = {
   /** The paths of known folders with configuration files. */
   configurationFolders: 'jetstream.configurationFolders',
 } as const;
+
+/** The steps of the walkthrough, in their order. */
+export const walkthroughSteps = ['context', 'backup', 'review', 'restore', 'recovery'] as const;
+export type WalkthroughStep = (typeof walkthroughSteps)[number];
+
+/** The context key that a step's completion event waits for. */
+export function stepDoneKey(step: WalkthroughStep): string {
+  return `jetstream.done.${step}`;
+}

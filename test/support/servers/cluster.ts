@@ -21,6 +21,8 @@ export interface Cluster {
 
 export interface ClusterOptions {
   version: string;
+  /** For where people see it; else one that no other cluster has. */
+  name?: string;
   size?: number;
   /** Text added to the configuration of each server, or that of a server by its name: `n1`, `n2`, `n3`. */
   config?: string | ((server: string) => string);
@@ -30,7 +32,7 @@ export interface ClusterOptions {
 
 /** Starts a cluster and resolves when each of its servers can take part in a stream. */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  const name = `test-${crypto.randomUUID()}`;
+  const name = options.name ?? `test-${crypto.randomUUID()}`;
   const servers = await startServers(name, options);
   const stop = async () => {
     await Promise.all(servers.map((server) => server.stop()));

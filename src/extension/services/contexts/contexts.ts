@@ -10,6 +10,7 @@ import {
   type ContextStore,
 } from '../../../engine';
 import type { Log } from '../../ui/log';
+import { completeStep } from '../../ui/walkthrough';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
@@ -120,6 +121,7 @@ export class Contexts implements Disposable {
     this.known = undefined;
     const [entries, selected] = await Promise.all([this.store.list(), this.store.selected()]);
     this.known = { entries, ...(selected === undefined ? {} : { selected }) };
+    if (entries.some(({ file }) => file !== undefined)) completeStep('context');
     const names = differing(before?.entries ?? [], entries);
     if (before !== undefined && (names.size > 0 || before.selected !== selected)) {
       const present = new Set(entries.map((entry) => entry.name));

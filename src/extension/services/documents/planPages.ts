@@ -14,6 +14,7 @@ import { withUpdates, type ConfigurationPlan, type RestoreConfigurationResult } 
 import { contextKeys, uriSchemes } from '../../ids';
 import { hasDiffs, openPlanDiffsBeside, type ShownPlan } from './planDiffs';
 import { tabsOf } from './tabs';
+import { completeStep } from '../../ui/walkthrough';
 
 /** What a person decided on a plan. */
 export type PlanDecision = 'apply' | 'applyCreations' | 'cancel';
@@ -68,6 +69,7 @@ export class PlanPages implements Disposable {
     const decision = this.reopen(page);
     await this.show(page);
     if (hasDiffs(page)) await openPlanDiffsBeside(page, () => this.show(page));
+    if (plan.items.some(({ change }) => change.action !== 'unchanged')) completeStep('review');
     return { page, decision };
   }
 

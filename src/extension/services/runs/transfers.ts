@@ -15,6 +15,7 @@ import {
   type RestoreRequest,
   type RestoreResult,
 } from '../../../engine';
+import { completeStep } from '../../ui/walkthrough';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from './runner';
@@ -50,7 +51,7 @@ export class Transfers {
   async backup(asked: ContextRequest<BackupRequest>, title: string, token?: CancellationToken): Promise<BackupResult> {
     const request = await this.fullBackupRequest(asked);
     const result = await this.runner.run(title, (signal) => backup(request, signal), token);
-    this.requests.request();
+    this.announce(result);
     return result;
   }
 
@@ -70,7 +71,7 @@ export class Transfers {
       }
     }
     const result = await this.runner.run(title, (signal) => backupAccounts(requests, signal), token);
-    this.requests.request();
+    this.announce(result);
     return { ...result, accounts: [...(result.accounts ?? []), ...unknown] };
   }
 
@@ -98,6 +99,7 @@ export class Transfers {
     const result = await this.runner.run(title, (signal) => replaceStreams(request, plan, signal), token);
     await this.failedRestores.learn(context, began, result);
     this.requests.request({ context });
+    if (result.streams.some(({ outcome }) => outcome === 'restored')) completeStep('restore');
     return result;
   }
 
@@ -121,6 +123,12 @@ export class Transfers {
   /** Whether there is one without a workspace too: the setting is a whole path. */
   hasBackupFolder(): boolean {
     return isAbsolute(this.settings.backupFolder());
+  }
+
+  private announce({ directory, accounts = [], streams }: BackupResult): void {
+    this.requests.request();
+    const isKept = directory !== undefined || accounts.some((account) => account.directory !== undefined);
+    if (isKept && streams.some(({ outcome }) => outcome === 'backedUp')) completeStep('backup');
   }
 
   private async fullBackupRequest({ context, ...rest }: ContextRequest<BackupRequest>): Promise<BackupRequest> {

@@ -6,6 +6,7 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { FollowedRecovery } from '../../services/recovery/followedRecovery';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
+import { completeStep } from '../../ui/walkthrough';
 import { createRowView, RowTree } from '../rowTree';
 import { recoveryBadge } from './recoveryBadge';
 import { recoveryRows } from './recoveryRows';
@@ -55,4 +56,5 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
 function tell(shown: ShownRecovery | undefined): void {
   const state = shown?.report === undefined ? undefined : shown.supposed.length === 0 ? 'is' : 'supposed';
   void commands.executeCommand('setContext', contextKeys.recovery, state);
+  if (state !== undefined) completeStep('recovery');
 }

@@ -1,0 +1,23 @@
+// npm run package [-- --pre-release]: makes jetstream-backup.vsix of the bundle. What vsce only warns of is a failure here.
+import { join } from 'node:path';
+import { root } from './launch.mjs';
+import { runProgram } from './tools/runProgram.mjs';
+
+const vsix = 'jetstream-backup.vsix';
+const vsce = join('node_modules', '@vscode', 'vsce', 'vsce');
+
+/**
+ * @param {string[]} args of Node
+ * @returns {Promise<boolean>} whether it had nothing to complain of
+ */
+async function passes(...args) {
+  const { code, output } = await runProgram(process.execPath, args, { cwd: root });
+  process.stdout.write(output);
+  // The second form is that of GitHub Actions.
+  const warned = / WARNING |^::warning::/m.test(output);
+  if (warned) console.error(`${vsix} is not fit to be published: mend what the warning above says.`);
+  return code === 0 && !warned;
+}
+
+const packed = await passes(vsce, 'package', '--no-dependencies', '--out', vsix, ...process.argv.slice(2));
+process.exitCode = packed && (await passes(join('scripts', 'check-vsix.mjs'), vsix)) ? 0 : 1;

@@ -1,0 +1,85 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type * as SampleData from '../../scripts/demo/sampleData.mjs';
+import { eventually } from '../support/eventually';
+import { scriptModule } from '../support/scriptModule';
+import { startCluster, type Cluster } from '../support/servers/cluster';
+import { withClient } from '../support/streams/sampleStreams';
+import { planLimitOfOrders, restoreOrdersBeside } from '../support/vscode/firstSteps';
+import { openWithContexts } from '../support/vscode/openWithContexts';
+import type { VscodePage } from '../support/vscode/vscodePage';
+
+/** Does the README's first steps on a cluster of this version with the demo's streams, and saves its pictures in `target`. */
+export async function takePictures(version: string, target: string): Promise<void> {
+  const cluster = await startCluster({ version, name: 'east', config: (server) => `server_tags: [${server}]` });
+  const folder = mkdtempSync(join(tmpdir(), 'pictures-'));
+  let vscode: VscodePage | undefined;
+  try {
+    const { makeSampleData } = await scriptModule<typeof SampleData>('demo/sampleData.mjs');
+    await withClient(cluster.url, makeSampleData);
+    const settings = { 'breadcrumbs.enabled': false, 'workbench.statusBar.visible': false };
+    vscode = await openWithContexts(folder, { shop: { url: cluster.url } }, { settings });
+    await vscode.page.setViewportSize({ width: 1100, height: 560 });
+    await vscode.openContainer('JetStream');
+    await showRestore(vscode);
+    await save(vscode, join(target, 'restore.png'), '.monaco-workbench', 560);
+    await showPlan(vscode, join(folder, 'workspace'));
+    await save(vscode, join(target, 'plan.png'), '.part.editor', 356);
+    await showRecovery(vscode, cluster);
+    await save(vscode, join(target, 'recovery.png'), '.sidebar .pane.expanded', 190);
+  } finally {
+    await vscode?.close();
+    await cluster.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function showRestore(vscode: VscodePage): Promise<void> {
+  await vscode.widenSideBar(480);
+  await vscode.contextMenu('Contexts', /^shop/, 'Back Up Account…');
+  await vscode.pickQuickPick('Configuration and data');
+  await vscode.expandTreeRow('Backups', /3 streams/);
+  await vscode.contextMenu('Backups', /^ORDERS/, 'Restore Streams…');
+  await restoreOrdersBeside(vscode);
+  await vscode.expandTreeRow('Contexts', /^shop/);
+  await vscode.expandTreeRow('Contexts', /^ORDERS\d/);
+  await vscode.treeRow('Contexts', /^NEW/);
+}
+
+async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
+  await vscode.runCommand('View: Close All Editors');
+  await vscode.contextMenu('Contexts', /^shop/, 'Back Up Configuration for Git…');
+  await planLimitOfOrders(vscode, workspace);
+  await vscode.runCommand('View: Toggle Primary Side Bar Visibility');
+}
+
+/** The server of ORDERS is supposed lost, with a stream that no backup has and a replica of another. */
+async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void> {
+  const lost = await withClient(cluster.url, async (nc, jsm) => {
+    const server = (await jsm.streams.info('ORDERS')).cluster?.leader ?? '';
+    await jsm.streams.delete('ORDERS_restored');
+    await jsm.streams.add({ name: 'RETURNS', placement: { cluster: cluster.name, tags: [server] } });
+    await jsm.streams.add({ name: 'PAYMENTS', num_replicas: 3 });
+    for (const subject of ['RETURNS', 'PAYMENTS']) await eventually(() => nc.jetstream().publish(subject, 'one'));
+    return server;
+  });
+  await vscode.runCommand('View: Close All Editors');
+  await vscode.openContainer('JetStream');
+  await vscode.widenSideBar(800);
+  await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+  await vscode.treeRow('Recovery', /^shop5 healthy/);
+  for (const view of ['Contexts', 'Backups']) await vscode.view(view).locator('.pane-header .title').click();
+  await vscode.rowButton('Recovery', /^shop/, 'What If Servers Were Lost…');
+  await vscode.pickMany([lost]);
+  await vscode.treeRow('Recovery', /^RETURNSno way back/);
+}
+
+/** Saves the top of a part of the window, with nothing in front of it. */
+async function save(vscode: VscodePage, path: string, part: string, height: number): Promise<void> {
+  await vscode.runCommand('Notifications: Clear All Notifications');
+  await vscode.page.mouse.move(0, 0);
+  const box = await vscode.page.locator(part).boundingBox();
+  if (box === null) throw new Error(`${path}: VS Code does not show ${part}`);
+  await vscode.page.screenshot({ path, clip: { ...box, height } });
+}
