@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { stepDoneKey, walkthroughSteps } from '../../../src/extension/ids';
+import { repositoryRoot } from '../../support/servers/tools';
+
+interface Contributions {
+  commands: { command: string }[];
+  views: { jetstream: { id: string }[] };
+  configuration: { properties: object };
+  walkthroughs: { steps: { media: { markdown: string }; completionEvents: string[] }[] }[];
+}
+
+const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
+const found = (path: string, pattern: RegExp) => [...read(path).matchAll(pattern)].map(([, first = '']) => first);
+const { contributes } = JSON.parse(read('package.json')) as { contributes: Contributions };
+
+describe('the walkthrough and the welcome texts', () => {
+  const steps = contributes.walkthroughs.flatMap((each) => each.steps);
+
+  it('have steps that only the extension ticks', () => {
+    assert.deepEqual(
+      steps.map(({ completionEvents }) => completionEvents),
+      walkthroughSteps.map((step) => [`onContext:${stepDoneKey(step)}`]),
+    );
+  });
+
+  it('lead to commands, views and settings that exist', () => {
+    const known = new Set([
+      ...contributes.commands.map(({ command }) => command),
+      ...contributes.views.jetstream.map(({ id }) => `${id}.focus`),
+      ...Object.keys(contributes.configuration.properties),
+    ]);
+    const texts = ['package.nls.json', ...steps.map(({ media }) => media.markdown)];
+    const named = texts.flatMap((path) => found(path, /(?:command:|%22)(jetstream\.[\w.]+)/g));
+    assert.ok(named.length > 0);
+    assert.deepEqual(
+      named.filter((name) => !known.has(name)),
+      [],
+    );
+  });
+});
+
+describe('the documentation', () => {
+  it('shows pictures that exist', () => {
+    const pages = readdirSync(join(repositoryRoot, 'docs')).filter((name) => name.endsWith('.md'));
+    const pictures = ['README.md', ...pages.map((name) => join('docs', name))].flatMap((page) =>
+      found(page, /!\[[^\]]*\]\(([^):]+)\)/g).map((path) => join(repositoryRoot, dirname(page), path)),
+    );
+    assert.ok(pictures.length > 0);
+    assert.deepEqual(
+      pictures.filter((path) => !existsSync(path)),
+      [],
+    );
+  });
+});
