@@ -31,3 +31,42 @@ jobs:
           path: |
             jetstream-backup.vsix
             test-results
+
+  without-servers:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - run: npm ci --no-audit --no-fund
+      - run: npm run package
+      # Not by npm: PowerShell would swallow its `--`.
+      - run: node scripts/test.mjs --unit
+
+  oldest-vscode:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    env:
+      JETSTREAM_VSCODE: oldest
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - uses: actions/cache/restore@v4
+        with:
+          path: ~/.cache/jetstream-backup-dev
+          key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
+      - run: npm ci --no-audit --no-fund
+      - run: npm run package
+      - run: >-
+          xvfb-run --auto-servernum npm test -- --host --vsix jetstream-backup.vsix
+          --grep '^(the extension is there|backup and restore by command)'

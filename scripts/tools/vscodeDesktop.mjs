@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { downloadAndUnzipVSCode } from '@vscode/test-electron';
 import versions from '../versions.json' with { type: 'json' };
@@ -8,28 +8,40 @@ import { answers } from './download.mjs';
 import { messageOf, say, timed } from './say.mjs';
 
 const topic = `VS Code ${versions.vscode}`;
+const cachePath = join(cacheFolder(), 'vscode');
 
 /**
  * The path of the desktop VS Code, or the reason why there is none: no display, or a host that does not answer.
- * JETSTREAM_VSCODE=served asks for none, JETSTREAM_VSCODE=/path/to/code names one.
+ * JETSTREAM_VSCODE=served asks for none, JETSTREAM_VSCODE=/path/to/code names one. JETSTREAM_VSCODE=oldest asks for the
+ * oldest that the manifest admits, and throws without it: no other one may pass in its place.
  * @returns {Promise<{ path: string } | { path?: never, why: string }>}
  */
 export async function getDesktopVscode() {
   const given = process.env['JETSTREAM_VSCODE'];
   if (given === 'served') return { why: 'JETSTREAM_VSCODE asks for the served one' };
+  if (given === 'oldest') return { path: await download(oldestVersion()) };
   if (!hasDisplay()) return { why: 'there is no display (on Linux without one: xvfb-run npm test)' };
   if (given) return { path: given };
-  const cachePath = join(cacheFolder(), 'vscode');
-  if (!isDownloaded(cachePath) && !(await answers('https://update.code.visualstudio.com/api/releases/stable'))) {
+  if (!isDownloaded() && !(await answers('https://update.code.visualstudio.com/api/releases/stable'))) {
     return { why: 'update.code.visualstudio.com does not answer' };
   }
   try {
-    const get = () => downloadAndUnzipVSCode({ version: versions.vscode, cachePath, extensionDevelopmentPath: root });
-    return { path: await timed(topic, 'getting the desktop VS Code', get) };
+    return { path: await download(versions.vscode) };
   } catch (error) {
     say(topic, messageOf(error));
     return { why: `the download failed: ${messageOf(error)}` };
   }
+}
+
+/** @param {string} version */
+function download(version) {
+  const get = () => downloadAndUnzipVSCode({ version, cachePath, extensionDevelopmentPath: root });
+  return timed(`VS Code ${version}`, 'getting the desktop VS Code', get);
+}
+
+/** @returns {string} */
+function oldestVersion() {
+  return JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines.vscode.replace('^', '');
 }
 
 function hasDisplay() {
@@ -37,7 +49,6 @@ function hasDisplay() {
   return Boolean(process.env['DISPLAY'] || process.env['WAYLAND_DISPLAY']);
 }
 
-/** @param {string} cachePath */
-function isDownloaded(cachePath) {
+function isDownloaded() {
   return existsSync(cachePath) && readdirSync(cachePath).some((name) => name.endsWith(`-${versions.vscode}`));
 }

@@ -6,7 +6,9 @@ import { useTempDir } from '../../support/disk/tempDir';
 describe('a folder that cannot be made', () => {
   const temp = useTempDir();
 
-  it('is told with its true cause', async () => {
+  it('is told with its true cause', async function () {
+    // The causes are told by error numbers that Windows does not give.
+    if (process.platform === 'win32') this.skip();
     symlinkSync(temp('nowhere'), temp('link'));
     await assert.rejects(makePrivateFolder(temp('link', 'a', 'b')), {
       code: 'fileAccess',

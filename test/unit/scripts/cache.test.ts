@@ -22,7 +22,8 @@ describe('a folder of the tools cache', () => {
         await new Promise(() => setInterval(() => {}, 1000));
       });`;
     const { signal } = spawnSync(process.execPath, ['--input-type=module', '--eval', killed]);
-    assert.equal(signal, 'SIGKILL');
+    // Windows has no signals.
+    if (process.platform !== 'win32') assert.equal(signal, 'SIGKILL');
     assert.equal(readdirSync(temp()).length, 1);
 
     const { fillCacheFolder } = await scriptModule<typeof Cache>('tools/cache.mjs');

@@ -21,7 +21,7 @@ describe('a program that hangs', () => {
     const ended = once(program, 'exit');
     killTree(program.pid);
     await eventually(() => assert.throws(() => process.kill(Number(line), 0), { code: 'ESRCH' }));
-    assert.equal((await ended)[1], 'SIGKILL');
+    assert.deepEqual(await ended, process.platform === 'win32' ? [1, null] : [null, 'SIGKILL']);
   });
 });
 

@@ -9,6 +9,7 @@ import { archiveBytes, content, newSet, writeData } from '../sampleSet';
 
 describe('readConfigurations', () => {
   const temp = useTempDir();
+  const placeOf = (path: string) => relative(temp(), path).replaceAll('\\', '/');
 
   function write(path: string, text: string | Buffer | object): void {
     mkdirSync(dirname(temp(path)), { recursive: true });
@@ -34,14 +35,10 @@ describe('readConfigurations', () => {
   const problems = (source: ConfigurationSource) =>
     source.problems.map(({ file, line, error }) => {
       assert.ok(error.message.includes(file), error.message);
-      return [relative(temp(), file), line, error.code];
+      return [placeOf(file), line, error.code];
     });
   const archives = (source: ConfigurationSource) =>
-    source.archives.map(({ path, stream: name, configurationKnown }) => [
-      relative(temp(), path),
-      name,
-      configurationKnown,
-    ]);
+    source.archives.map(({ path, stream: name, configurationKnown }) => [placeOf(path), name, configurationKnown]);
   const warnings = ({ configurations }: ConfigurationSource) => configurations.flatMap((each) => each.warnings ?? []);
 
   /** A set with configurations of these streams, each with a consumer, and data. */
@@ -197,7 +194,7 @@ describe('readConfigurations', () => {
     const source = await readConfigurations(path);
     assert.deepEqual(held(source), ['plain A', 'plain A/NEW', 'plain B', 'plain C']);
     assert.deepEqual(problems(source), [
-      [relative(temp(), join(path, 'config', 'stream_B_consumer_NEW.json')), undefined, 'fileAccess'],
+      [placeOf(join(path, 'config', 'stream_B_consumer_NEW.json')), undefined, 'fileAccess'],
     ]);
     const [changed, added] = warnings(source);
     assert.match(changed ?? '', /stream_A\.json is not as it was backed up/);
@@ -205,7 +202,7 @@ describe('readConfigurations', () => {
     writeFileSync(join(path, 'manifest.json'), '{"kind":"jetstream-backup-set"');
     const damaged = await readConfigurations(path);
     assert.deepEqual(held(damaged), held(source));
-    assert.deepEqual(problems(damaged), [[relative(temp(), join(path, 'manifest.json')), undefined, 'archiveDamaged']]);
+    assert.deepEqual(problems(damaged), [[placeOf(join(path, 'manifest.json')), undefined, 'archiveDamaged']]);
   });
 
   if (process.platform !== 'win32') {
@@ -214,7 +211,7 @@ describe('readConfigurations', () => {
       write('elsewhere/stream_A.json', stream('A'));
       rmSync(join(path, 'config', 'stream_A.json'));
       symlinkSync(temp('elsewhere', 'stream_A.json'), join(path, 'config', 'stream_A.json'));
-      const link = [relative(temp(), join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
+      const link = [placeOf(join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
       const source = await readConfigurations(path);
       assert.ok(held(source).includes('plain B'));
       assert.deepEqual(problems(source)[0], link);
@@ -295,7 +292,7 @@ describe('readConfigurations', () => {
     const first = await makeSet('A');
     const context = dirname(first);
     assert.deepEqual(held(await readConfigurations(context)), ['plain A', 'plain A/NEW']);
-    write(relative(temp(), join(context, 'config', 'stream_B.json')), stream('B'));
+    write(placeOf(join(context, 'config', 'stream_B.json')), stream('B'));
     const refused = (message: RegExp) => assert.rejects(readConfigurations(context), { code: 'notABackup', message });
     await refused(/holds a backup set \(2026-11-23T12-00-00Z\), and configuration beside\. Choose/);
     rmSync(join(context, 'config'), { recursive: true });

@@ -1,0 +1,93 @@
+# Publishes the version of package.json. CONTRIBUTING.md says what it needs.
+name: Release
+
+on:
+  workflow_dispatch:
+    inputs:
+      channel:
+        description: A pre-release reaches only those who have switched to pre-releases
+        type: choice
+        options: [pre-release, release]
+        default: pre-release
+
+permissions:
+  contents: read
+
+concurrency: release
+
+jobs:
+  build:
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+      - name: The version is new, and in the changelog
+        run: |
+          version=$(jq -r .version package.json)
+          if ! grep -qxF "## $version" CHANGELOG.md; then
+            echo "::error::CHANGELOG.md has no heading '## $version'."
+            exit 1
+          fi
+          if git ls-remote --exit-code --tags origin "v$version"; then
+            echo "::error::$version is published already. Raise the version in package.json."
+            exit 1
+          fi
+      # The channel is written into the VSIX, so the file that is tested is the file that is published.
+      - run: xvfb-run --auto-servernum bash .ci/run ${{ inputs.channel == 'pre-release' && '--pre-release' || '' }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: vsix
+          path: jetstream-backup.vsix
+          if-no-files-found: error
+
+  # One job for each, so that one that failed can be run again by itself.
+  publish:
+    name: ${{ matrix.marketplace }}
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        marketplace: [Visual Studio Marketplace, Open VSX]
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    environment: marketplaces
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - uses: actions/download-artifact@v4
+        with:
+          name: vsix
+      - if: matrix.marketplace == 'Visual Studio Marketplace'
+        run: |
+          npm ci --ignore-scripts --no-audit --no-fund
+          node node_modules/@vscode/vsce/vsce publish --packagePath jetstream-backup.vsix
+        env:
+          VSCE_PAT: ${{ secrets.VSCE_PAT }}
+      - if: matrix.marketplace == 'Open VSX'
+        run: npx --yes --ignore-scripts ovsx@1.4.0 publish jetstream-backup.vsix
+        env:
+          OVSX_PAT: ${{ secrets.OVSX_PAT }}
+
+  tag:
+    needs: publish
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: vsix
+      - run: |
+          version=$(jq -r .version package.json)
+          awk -v heading="## $version" '/^## / { inside = ($0 == heading); next } inside' CHANGELOG.md > notes.md
+          gh release create "v$version" jetstream-backup.vsix --target "$GITHUB_SHA" --notes-file notes.md \
+            --prerelease=${{ inputs.channel == 'pre-release' }}
+        env:
+          GH_TOKEN: ${{ github.token }}
