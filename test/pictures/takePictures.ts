@@ -8,6 +8,7 @@ import { startCluster, type Cluster } from '../support/servers/cluster';
 import { withClient } from '../support/streams/sampleStreams';
 import { planLimitOfOrders, restoreOrdersBeside } from '../support/vscode/firstSteps';
 import { openWithContexts } from '../support/vscode/openWithContexts';
+import { untilTaken } from '../support/vscode/untilTaken';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
 /** Does the README's first steps on a cluster of this version with the demo's streams, and saves its pictures in `target`. */
@@ -51,7 +52,10 @@ async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
   await vscode.contextMenu('Contexts', /^shop/, 'Back Up Configuration for Git…');
   await planLimitOfOrders(vscode, workspace);
-  await vscode.runCommand('View: Toggle Primary Side Bar Visibility');
+  await untilTaken(
+    () => vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' }).click(),
+    () => vscode.page.locator('.sidebar').isHidden(),
+  );
 }
 
 /** The server of ORDERS is supposed lost, with a stream that no backup has and a replica of another. */
