@@ -11,6 +11,7 @@ import {
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
+import { completeStep } from '../../ui/walkthrough';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
@@ -121,6 +122,7 @@ export class Contexts implements Disposable {
     this.known = undefined;
     const [entries, selected] = await Promise.all([this.store.list(), this.store.selected()]);
     this.known = { entries, ...(selected === undefined ? {} : { selected }) };
+    if (entries.some(({ file }) => file !== undefined)) completeStep('context');
     const names = differing(before?.entries ?? [], entries);
     if (before !== undefined && (names.size > 0 || before.selected !== selected)) {
       const present = new Set(entries.map((entry) => entry.name));
