@@ -11,10 +11,7 @@ export function redact(text: string): string {
     if (clean.includes(value)) clean = clean.replace(pattern, '…');
   }
   clean = redactName(clean);
-  if (clean.includes('@')) {
-    clean = clean.replace(addresses, (_, scheme: string, rest: string) => scheme + withoutUsers(rest));
-    clean = clean.replace(bareAddress, '…@');
-  }
+  if (clean.includes('@')) clean = clean.replace(/\S+/g, redactAddresses);
   return /[:=]/.test(clean) ? clean.replace(namedValue, '$1…') : clean;
 }
 
@@ -31,7 +28,7 @@ export function redactName(name: string): string {
 
 /** Whether the name of a field says that its value is a secret: `password`, `metadata.api_token`. */
 export function namesSecret(name: string): boolean {
-  return `${name}=value`.search(namedValue) >= 0;
+  return /passw|secret|token|credential|user_(seed|jwt)|(api|access|private)[_-]?key/i.test(name);
 }
 
 /** Whether the text holds an NKEY seed, a JWT, a PEM block or a credentials file, wherever it may stand. */
@@ -132,7 +129,7 @@ const keyShapes: readonly { hint: string; shape: RegExp; replacement: string }[]
   // PEM and the blocks of a credentials file, also cut off at the end; a certificate is public
   {
     hint: 'BEGIN',
-    shape: /-{3,}\s*BEGIN(?![^-]*CERTIFICATE-)[^-]*-{3,}[\s\S]*?(?:-{3,}\s*END[^-]*-{3,}|$)/g,
+    shape: /(?<!-)-{3,}\s*BEGIN(?![^-]*CERTIFICATE-)[^-]*-{3,}[\s\S]*?(?:(?<!-)-{3,}\s*END[^-]*-{3,}|$)/g,
     replacement: '…key…',
   },
   // the same in base64
@@ -152,6 +149,17 @@ const bareAddress = /(?<![\w/%.…-])(?!mailto:)[\w.%+~-]+:(?!\/\/|\\)[^\s"]*@(?
 /** `"password": "x"`, `token=x` */
 const namedValue =
   /((?:password|passwd|token|user_seed|user_jwt|secret)["']?\s*[:=]\s*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;}]+)/gi;
+
+/** Characters without a blank that are searched for addresses: that may take as long as the square of their number. */
+const longestSearched = 2048;
+
+function redactAddresses(word: string): string {
+  const last = word.lastIndexOf('@');
+  if (last < 0) return word;
+  if (word.length > longestSearched) return `…${word.slice(last)}`;
+  const clean = word.replace(addresses, (_, scheme: string, rest: string) => scheme + withoutUsers(rest));
+  return clean.replace(bareAddress, '…@');
+}
 
 /** What stands before the last @ goes, as nobody can tell where a user with odd characters begins. */
 function withoutUsers(text: string): string {

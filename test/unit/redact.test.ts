@@ -1,11 +1,23 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { BackupError, toBackupError } from '../../src/engine/errors';
-import { redact, rememberSecrets } from '../../src/engine/redact';
+import { namesSecret, redact, rememberSecrets } from '../../src/engine/redact';
+import { neverLong } from '../support/vscode/threadLoad';
 
 const seed = `SUA${'B2'.repeat(27)}C`.slice(0, 58);
 
 describe('redact', () => {
+  it('is not held up by a text that is made for it, and hides a password of any length', async () => {
+    const texts = [`@ ${'a:'.repeat(40_000)}`, `@${'a.'.repeat(40_000)}`, `BEGIN ${'-'.repeat(80_000)}`];
+    for (const text of texts) await neverLong(text.slice(0, 10), () => Promise.resolve(redact(text)));
+    assert.equal(redact(`to joe:${'x1'.repeat(5000)}@host`), 'to …@host');
+  });
+
+  it('knows the names that secrets are given in metadata', () => {
+    const names = ['metadata.secret_key', 'metadata.API-KEY', 'metadata.token', 'metadata.owner', 'max_msgs'];
+    assert.deepEqual(names.map(namesSecret), [true, true, true, false, false]);
+  });
+
   it('takes user, password and token out of addresses and keeps the host', () => {
     assert.equal(
       redact('connect nats://joe:s3cret@nats.example:4222 failed'),
