@@ -268,6 +268,8 @@ export interface VerifyResult {
   problems: VerifyProblem[];
   /** Streams that the backup was asked for and, as its manifest says, did not get. They are no problem of its files. */
   notBackedUp: string[];
+  /** What else the backup said of itself that it lacks or may lack, in sentences; absent where there is nothing. */
+  gaps?: string[];
 }
 
 /** A consumer that a snapshot left out, as the manifest keeps it. */

@@ -59,7 +59,9 @@ describe('the program', () => {
 
   it('calls a backup incomplete that could not get the messages of a memory stream', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory }));
-    await endsWith(hasArchiveV2(server.version) ? 0 : 3, 'backup', '--stream', 'CACHE');
+    const code = hasArchiveV2(server.version) ? 0 : 3;
+    const { directory = '' } = (await asJson<BackupResult>(code, 'backup', '--stream', 'CACHE')).result;
+    await endsWith(code, 'verify', directory);
     await deleteStream(server.url, 'CACHE');
   });
 

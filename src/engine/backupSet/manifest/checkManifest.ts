@@ -36,6 +36,7 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
     finished: root.get('finished').time(),
     options: root.get('options').object(),
     streams: await root.get('streams').longList(streamOf),
+    ...optional('mayLackStreams', root.find('mayLackStreams')?.text()),
     files: await root.get('files').longList(fileOf),
   };
   await root.get('streams').distinct(manifest.streams, ({ name }) => name);

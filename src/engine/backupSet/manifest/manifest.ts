@@ -58,6 +58,8 @@ export interface Manifest {
   options: JsonObject;
   /** Every stream that was asked for. */
   streams: ManifestStream[];
+  /** Why the account may have had a stream that is not among them; absent where its listing was sure. */
+  mayLackStreams?: string;
   /** Every file of the set but the manifest and `.gitignore`. */
   files: ManifestFile[];
 }

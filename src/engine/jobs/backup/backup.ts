@@ -35,7 +35,7 @@ const mayLackStreams =
 type Emit = (event: RunEvent<BackupResult>) => void;
 
 /** A backup under way, as all of its steps know it. */
-interface BackupRun extends Pick<SelectedStreams, 'streams' | 'unreachable'> {
+interface BackupRun extends SelectedStreams {
   request: BackupRequest;
   /** Only where data is asked for. */
   pool: WorkerPool | undefined;
@@ -62,12 +62,13 @@ async function backUpWith(
   const server = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(server.connection);
-    const { streams, unreachable, unsure } = await selectStreams(api, request.streams);
+    const selected = await selectStreams(api, request.streams);
+    const { streams, unsure } = selected;
     if (unsure) emit({ kind: 'message', level: 'warning', text: mayLackStreams });
     await api.hearLeaders(streams);
     throwIfAborted(signal, 'The backup');
     if (request.data) await announce(api, streams, request, emit);
-    const run = { request, pool, startedAt, server, api, streams, unreachable, emit, signal };
+    const run = { ...selected, request, pool, startedAt, server, api, emit, signal };
     const { backupFolder, settings } = request;
     const created = createSet({ backupFolder, context: settings.context, startedAt, streams: namesOf(run) });
     const set = await untilAborted(created, signal, 'The backup').catch((error: unknown) => {
@@ -167,7 +168,7 @@ function tellTimes(backups: StreamBackup[], emit: Emit): void {
 /** Keeps the set or removes it, by the rule of {@link backup}. */
 async function finish(
   set: BackupSetWriter,
-  { request, api, startedAt, signal }: BackupRun,
+  { request, api, startedAt, unsure, signal }: BackupRun,
   backups: StreamBackup[],
 ): Promise<string | undefined> {
   const whole = backups.some(({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly');
@@ -175,5 +176,5 @@ async function finish(
     await set.discard();
     return undefined;
   }
-  return await set.finish(backupManifest(api, backups, request, startedAt));
+  return await set.finish({ ...backupManifest(api, backups, request, startedAt), ...(unsure && { mayLackStreams }) });
 }

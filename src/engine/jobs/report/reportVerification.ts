@@ -3,12 +3,14 @@ import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
 
 /** Judges a verification. Sound files are not enough for `ok`: the backup must have got every stream that it was asked for. */
-export function reportVerification({ whole, source, archives, problems, notBackedUp }: VerifyResult): RunReport {
+export function reportVerification(result: VerifyResult): RunReport {
+  const { whole, source, archives, problems, notBackedUp, gaps = [] } = result;
   const all = [...archives.flatMap((archive) => archive.problems), ...problems];
   const faults = all.filter(({ code }) => code !== 'cancelled');
   const details = [
     ...faults.map(({ file, message }) => `${file}: ${message}`),
     ...notBackedUp.map((stream) => `${stream}: the backup did not get this stream.`),
+    ...gaps,
     ...archives.flatMap(({ notRestorable }) => notRestorable ?? []),
   ];
   if (faults.length > 0) {

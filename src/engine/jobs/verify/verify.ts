@@ -45,7 +45,10 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   for (const { message } of all) emit({ kind: 'message', level: 'error', text: message });
   const notBackedUp = source.kind === 'set' ? lostStreams(source) : [];
   if (notBackedUp.length > 0) emit({ kind: 'message', level: 'warning', text: incompleteness(source, notBackedUp) });
-  return { whole: all.length === 0, source: source.path, archives, problems, notBackedUp };
+  const gaps = source.kind === 'set' ? gapsOf(source) : [];
+  for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
+  const whole = all.length === 0;
+  return { whole, source: source.path, archives, problems, notBackedUp, ...(gaps.length > 0 && { gaps }) };
 }
 
 async function manifestProblems(source: BackupSource): Promise<VerifyProblem[]> {
@@ -92,6 +95,15 @@ async function fileProblems(
 function lostStreams({ manifest }: BackupSource): string[] {
   const lost = (manifest?.streams ?? []).filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
   return lost.map(({ name }) => name);
+}
+
+function gapsOf({ manifest }: BackupSource): string[] {
+  const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared }) => {
+    if (outcome === 'configurationOnly' && error !== undefined)
+      return `The backup lacks the messages of stream ${name}.`;
+    return compared === 'notCompared' ? `The backup of stream ${name} was not compared with its server.` : [];
+  });
+  return manifest?.mayLackStreams === undefined ? gaps : [...gaps, manifest.mayLackStreams];
 }
 
 function incompleteness({ path, manifest }: BackupSource, notBackedUp: string[]): string {

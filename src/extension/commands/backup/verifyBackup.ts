@@ -68,7 +68,7 @@ function tell(result: VerifyResult, source: string, notifier: Notifier): void {
 }
 
 /** `… is whole: 3 streams, 560 messages`, and which streams it never held. */
-export function describeWhole(name: string, { archives, notBackedUp }: VerifyResult): string {
+export function describeWhole(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =
     archives.length === 0
@@ -79,5 +79,6 @@ export function describeWhole(name: string, { archives, notBackedUp }: VerifyRes
     notBackedUp.length === 0
       ? ''
       : ` ${t('It is incomplete, {0} of {1}: the backup did not get {2}.', archives.length, countOf(asked, 'stream'), notBackedUp.join(', '))}`;
-  return t('{0} is whole: {1}.', name, figures) + lost;
+  const more = gaps.length > 1 ? [t('The log tells more.')] : [];
+  return [t('{0} is whole: {1}.', name, figures) + lost, ...gaps.slice(0, 1), ...more].join(' ');
 }
