@@ -38,9 +38,19 @@ describe('a scheduled backup', () => {
     await backUp({ streams: ['ORDERS'] });
     await backUp({ data: false });
     const { finished } = await readManifest(directory);
-    assert.equal((await inNewWindow().next()).due, Date.parse(finished) + 6 * 3_600_000);
+    const schedule = inNewWindow();
+    assert.equal((await schedule.next()).due, Date.parse(finished) + 6 * 3_600_000);
     rmSync(join(directory, 'data'), { recursive: true });
-    assert.equal((await inNewWindow().next()).due, 0);
+    assert.equal((await schedule.next()).due, 0);
+  });
+
+  it('is not due again at once where its process dies of it', async () => {
+    let due = 0;
+    await inNewWindow().runIfDue(async () => {
+      ({ due } = await inNewWindow().next());
+      return await backUp();
+    }, signal);
+    assert.ok(due > Date.now());
   });
 
   it('pauses in all windows after a failure', async () => {

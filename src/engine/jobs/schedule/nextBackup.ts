@@ -11,8 +11,10 @@ export interface BackupSchedule {
 /** The last time that a schedule was carried out. Times are milliseconds since 1970. */
 export interface Attempt {
   ended: number;
-  /** How many in a row went wrong, this one included. */
+  /** How many in a row left no set, this one included. */
   failures: number;
+  /** How many in a row left an incomplete one. */
+  incomplete?: number;
   /** What went wrong. */
   problem?: string;
 }
@@ -31,7 +33,8 @@ const hourMs = 3_600_000;
 export const shortestPauseMs = hourMs / 4;
 
 /**
- * A backup is due its hours after the last set. The pause after an attempt doubles with each failure, up to those hours.
+ * A backup is due its hours after the last set. The pause after an attempt doubles with each failure, up to those hours. An
+ * incomplete set is followed early by one more at most: each takes the room of a whole one.
  *
  * @param lastSet when the last set that counts was finished
  */
@@ -44,6 +47,7 @@ export function nextBackup(
   const due = lastSet === undefined ? 0 : lastSet + hours * hourMs;
   // One in the future is of a clock that was put back since.
   if (attempt === undefined || attempt.ended > now || attempt.ended < (lastSet ?? 0)) return { due };
-  const pause = Math.min(shortestPauseMs * 2 ** Math.max(0, attempt.failures - 1), hours * hourMs);
+  const early = (attempt.incomplete ?? 0) > 1 ? Infinity : shortestPauseMs * 2 ** Math.max(0, attempt.failures - 1);
+  const pause = Math.min(early, hours * hourMs);
   return { due: Math.max(due, attempt.ended + pause), attempt };
 }

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { changesOfSet } from '../../backupSet/manifest/changesOfSet';
+import { changesOfSet, type SetChanges } from '../../backupSet/manifest/changesOfSet';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { setsOfContext } from '../../backupSet/read/setsOfContext';
 import { readJsonObject } from '../../disk/readJson';
@@ -19,8 +19,10 @@ const mostAttemptBytes = 64 * 1024;
 export class ScheduledBackup {
   private readonly turn: string;
   private readonly attemptFile: string;
-  /** The sets that were read, each with the time that it was finished if it counts. */
+  /** The sets that were read, each with the time that it was finished if its manifest lets it count. */
   private readonly sets = new Map<string, number | undefined>();
+  /** How their files were at the last look. */
+  private readonly changes = new Map<string, SetChanges>();
 
   /** @param stateFolder absolute; the same for all who must not make a backup twice */
   constructor(
@@ -49,18 +51,23 @@ export class ScheduledBackup {
       const { due, attempt } = await this.next();
       if (due > Date.now()) return undefined;
       throwIfAborted(signal, 'The scheduled backup');
+      // Should this process die of it, the next one does not begin again at once.
+      await this.record({ ended: Date.now(), failures: (attempt?.failures ?? 0) + 1 });
       const report = await backUp().then(reportBackup, reportError);
-      await replaceFile(this.attemptFile, JSON.stringify(attemptOf(report, attempt)));
+      await this.record(attemptOf(report, attempt));
       return report;
     } finally {
       await giveBack();
     }
   }
 
+  private async record(attempt: Attempt): Promise<void> {
+    await replaceFile(this.attemptFile, JSON.stringify(attempt));
+  }
+
   private async lastSet(): Promise<number | undefined> {
     for (const set of await setsOfContext(this.schedule.directory, this.schedule.context).catch(() => [])) {
-      if (!this.sets.has(set)) this.sets.set(set, await this.finishedIfItCounts(set).catch(() => undefined));
-      const finished = this.sets.get(set);
+      const finished = await this.finishedIfItCounts(set).catch(() => undefined);
       if (finished !== undefined && finished <= Date.now()) return finished;
     }
     return undefined;
@@ -68,26 +75,41 @@ export class ScheduledBackup {
 
   /** A set counts if it has all that a scheduled one would have. One that came by git has its manifest, and no archives. */
   private async finishedIfItCounts(set: string): Promise<number | undefined> {
-    const { context, options, streams, finished } = await readManifest(set);
+    if (!this.sets.has(set)) this.sets.set(set, await this.finishedByManifest(set));
+    if (this.sets.get(set) === undefined) return undefined;
+    const changes = await changesOfSet(set, this.changes.get(set));
+    this.changes.set(set, changes);
+    return changes.byStream.size === 0 ? this.sets.get(set) : undefined;
+  }
+
+  private async finishedByManifest(set: string): Promise<number | undefined> {
+    const { context, options, streams, mayLackStreams, finished } = await readManifest(set);
     const counts =
       context === this.schedule.context &&
       options['streams'] === undefined &&
       options['consumers'] !== false &&
       (options['data'] === true || !this.schedule.data) &&
       streams.every(({ outcome }) => outcome !== 'failed' && outcome !== 'cancelled') &&
-      (await changesOfSet(set)).byStream.size === 0;
+      mayLackStreams === undefined;
     return counts ? Date.parse(finished) : undefined;
   }
 
   private async lastAttempt(): Promise<Attempt | undefined> {
     const kept = await readJsonObject(this.attemptFile, mostAttemptBytes).catch(() => undefined);
-    const { ended, failures, problem } = kept ?? {};
+    const { ended, failures, incomplete, problem } = kept ?? {};
     if (typeof ended !== 'number' || typeof failures !== 'number') return undefined;
-    return { ended, failures, ...(typeof problem === 'string' ? { problem } : {}) };
+    return {
+      ended,
+      failures,
+      ...(typeof incomplete === 'number' ? { incomplete } : {}),
+      ...(typeof problem === 'string' ? { problem } : {}),
+    };
   }
 }
 
 function attemptOf({ status, summary }: RunReport, before: Attempt | undefined): Attempt {
   if (status === 'ok') return { ended: Date.now(), failures: 0 };
-  return { ended: Date.now(), failures: (before?.failures ?? 0) + 1, problem: redact(summary).slice(0, 2000) };
+  const attempt = { ended: Date.now(), problem: redact(summary).slice(0, 2000) };
+  if (status === 'incomplete') return { ...attempt, failures: 0, incomplete: (before?.incomplete ?? 0) + 1 };
+  return { ...attempt, failures: (before?.failures ?? 0) + 1 };
 }

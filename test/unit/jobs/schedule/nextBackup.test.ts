@@ -15,6 +15,11 @@ describe('the next scheduled backup', () => {
     assert.deepEqual([0, 1, 2, 3, 6, 5000].map(pause), [0.25, 0.25, 0.5, 1, 6, 6]);
   });
 
+  it('follows an incomplete set early only once', () => {
+    const due = (incomplete: number) => nextBackup(6, undefined, { ended: now, failures: 0, incomplete }, now).due;
+    assert.deepEqual([1, 2].map(due), [now + hour / 4, now + 6 * hour]);
+  });
+
   it('forgets a failure once there is a newer set', () => {
     assert.deepEqual(nextBackup(6, now, { ended: now - 1, failures: 3 }, now), { due: now + 6 * hour });
   });
