@@ -15,6 +15,8 @@ import { hashTokens } from './subjectSieve';
 
 /** Sections that are read before it is asked whether they gave enough, where an archive can be read at any place. */
 const mostAtOnce = 16;
+/** Bytes; the longest line that a server takes unless it is told otherwise. */
+const mostOfSubject = 4096;
 const afterAll = 2n ** 64n;
 
 /**
@@ -110,13 +112,14 @@ class Search {
   }
 }
 
-/** With bytes of its own. Headers beyond what a server takes are cut as a body is. */
+/** With bytes of its own. A subject and headers beyond what a server takes are cut as a body is. */
 function copyOf(record: MessageRecord): MessageRecord {
-  const { bytes, headersAt, bodySize } = record;
-  const bodyAt = headersAt + record.headersSize;
-  const headersSize = Math.min(record.headersSize, mostShownOfBody);
-  const body = bytes.subarray(bodyAt, bodyAt + Math.min(bodySize, mostShownOfBody));
-  return { ...record, headersSize, bytes: Buffer.concat([bytes.subarray(0, headersAt + headersSize), body]) };
+  const part = (at: number, size: number, most: number) => record.bytes.subarray(at, at + Math.min(size, most));
+  const subject = part(record.subjectAt, record.subjectSize, mostOfSubject);
+  const headers = part(record.headersAt, record.headersSize, mostShownOfBody);
+  const body = part(record.headersAt + record.headersSize, record.bodySize, mostShownOfBody);
+  const places = { subjectAt: 0, subjectSize: subject.length, headersAt: subject.length, headersSize: headers.length };
+  return { ...record, ...places, bytes: Buffer.concat([subject, headers, body]) };
 }
 
 function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {
