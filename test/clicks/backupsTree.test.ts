@@ -282,9 +282,9 @@ describe('the Backups tree by clicks', () => {
     await vscode.screenshot('backups-delete-dark');
     await vscode.answerDialog('Delete');
     // VS Code on a server has no trash.
-    await vscode.dialog(/Delete this backup for good\?/);
+    await vscode.inputPrompt(/nothing brings back what is deleted\. Type delete to confirm/);
     await vscode.screenshot('backups-delete-for-good');
-    await vscode.answerDialog('Delete for Good');
+    await vscode.typeInput('delete');
     await vscode.treeRowGone('Backups', old);
     assert.ok(!existsSync(join(backups, 'local', '2026-01-02T03-04-05Z')));
     assert.ok(existsSync(set));

@@ -47,9 +47,14 @@ function tell(copies: readonly CopyBackupResult[], target: string, sets: BackupS
   const bytes = formatBytes(copies.reduce((sum, copy) => sum + copy.bytes, 0));
   const where = copies.length === 1 ? first.directory : target;
   const open = async () => {
-    await sets.keep(first.directory);
+    for (const { directory } of copies) await sets.keep(directory);
     sets.show(first.directory);
   };
-  const text = t('Copied {0} to {1} and proved every file there: {2}.', countOf(copies.length, 'backup'), where, bytes);
+  const text = t(
+    'Copied {0} to {1} and proved every file there: {2} on disk.',
+    countOf(copies.length, 'backup'),
+    where,
+    bytes,
+  );
   notifier.info(text, { title: t('Show in Backups'), run: open });
 }

@@ -2,10 +2,11 @@ import { basename, resolve } from 'node:path';
 import { BackupError, formatBytes, fromPlainError, visible, type RemovedSet, type SetAtStake } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
-import { confirm } from '../../ui/ask';
+import { askSteps, confirm } from '../../ui/ask';
 import { countOf, describeAge, describeTime, joinNames, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaiting } from '../../ui/progress';
+import { typedName } from '../../ui/typedName';
 import { removePartials } from '../backup/rowCommands';
 import type { Command } from '../options/command';
 import { flag, invalidOption, optionalTexts, rawOptions, refuseOthers } from '../options/readOptions';
@@ -59,7 +60,7 @@ async function removedPartials({ sources, paths }: Selection, sets: BackupSets):
 }
 
 /**
- * Deletes sets that a person has agreed to lose; where there is no trash they are asked once more.
+ * Deletes sets that a person has agreed to lose; where there is no trash they type that they mean it.
  *
  * @returns what is gone
  * @throws BackupError what kept one from being deleted, once all had their turn
@@ -87,7 +88,8 @@ async function agreedForGood(directories: readonly string[]): Promise<boolean> {
     directories.length === 1
       ? t('There is no trash here that could take it: nothing brings back what is deleted.')
       : t('There is no trash here that could take them: nothing brings back what is deleted.');
-  return await confirm(question, `${detail}\n\n${firstOf(directories)}`, t('Delete for Good'));
+  const word = t('delete');
+  return await askSteps(question, () => [typedName(word, `${detail} ${t('Type {0} to confirm.', word)}`)]);
 }
 
 /** What a person is told before: each set with its figures, and the streams of which nothing verified is left. */
@@ -111,11 +113,10 @@ function describeSet({ directory, summary, bytes }: SetAtStake, now: number): st
   const time = Date.parse(started);
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
   const held = outcomes.backedUp === 0 ? t('configuration of {0}', streams) : streams;
-  const figures = phrase(held, outcomes.backedUp === 0 ? '' : countOf(messages, 'message'), formatBytes(bytes));
+  const figures = phrase(
+    held,
+    outcomes.backedUp === 0 ? '' : countOf(messages, 'message'),
+    t('{0} on disk', formatBytes(bytes)),
+  );
   return `${visible(context)}, ${describeTime(time)} (${describeAge(time, now)}): ${figures}`;
-}
-
-function firstOf(directories: readonly string[]): string {
-  const more = directories.length > mostSets ? [t('And {0} more.', directories.length - mostSets)] : [];
-  return [...directories.slice(0, mostSets).map(visible), ...more].join('\n');
 }

@@ -109,7 +109,13 @@ function choiceOf({ directory, context, started, bytes, action, why }: PrunedSet
   const stays = action === 'keep';
   return {
     label: describeTime(time),
-    description: phrase(stays ? t('stays') : '', name, context, describeAge(time, now), formatBytes(bytes)),
+    description: phrase(
+      stays ? t('stays') : '',
+      name,
+      context,
+      describeAge(time, now),
+      t('{0} on disk', formatBytes(bytes)),
+    ),
     detail: why,
     value: directory,
     ...(stays ? { fixed: true } : {}),
