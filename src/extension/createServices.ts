@@ -91,7 +91,7 @@ export function createServices(context: ExtensionContext): Services {
   const recoveries = new Recoveries(settingsOf, backupSets, settings, failedRestores);
   const runbooks = new Runbooks(recoveries, requests);
   const recoveryLive = new LiveUpdates(contexts, connections, settings, log);
-  const followedRecovery = new FollowedRecovery(recoveries, contexts, guard, recoveryLive);
+  const followedRecovery = new FollowedRecovery(recoveries, contexts, recoveryLive);
   const restoreCleanUps = new RestoreCleanUps(runner, requests, settingsOf, failedRestores, settings);
   const peers = new Peers(runner, requests, settingsOf, recoveries, settings);
   const extractions = new Extractions(settings, runner, workerFile);
@@ -123,7 +123,7 @@ export function createServices(context: ExtensionContext): Services {
   const drift = new Drift(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
-  const schedules = new Schedules({ contexts, guard, transfers, notifier, log }, requests, scheduleFolder);
+  const schedules = new Schedules({ contexts, transfers, notifier, log }, requests, scheduleFolder);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
   context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading, schedules);

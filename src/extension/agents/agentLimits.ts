@@ -6,6 +6,7 @@ import { requiredText, type RawOptions } from '../commands/options/readOptions';
 import { absolutePath } from '../commands/options/restoreOptions';
 import type { BackupSets } from '../services/backups/backupSets';
 import type { Connections } from '../services/contexts/connections';
+import type { Contexts } from '../services/contexts/contexts';
 import { t } from '../ui/l10n';
 
 /**
@@ -14,22 +15,23 @@ import { t } from '../ui/l10n';
  */
 export class AgentLimits {
   constructor(
+    private readonly contexts: Contexts,
     private readonly connections: Connections,
     private readonly sets: BackupSets,
   ) {}
 
   /** @throws BackupError `protectedContext` where it connects only when asked, and the person has not connected it */
-  assertOpen(context: string): void {
-    const { connections } = this;
-    if (connections.guard.mayConnectUnasked(context) || connections.stateOf(context).kind === 'connected') return;
+  async assertOpen(context: string): Promise<void> {
+    const isConnected = this.connections.stateOf(context).kind === 'connected';
+    if (isConnected || (await this.contexts.mayConnectUnasked(context))) return;
     const text = t('Context {0} connects only when a person asks. Connect it in the Contexts view first.', context);
     throw new BackupError('protectedContext', text);
   }
 
   /** The context that an input names. @throws BackupError `invalidOption`, and as {@link assertOpen} */
-  context(input: RawOptions): string {
+  async context(input: RawOptions): Promise<string> {
     const context = requiredText(input, 'context');
-    this.assertOpen(context);
+    await this.assertOpen(context);
     return context;
   }
 

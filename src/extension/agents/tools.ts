@@ -4,6 +4,7 @@ import { checkedStreams } from '../commands/options/backupOptions';
 import { flag, optionalText, optionalTexts, refuseOthers, type RawOptions } from '../commands/options/readOptions';
 import type { BackupSets, ListedBackup } from '../services/backups/backupSets';
 import type { Connections } from '../services/contexts/connections';
+import type { Contexts } from '../services/contexts/contexts';
 import type { ContextAccess } from '../services/runs/contextAccess';
 import type { Settings } from '../services/settings';
 import { t } from '../ui/l10n';
@@ -23,12 +24,13 @@ export interface ToolServices {
   access: ContextAccess;
   backupSets: BackupSets;
   connections: Connections;
+  contexts: Contexts;
   settings: Settings;
 }
 
 /** All tools, by their names in the manifest. */
 export function createTools(verbs: JetStreamVerbs, services: ToolServices): Readonly<Record<string, Tool>> {
-  const limits = new AgentLimits(services.connections, services.backupSets);
+  const limits = new AgentLimits(services.contexts, services.connections, services.backupSets);
   return {
     jetstream_contexts: { title: () => t('Listing JetStream contexts'), answer: () => services.access.known() },
     jetstream_backups: backupsTool(services.backupSets),
@@ -77,7 +79,12 @@ function compareTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
       refuseOthers(input, ['source', 'other']);
       return await verbs.compareBackups({ left: source, right: await limits.path(input, 'other'), ...quietly });
     }
-    return await verbs.compareWithLive({ context: limits.context(input), source, ...streamsOf(input), ...quietly });
+    return await verbs.compareWithLive({
+      context: await limits.context(input),
+      source,
+      ...streamsOf(input),
+      ...quietly,
+    });
   };
   return {
     title: ({ source, other, context }) => t('Comparing {0} with {1}', String(source), String(other ?? context)),
@@ -94,7 +101,7 @@ function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
     title: ({ source, context }) => t('Planning the configuration of {0} for {1}', String(source), String(context)),
     answer: async (input, token) => {
       const { plan, problems } = await verbs.restoreConfiguration({
-        context: limits.context(input),
+        context: await limits.context(input),
         source: await limits.path(input, 'source'),
         ...streamsOf(input),
         updateStreams: flag(input, 'updateStreams', true),
@@ -112,10 +119,10 @@ function recoveryTool(verbs: JetStreamVerbs, limits: AgentLimits, settings: Sett
   return {
     title: ({ context }) => t('Looking at the recovery of {0}', String(context)),
     answer: async (input, token) => {
-      const context = limits.context(input);
+      const context = await limits.context(input);
       // An assessment connects to this one too.
       const systemContext = settings.systemContextOf(context);
-      if (systemContext !== undefined) limits.assertOpen(systemContext);
+      if (systemContext !== undefined) await limits.assertOpen(systemContext);
       const without = optionalTexts(input, 'without');
       const { streams, ...report } = await verbs.assessRecovery({ context, ...(without && { without }), token });
       const notHealthy = streams.filter(({ verdict }) => verdict !== 'healthy');

@@ -13,14 +13,14 @@ import type { JetStreamVerbs } from '../api';
 import { checkedStreams } from '../commands/options/backupOptions';
 import { flag, optionalText, requiredText, type RawOptions } from '../commands/options/readOptions';
 import { absolutePath } from '../commands/options/restoreOptions';
-import type { ContextGuard } from '../services/contexts/contextGuard';
+import type { Contexts } from '../services/contexts/contexts';
 import type { Transfers } from '../services/runs/transfers';
 import { confirm } from '../ui/ask';
 import { t } from '../ui/l10n';
 
 /** What tasks need beside the verbs. */
 export interface TaskServices {
-  guard: ContextGuard;
+  contexts: Contexts;
   transfers: Transfers;
 }
 
@@ -82,8 +82,8 @@ function sourceOf(definition: RawOptions, { folder }: TaskRun): string | undefin
 }
 
 /** A task is the word of a workspace, and may start by itself when that opens. So nothing in it can answer this. */
-async function askIfProtected(context: string, { guard }: TaskRun): Promise<void> {
-  if (guard.mayConnectUnasked(context)) return;
+async function askIfProtected(context: string, { contexts }: TaskRun): Promise<void> {
+  if (await contexts.mayConnectUnasked(context)) return;
   const detail = t('This context connects only when you ask for it. The task changes nothing on the server.');
   if (await confirm(t('May this task connect to {0}?', context), detail, t('Connect'))) return;
   throw new BackupError('cancelled', t('The task was cancelled: it may not connect to {0}.', context));

@@ -95,9 +95,14 @@ export class Contexts implements Disposable {
     return this.guard.protectionOf(name) === 'readOnly' ? { ...settings, readOnly: true } : settings;
   }
 
-  /** Whether connecting runs programs of others, which may ask the user something. @throws BackupError as above */
-  async runsPrograms(name: string): Promise<boolean> {
-    return contextPrograms(await this.completeFile(name)).length > 0;
+  /**
+   * Whether it may be connected to without a person's asking: it is not protected, and runs no programs of others, which may ask
+   * the user something. One that cannot be read may: connecting tells why it fails.
+   */
+  async mayConnectUnasked(name: string): Promise<boolean> {
+    if (!this.guard.mayConnectUnasked(name)) return false;
+    const programs = await this.completeFile(name).then(contextPrograms, () => []);
+    return programs.length === 0;
   }
 
   /** The command lines that connecting may run and that the user has not allowed yet. @throws BackupError as above */

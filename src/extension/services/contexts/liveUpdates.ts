@@ -109,7 +109,7 @@ export class LiveUpdates implements Disposable {
     if (state.kind === 'connected') return true;
     if (state.kind === 'connecting' || state.kind === 'disconnected') return false;
     if (state.kind === 'failed' && !comesBack.has(state.error.code)) return false;
-    return this.connections.guard.mayConnectUnasked(context) && !(await this.contexts.runsPrograms(context));
+    return await this.contexts.mayConnectUnasked(context);
   }
 }
 

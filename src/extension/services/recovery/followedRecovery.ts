@@ -1,5 +1,4 @@
 import type { Disposable } from 'vscode';
-import type { ContextGuard } from '../contexts/contextGuard';
 import type { Contexts } from '../contexts/contexts';
 import type { LiveUpdates } from '../contexts/liveUpdates';
 import type { Recoveries } from './recoveries';
@@ -21,7 +20,6 @@ export class FollowedRecovery implements Disposable {
   constructor(
     private readonly recoveries: Recoveries,
     private readonly contexts: Contexts,
-    private readonly guard: ContextGuard,
     private readonly live: LiveUpdates,
   ) {
     this.listener = recoveries.onDidChange(() => this.follow());
@@ -56,7 +54,7 @@ export class FollowedRecovery implements Disposable {
     this.skipped += 1;
     const isDue = this.skipped >= (shown?.report?.streams.length ?? 0) / streamsEachTime;
     if (!isDue || shown === undefined || shown.supposed.length > 0) return;
-    if (!this.guard.mayConnectUnasked(context) || (await this.contexts.runsPrograms(context))) return;
+    if (!(await this.contexts.mayConnectUnasked(context))) return;
     this.skipped = 0;
     this.recoveries.update(await this.recoveries.assess(context));
   }

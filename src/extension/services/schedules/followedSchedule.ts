@@ -13,7 +13,6 @@ import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';
 import { describeDue, type ScheduleState } from '../../ui/scheduleText';
-import type { ContextGuard } from '../contexts/contextGuard';
 import type { Contexts } from '../contexts/contexts';
 import type { Transfers } from '../runs/transfers';
 import { writeSchedule } from './scheduleSetting';
@@ -21,7 +20,6 @@ import { writeSchedule } from './scheduleSetting';
 /** What a schedule is carried out with. */
 export interface ScheduleServices {
   contexts: Contexts;
-  guard: ContextGuard;
   transfers: Transfers;
   notifier: Notifier;
   log: Log;
@@ -67,7 +65,7 @@ export class FollowedSchedule implements Disposable {
     const state = await this.read();
     if (this.end.signal.aborted) return;
     if (state.due > Date.now()) return this.show(state);
-    if (!isAllowed && !(await this.mayConnectUnasked())) {
+    if (!isAllowed && !(await this.services.contexts.mayConnectUnasked(this.schedule.context))) {
       this.show({ ...state, phase: 'asking' });
       return this.ask();
     }
@@ -100,13 +98,6 @@ export class FollowedSchedule implements Disposable {
     const { context, directory: backupFolder, data } = this.schedule;
     const request = { context, backupFolder, data, consumers: true, checkMessages: false, keepPartial: false };
     return this.services.transfers.backup(request, t('Scheduled backup of {0}', context));
-  }
-
-  /** No password manager opens out of the blue either. A context that cannot be read fails in the backup, which tells why. */
-  private async mayConnectUnasked(): Promise<boolean> {
-    const { guard, contexts } = this.services;
-    const { context } = this.schedule;
-    return guard.mayConnectUnasked(context) && !(await contexts.runsPrograms(context).catch(() => false));
   }
 
   private ask(): void {
