@@ -370,9 +370,11 @@ describe('the Contexts tree by clicks', () => {
     await vscode.pickQuickPick('In a backup');
     await vscode.pickNewestBackup();
     await shows(/ORDERS in the backup [^]*1199 /);
-    const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
-    assert.match(offered, /Delete Stream/);
-    assert.doesNotMatch(offered, /Delete a Message/);
+    await eventually(async () => {
+      const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
+      assert.match(offered, /Delete Stream/);
+      assert.doesNotMatch(offered, /Delete a Message/);
+    });
     await vscode.expandTreeRow('Contexts', /^ORDERS1/);
     await vscode.contextMenu('Contexts', /^DISPATCH/, 'Delete Consumer…');
     await vscode.pickQuickPick('Delete without a backup');

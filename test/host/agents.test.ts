@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { commands, LanguageModelTextPart, lm, window, workspace } from 'vscode';
 import { keptTempDir } from '../support/disk/tempDir';
 import { startRelay } from '../support/servers/relay';
+import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { makeSampleStreams, withClient } from '../support/streams/sampleStreams';
@@ -18,6 +19,7 @@ describe('what an agent may ask', () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
     await makeSampleStreams(server.url);
     writeContext(context, { url: server.url.replace('//', '//joe:s3cret@') });
+    await commands.executeCommand('jetstream.refresh', {});
   });
   after(() => server.stop());
 
@@ -30,8 +32,10 @@ describe('what an agent may ask', () => {
   }
 
   it('is answered with data, and changes nothing', async () => {
-    const contexts = await ask<{ name: string }[]>('contexts', {});
-    assert.ok(contexts.some(({ name }) => name === context));
+    await eventually(async () => {
+      const contexts = await ask<{ name: string }[]>('contexts', {});
+      assert.ok(contexts.some(({ name }) => name === context));
+    });
     const backup = await commands.executeCommand<{ directory: string }>('jetstream.backupStream', {
       context,
       streams: 'ORDERS',

@@ -32,6 +32,7 @@ describe('automation', () => {
     const schedule = async (options: object) =>
       await commands.executeCommand('jetstream.scheduleBackups', { context, ...options });
     const setting = () => workspace.getConfiguration('jetstream');
+    after(() => schedule({ hours: 0 }));
 
     it('makes the set that is due, and is kept in the settings of the user until it is ended', async () => {
       await schedule({ hours: 6, directory: folder() });
@@ -97,7 +98,7 @@ describe('automation', () => {
         await Promise.race([asked, code]);
         for (const terminal of window.terminals) terminal.sendText('\x03', false);
         assert.equal(await code, 130);
-        assert.deepEqual(readdirSync(sets), before);
+        await eventually(() => assert.deepEqual(readdirSync(sets), before));
       } finally {
         await link.cut();
       }
