@@ -40,6 +40,7 @@ import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
 import { UndoPlaces } from './services/runs/undoPlaces';
+import { Schedules } from './services/schedules/schedules';
 import { Settings } from './services/settings';
 import { t } from './ui/l10n';
 import { Log } from './ui/log';
@@ -53,6 +54,7 @@ export interface Services extends CommandServices {
   lastBackups: LastBackups;
   live: LiveUpdates;
   liveDocuments: LiveDocuments;
+  schedules: Schedules;
 }
 
 /** Builds all services, each from those that it needs. Those that hold something belong to the context's subscriptions. */
@@ -89,7 +91,7 @@ export function createServices(context: ExtensionContext): Services {
   const recoveries = new Recoveries(settingsOf, backupSets, settings, failedRestores);
   const runbooks = new Runbooks(recoveries, requests);
   const recoveryLive = new LiveUpdates(contexts, connections, settings, log);
-  const followedRecovery = new FollowedRecovery(recoveries, contexts, guard, recoveryLive);
+  const followedRecovery = new FollowedRecovery(recoveries, contexts, recoveryLive);
   const restoreCleanUps = new RestoreCleanUps(runner, requests, settingsOf, failedRestores, settings);
   const peers = new Peers(runner, requests, settingsOf, recoveries, settings);
   const extractions = new Extractions(settings, runner, workerFile);
@@ -120,9 +122,11 @@ export function createServices(context: ExtensionContext): Services {
   const fileContexts = new FileContexts(contexts, backupSets);
   const drift = new Drift(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
+  const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
+  const schedules = new Schedules({ contexts, transfers, notifier, log }, requests, scheduleFolder);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
-  context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading);
+  context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading, schedules);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
   return {
     ...{
@@ -162,6 +166,7 @@ export function createServices(context: ExtensionContext): Services {
       drift,
       lastBackups,
       live,
+      schedules,
     },
   };
 }

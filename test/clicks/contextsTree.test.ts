@@ -309,6 +309,7 @@ describe('the Contexts tree by clicks', () => {
     const usual = [
       'Back Up Account…',
       'Restore Streams…',
+      'Schedule Backups…',
       'Back Up Configuration for Git…',
       'Compare with Live',
       'Assess Recovery…',
@@ -320,7 +321,7 @@ describe('the Contexts tree by clicks', () => {
       'Refresh',
     ];
     assert.deepEqual(await vscode.menuEntries('Contexts', /^clicked/), usual);
-    const ofDamaged = usual.slice(6).filter((entry) => entry !== 'Test Connection');
+    const ofDamaged = usual.slice(7).filter((entry) => entry !== 'Test Connection');
     assert.deepEqual(await vscode.menuEntries('Contexts', /^damaged/), ofDamaged);
     await vscode.contextMenu('Contexts', /^wrong-user/, 'Test Connection');
     await vscode.clickNotification(/the server refuses the user or the password/, 'Edit Context');
@@ -369,9 +370,11 @@ describe('the Contexts tree by clicks', () => {
     await vscode.pickQuickPick('In a backup');
     await vscode.pickNewestBackup();
     await shows(/ORDERS in the backup [^]*1199 /);
-    const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
-    assert.match(offered, /Delete Stream/);
-    assert.doesNotMatch(offered, /Delete a Message/);
+    await eventually(async () => {
+      const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
+      assert.match(offered, /Delete Stream/);
+      assert.doesNotMatch(offered, /Delete a Message/);
+    });
     await vscode.expandTreeRow('Contexts', /^ORDERS1/);
     await vscode.contextMenu('Contexts', /^DISPATCH/, 'Delete Consumer…');
     await vscode.pickQuickPick('Delete without a backup');

@@ -11,6 +11,7 @@ import {
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
+import { completeStep } from '../../ui/walkthrough';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
@@ -94,9 +95,14 @@ export class Contexts implements Disposable {
     return this.guard.protectionOf(name) === 'readOnly' ? { ...settings, readOnly: true } : settings;
   }
 
-  /** Whether connecting runs programs of others, which may ask the user something. @throws BackupError as above */
-  async runsPrograms(name: string): Promise<boolean> {
-    return contextPrograms(await this.completeFile(name)).length > 0;
+  /**
+   * Whether it may be connected to without a person's asking: it is not protected, and runs no programs of others, which may ask
+   * the user something. One that cannot be read may: connecting tells why it fails.
+   */
+  async mayConnectUnasked(name: string): Promise<boolean> {
+    if (!this.guard.mayConnectUnasked(name)) return false;
+    const programs = await this.completeFile(name).then(contextPrograms, () => []);
+    return programs.length === 0;
   }
 
   /** The command lines that connecting may run and that the user has not allowed yet. @throws BackupError as above */
@@ -121,6 +127,7 @@ export class Contexts implements Disposable {
     this.known = undefined;
     const [entries, selected] = await Promise.all([this.store.list(), this.store.selected()]);
     this.known = { entries, ...(selected === undefined ? {} : { selected }) };
+    if (entries.some(({ file }) => file !== undefined)) completeStep('context');
     const names = differing(before?.entries ?? [], entries);
     if (before !== undefined && (names.size > 0 || before.selected !== selected)) {
       const present = new Set(entries.map((entry) => entry.name));

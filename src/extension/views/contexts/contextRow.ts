@@ -5,7 +5,8 @@ import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { describeNextBackup, scheduleLines, scheduleNote } from '../../ui/scheduleText';
+import { linesOf, type Line } from '../linesOf';
 import { ErrorRow, withoutContext } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
@@ -47,7 +48,15 @@ export class ContextRow extends Row {
     item.iconPath = look.icon;
     const state = this.problem === undefined ? look.text : t('not up to date');
     const address = file && publicUrl(file.url ?? '');
-    item.description = phrase(this.selected ? t('selected') : '', protectionNames[this.protection], state, address);
+    const schedule = this.services.schedules?.stateOf(this.context);
+    const next = schedule && describeNextBackup(schedule);
+    item.description = phrase(
+      this.selected ? t('selected') : '',
+      protectionNames[this.protection],
+      state,
+      next,
+      address,
+    );
     item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;
     return item;
   }
@@ -62,15 +71,18 @@ export class ContextRow extends Row {
     const state = this.connections.stateOf(this.context);
     const connection =
       'error' in state ? withoutContext(state.error.message, this.context) : connectionNames[state.kind];
-    return linesOf(this.context, [
+    const schedule = this.services.schedules?.stateOf(this.context);
+    const lines: Line[] = [
       [t('Error'), error?.message],
       [t('Description'), file?.description],
       [t('Servers'), file && publicUrl(file.url ?? '')],
       [t('Connection'), file && connection],
       [t('Not up to date'), this.problem && withoutContext(this.problem.message, this.context)],
       [t('Protection'), protectionTexts[this.protection]],
+      ...scheduleLines(schedule),
       [t('File'), path],
-    ]);
+    ];
+    return linesOf(this.context, lines, scheduleNote(schedule));
   }
 
   override async children(): Promise<readonly Row[]> {
