@@ -3,10 +3,11 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect, type NatsConnection, type StreamInfo } from 'nats';
+import { connect, type NatsConnection } from 'nats';
 import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { startCluster, type Cluster } from '../support/servers/cluster';
+import { untilLedWithoutOne } from '../support/servers/ledWithoutOne';
 import { restorePart, takeSnapshot } from '../support/servers/rawArchive';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
@@ -58,11 +59,7 @@ describe('what a failed restore left, by clicks', () => {
     await vscode.treeRow('Contexts', /^\d+ messages, and it takes no others/);
     await vscode.screenshotInBothThemes('left-by-restore-contexts');
 
-    // The other two servers take seconds to elect a leader of EMPTY.
-    await eventually(async () => {
-      const reply = await restoring.request('$JS.API.STREAM.INFO.EMPTY', '', { timeout: 1000 });
-      assert.equal(reply.json<StreamInfo>().cluster?.replicas?.length, 2);
-    });
+    await untilLedWithoutOne(restoring, 'EMPTY');
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^shop3 perhaps left by a failed restore · 1 healthy/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');

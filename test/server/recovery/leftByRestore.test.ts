@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { connect, type NatsConnection, type StreamInfo } from 'nats';
+import { connect, type NatsConnection } from 'nats';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { cleanUpRestore } from '../../../src/engine/jobs/recovery/cleanUpRestore';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
+import { untilLedWithoutOne } from '../../support/servers/ledWithoutOne';
 import { restorePart, takeSnapshot } from '../../support/servers/rawArchive';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -50,14 +51,7 @@ eachCluster('what a restore that failed left', (cluster, version) => {
 
   it('is told from new streams and from a restore that goes on, and deleted only where nobody uses it', async () => {
     const one = hasArchiveV2(version) ? 'partial' : 'name';
-    // Seconds after the failure the other two elect a leader, which then has to miss the third.
-    await eventually(async () => {
-      for (const name of ['THREE', 'USED']) {
-        const reply = await connections[0]?.request(`$JS.API.STREAM.INFO.${name}`, '', { timeout: 1000 });
-        const { replicas = [] } = reply?.json<StreamInfo>().cluster ?? {};
-        assert.ok(replicas.some(({ current, active }) => !current && (active === 0 || active > 10e9)));
-      }
-    });
+    for (const name of ['THREE', 'USED']) await withClient(cluster().url, (nc) => untilLedWithoutOne(nc, name));
     await withClient(cluster().url, (nc) => eventually(() => nc.jetstream().publish('USED', 'one')));
     const long = { began: '2026-01-01T00:00:00Z', ended: '2026-01-01T00:01:00Z' };
     const failures = new Map([
@@ -76,6 +70,7 @@ eachCluster('what a restore that failed left', (cluster, version) => {
         ['ONE', 'leftByRestore', one, 'cleanUpRestore'],
         ['THREE', 'leftByRestore', 'empty', 'cleanUpRestore'],
       ],
+      streams.map(({ name, verdict, why }) => `${name} ${verdict}: ${why}`).join('\n'),
     );
 
     const used = streams.find(({ name }) => name === 'USED');
