@@ -28,14 +28,16 @@ export function createBackupsView(sets: BackupSets): Disposable {
   // Rows that are all read again are no longer selected: nobody who selects several is disturbed for an age.
   const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), readAgainMs);
   owned.add({ dispose: () => clearInterval(timer) });
-  owned.add(sets.onDidAskToShow((path) => void show(view, sets, path)));
+  owned.add(sets.onDidAskToShow((path) => void show(view, tree, sets, path)));
   owned.add(followListed(sets, (listed) => (view.badge = badgeOf(listed))));
   return owned;
 }
 
 /** Opens the view with the row selected; only the view where the row is gone meanwhile. */
-async function show(view: TreeView<Row>, sets: BackupSets, path: string): Promise<void> {
+async function show(view: TreeView<Row>, tree: RowTree, sets: BackupSets, path: string): Promise<void> {
   await commands.executeCommand(`${viewIds.backups}.focus`);
+  // VS Code reveals only what it was told of, and the row may be new.
+  await tree.renew();
   const row = await findRow(await rootRows(sets), path);
   if (row === undefined) return;
   await Promise.resolve(view.reveal(row, { select: true, focus: true, expand: true })).catch(() => undefined);
