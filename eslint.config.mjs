@@ -9,7 +9,7 @@ const noDefaultExport = {
 const noEnum = { selector: 'TSEnumDeclaration', message: 'Use a string union or a const object.' };
 
 const names =
-  'A server takes a name in another case for the same, and the last of two: util/losslessJson refuses both.';
+  'A server takes a name in another case for the same, and the last of two: util/json/losslessJson refuses both.';
 const otherJson = [
   { selector: 'CallExpression[callee.object.name="JSON"][callee.property.name="parse"]', message: names },
   { selector: 'ImportDeclaration[source.value="lossless-json"]', message: names },
@@ -113,11 +113,11 @@ export default tseslint.config(
   { files: ['test/**/*.ts'], rules: { 'no-console': 'off' } },
   {
     files: ['src/**/*.ts'],
-    ignores: ['src/engine/util/losslessJson.ts', 'src/engine/util/repeatedName.ts'],
+    ignores: ['src/engine/util/json/losslessJson.ts', 'src/engine/util/json/repeatedName.ts'],
     rules: { 'no-restricted-syntax': ['error', ...syntax, ...otherJson, replyJson] },
   },
   {
-    files: ['src/engine/nats/**', 'src/engine/backupSet/read/backupJson.ts', 'src/engine/util/json*.ts'],
+    files: ['src/engine/nats/**', 'src/engine/backupSet/read/backupJson.ts', 'src/engine/util/json/json*.ts'],
     rules: { 'no-restricted-syntax': ['error', ...syntax, ...otherJson] },
   },
   {

@@ -1,7 +1,7 @@
 import { BackupError, messageOf } from '../errors';
 import type { JsonObject, JsonValue } from '../model';
-import { parseJson, stringifyJson } from '../util/losslessJson';
-import { foldName, RepeatedNameError } from '../util/repeatedName';
+import { parseJson, stringifyJson } from '../util/json/losslessJson';
+import { foldName, RepeatedNameError } from '../util/json/repeatedName';
 
 /**
  * A context file of the NATS command line: how to reach one account. Every field is optional, an empty string is the

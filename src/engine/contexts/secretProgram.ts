@@ -1,7 +1,7 @@
 import { execFile, type ExecFileException } from 'node:child_process';
 import { BackupError } from '../errors';
 import type { JsonObject } from '../model';
-import { parseJson } from '../util/losslessJson';
+import { parseJson } from '../util/json/losslessJson';
 import { throwIfAborted } from '../util/abort';
 import { homeFolder } from './configRoot';
 import type { FieldOfContext } from './fieldValue';

@@ -2,7 +2,7 @@ import { readlinkSync } from 'node:fs';
 import { stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { stringifyJson } from '../util/losslessJson';
+import { stringifyJson } from '../util/json/losslessJson';
 import { errorNumber } from './fileError';
 import { writePrivateFile } from './privateFile';
 import { ifExists, readJsonObject } from './readJson';

@@ -3,7 +3,7 @@ import type { Stats } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 import { BackupError, messageOf } from '../errors';
 import type { JsonObject, JsonValue } from '../model';
-import { parseJsonInSlices } from '../util/jsonInSlices';
+import { parseJsonInSlices } from '../util/json/jsonInSlices';
 import { errorNumber, withFileErrors } from './fileError';
 
 /**

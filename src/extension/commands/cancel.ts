@@ -1,5 +1,5 @@
 import type { Runner } from '../services/runs/runner';
-import { pickOne } from '../ui/ask';
+import { pickOne } from '../ui/questions/ask';
 import { t } from '../ui/l10n';
 import type { Command } from './options/command';
 

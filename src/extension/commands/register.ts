@@ -14,7 +14,7 @@ import {
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
-import { withWayBack } from '../ui/wayBack';
+import { withWayBack } from '../ui/questions/wayBack';
 import type { CommandTable, RowCommand } from './options/command';
 import { nothingSelected, selectionOf, type Selection } from './options/selection';
 

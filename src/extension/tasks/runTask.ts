@@ -15,7 +15,7 @@ import { flag, optionalText, requiredText, type RawOptions } from '../commands/o
 import { absolutePath } from '../commands/options/restoreOptions';
 import type { Contexts } from '../services/contexts/contexts';
 import type { Transfers } from '../services/runs/transfers';
-import { confirm } from '../ui/ask';
+import { confirm } from '../ui/questions/ask';
 import { t } from '../ui/l10n';
 
 /** What tasks need beside the verbs. */

@@ -9,7 +9,7 @@ import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchive
 import type { BackupSetWriter } from '../../../src/engine/backupSet/write/writeSet';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
 import type { ConsumerConfig, StreamConfig } from '../../../src/engine/model';
-import { parseJson } from '../../../src/engine/util/losslessJson';
+import { parseJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServer } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 import { connectPatiently } from '../../support/servers/patientClient';

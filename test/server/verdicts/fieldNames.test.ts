@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { connect, type NatsConnection } from 'nats';
 import { parseConfiguration } from '../../../src/engine/config/text/parseConfiguration';
 import type { JsonObject } from '../../../src/engine/model';
-import { parseReplyJson } from '../../../src/engine/util/losslessJson';
+import { parseReplyJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServer } from '../../support/servers/eachServer';
 
 /** Texts of a stream's members, and what must not be overlooked in each. */

@@ -16,7 +16,7 @@ import { objectOf, textOf } from '../../../src/engine/nats/api/replies';
 import { Asker, isAnswered, type Question } from '../../../src/engine/jobs/configuration/plan/askAbout';
 import type { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainValue } from '../../../src/engine/config/fields/plainValue';
-import { parseJson, stringifyJson } from '../../../src/engine/util/losslessJson';
+import { parseJson, stringifyJson } from '../../../src/engine/util/json/losslessJson';
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
 
 /** One change of one field. The text NAME in any value is the name of the stream that it is tried on. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { typedNames } from '../../../src/extension/ui/typedName';
+import { typedNames } from '../../../src/extension/ui/questions/typedName';
 
 describe('names that are typed to confirm', () => {
   const ask = (count: number) => {

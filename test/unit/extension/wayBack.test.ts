@@ -9,7 +9,7 @@ import {
   hasWayBack,
   rememberAnswer,
   withWayBack,
-} from '../../../src/extension/ui/wayBack';
+} from '../../../src/extension/ui/questions/wayBack';
 
 /** Answers in turn; `<` is the button back, and an empty one closes a dialog. */
 class Person {

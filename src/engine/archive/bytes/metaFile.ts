@@ -1,7 +1,7 @@
 import { isObject } from '../../util/isObject';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { wrongName } from '../../util/heldName';
-import { parseJson } from '../../util/losslessJson';
+import { parseJson } from '../../util/json/losslessJson';
 import { isServerTime } from '../../util/serverTime';
 import { damaged } from './failure';
 import { hash64 } from './highwayHash';

@@ -1,6 +1,6 @@
 import { Header } from 'tar/header';
 import type { ConsumerConfig, JsonObject, SequencePair, StreamConfig } from '../../model';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { damaged } from '../bytes/failure';
 import { hash64, hashKeys, RunningHash } from '../bytes/highwayHash';
 import { limits } from '../bytes/limits';

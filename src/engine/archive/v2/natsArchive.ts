@@ -16,7 +16,7 @@ import { checkConsumerName, checkTime, parseObject } from '../bytes/metaFile';
 import { SourceTally } from '../bytes/sourceTally';
 import { SpreadTally } from '../bytes/spreadTally';
 import { isObject } from '../../util/isObject';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import type { ContentSummary } from '../v1/tarArchive';
 import { VarintReader } from '../bytes/varint';
 import { loadWasm, messageFlags } from '../bytes/wasm';

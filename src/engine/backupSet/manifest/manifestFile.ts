@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { JsonObject } from '../../model';
-import { jsonTexts } from '../../util/jsonInSlices';
+import { jsonTexts } from '../../util/json/jsonInSlices';
 import { inTurns } from '../../util/turns';
 import { checkManifest } from './checkManifest';
 import { manifestName } from '../layout/layout';

@@ -4,7 +4,7 @@ import { withoutNull } from '../../config/fields/withoutNull';
 import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { wrongName } from '../../util/heldName';
-import { parseReplyJson, stringifyJson } from '../../util/losslessJson';
+import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import { fileError } from '../../disk/fileError';
 import { backupJsonName } from '../layout/layout';
 import { sha256Of, writePrivateFileSync, type WrittenFile } from '../../disk/privateFile';

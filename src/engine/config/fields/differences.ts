@@ -1,5 +1,5 @@
 import type { JsonObject, JsonValue } from '../../model';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { isObject } from '../../util/isObject';
 
 /** A field that two configurations have otherwise. */

@@ -1,6 +1,6 @@
 import type { ConfigurationKind } from '../../configurationResults';
 import type { JsonObject, JsonValue } from '../../model';
-import { foldName } from '../../util/repeatedName';
+import { foldName } from '../../util/json/repeatedName';
 import { fieldsOf, memberFields } from './knownFields';
 import { isObject } from '../../util/isObject';
 

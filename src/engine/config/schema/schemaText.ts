@@ -1,5 +1,5 @@
 import type { ConfigurationKind } from '../../configurationResults';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import type { Field, FieldType } from '../fields/fieldTypes';
 import { structFields } from '../fields/knownFields';
 import * as checks from './checks';

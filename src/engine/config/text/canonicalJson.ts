@@ -1,6 +1,6 @@
 import { isObject } from '../../util/isObject';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { consumerConfigOrder, streamConfigOrder, type Shape } from '../fields/fieldOrder';
 
 /**

@@ -1,6 +1,6 @@
 import { parseTree, type Node } from 'jsonc-parser';
 import type { JsonObject, JsonValue } from '../../model';
-import { parseJson } from '../../util/losslessJson';
+import { parseJson } from '../../util/json/losslessJson';
 import { inFieldOrder } from './canonicalJson';
 import { sameValue, unordered } from '../fields/differences';
 import type { Shape } from '../fields/fieldOrder';

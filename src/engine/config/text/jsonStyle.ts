@@ -1,6 +1,6 @@
 import type { Node } from 'jsonc-parser';
 import type { JsonValue } from '../../model';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { isObject } from '../../util/isObject';
 
 /** How a JSON text is laid out, so that what is put into it looks like what is there. */

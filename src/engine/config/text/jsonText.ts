@@ -7,8 +7,8 @@ import {
   type ParseError,
 } from 'jsonc-parser';
 import type { JsonObject, JsonValue } from '../../model';
-import { parseJson } from '../../util/losslessJson';
-import { RepeatedNameError } from '../../util/repeatedName';
+import { parseJson } from '../../util/json/losslessJson';
+import { RepeatedNameError } from '../../util/json/repeatedName';
 import { ConfigurationError } from './configurationError';
 import { isObject } from '../../util/isObject';
 

@@ -1,6 +1,6 @@
 import type { JSONPath } from 'jsonc-parser';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
-import { foldName } from '../../util/repeatedName';
+import { foldName } from '../../util/json/repeatedName';
 import { ConfigurationError } from './configurationError';
 import { entityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';

@@ -1,6 +1,6 @@
 import type { ConfigurationKind, FieldChange } from '../../configurationResults';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
-import { parseJson } from '../../util/losslessJson';
+import { parseJson } from '../../util/json/losslessJson';
 import { AccountStreams } from './server/accountStreams';
 import { canonicalConsumerConfig, canonicalStreamConfig, withoutServerMetadata } from '../text/canonicalJson';
 import { differencesOf } from '../fields/differences';

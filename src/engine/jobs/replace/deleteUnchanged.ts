@@ -1,6 +1,6 @@
 import { BackupError, toBackupError } from '../../errors';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import type { RunEvent } from '../../progress';
 import { giveUp } from './giveUp';
 import type { RestoreRequest } from '../restore/restorePlan';

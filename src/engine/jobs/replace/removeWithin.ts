@@ -3,7 +3,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { nextMessage } from '../../nats/api/storedMessages';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { DeletionUnknown, withApi } from './deleteUnchanged';
 import { save, type SaveRequest } from './saveFirst';
 import { assertWayBack } from './wayBack';

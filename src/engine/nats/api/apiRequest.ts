@@ -1,7 +1,7 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JsonObject } from '../../model';
-import { parseReplyInSlices } from '../../util/jsonInSlices';
-import { parseReplyJson, stringifyJson } from '../../util/losslessJson';
+import { parseReplyInSlices } from '../../util/json/jsonInSlices';
+import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { numberOf, objectOf, textOf } from './replies';

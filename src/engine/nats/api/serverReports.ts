@@ -1,6 +1,6 @@
 import type { ClusterInfo, JsonObject, ReplicaInfo, StreamInfo } from '../../model';
-import { parseReplyInSlices } from '../../util/jsonInSlices';
-import { stringifyJson } from '../../util/losslessJson';
+import { parseReplyInSlices } from '../../util/json/jsonInSlices';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { toNatsError } from '../connection/requestErrors';
 import type { Received, ServerConnection } from '../connection/serverConnection';
 import { parseSubject } from '../connection/subject';

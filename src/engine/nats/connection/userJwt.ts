@@ -1,6 +1,6 @@
 import type { JsonObject } from '../../model';
 import { isObject } from '../../util/isObject';
-import { parseJson } from '../../util/losslessJson';
+import { parseJson } from '../../util/json/losslessJson';
 
 /** When a user JWT ends, or undefined if it does not or cannot be read. Its signature is not looked at. */
 export function expiryOfJwt(jwt: string): Date | undefined {

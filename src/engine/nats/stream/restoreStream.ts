@@ -1,7 +1,7 @@
 import { BackupError, isBackupError, toBackupError } from '../../errors';
 import type { JsonObject, StreamState } from '../../model';
 import { onAbort } from '../../util/abort';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { withTimeout } from '../../util/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';

@@ -1,7 +1,7 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
 import { onAbort } from '../../util/abort';
-import { stringifyJson } from '../../util/losslessJson';
+import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { Received, ServerConnection } from '../connection/serverConnection';

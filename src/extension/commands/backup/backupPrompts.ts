@@ -8,8 +8,8 @@ import {
 } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
-import { pickOne } from '../../ui/ask';
-import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/dialogs';
+import { pickOne } from '../../ui/questions/ask';
+import { showOpenDialog, showWorkspaceFolderPick } from '../../ui/questions/dialogs';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';

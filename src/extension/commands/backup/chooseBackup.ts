@@ -1,9 +1,9 @@
 import { basename, sep } from 'node:path';
 import { formatBytes, isSetFolderName } from '../../../engine';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
-import { pickOne, type Choice } from '../../ui/ask';
+import { pickOne, type Choice } from '../../ui/questions/ask';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
-import { showOpenDialog } from '../../ui/dialogs';
+import { showOpenDialog } from '../../ui/questions/dialogs';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

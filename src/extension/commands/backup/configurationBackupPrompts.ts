@@ -3,7 +3,7 @@ import { commands, extensions, Uri, window, workspace, type CancellationToken } 
 import { visible, type BackupConfigurationResult, type GoneFile } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
 import { inTurn } from '../../services/runs/cancellation';
-import { confirm } from '../../ui/ask';
+import { confirm } from '../../ui/questions/ask';
 import { countOf, firstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Action, Notifier } from '../../ui/notify';

@@ -2,7 +2,7 @@ import { commands, env, Uri } from 'vscode';
 import { BackupError, filesOfStream, removeAbandoned } from '../../../engine';
 import type { BackupRowVerb } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { confirm } from '../../ui/ask';
+import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';

@@ -2,7 +2,7 @@ import type { BackupSchedule } from '../../../engine';
 import type { Contexts } from '../../services/contexts/contexts';
 import type { Transfers } from '../../services/runs/transfers';
 import { isHours, mostHours, readSchedules, writeSchedule } from '../../services/schedules/scheduleSetting';
-import { askSteps, pickOne } from '../../ui/ask';
+import { askSteps, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { describeHours } from '../../ui/scheduleText';

@@ -1,7 +1,7 @@
 import { ThemeIcon } from 'vscode';
 import { BackupError } from '../../../engine';
 import type { KnownContext } from '../../services/runs/contextAccess';
-import type { Choice } from '../../ui/ask';
+import type { Choice } from '../../ui/questions/ask';
 import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

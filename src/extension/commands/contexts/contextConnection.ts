@@ -11,7 +11,7 @@ import {
 import { viewIds } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Contexts } from '../../services/contexts/contexts';
-import { confirm } from '../../ui/ask';
+import { confirm } from '../../ui/questions/ask';
 import { describeAccount } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';

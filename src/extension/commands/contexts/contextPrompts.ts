@@ -1,6 +1,6 @@
 import { formatBytes, visible, type StreamInfo, type StreamListing } from '../../../engine';
 import type { ContextAccess } from '../../services/runs/contextAccess';
-import { pickMany, pickOne, type Choice } from '../../ui/ask';
+import { pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaiting } from '../../ui/progress';

@@ -6,7 +6,7 @@ import {
   resolveContext,
   type ContextFile,
 } from '../../../engine';
-import { askSteps, type Choice, type Step, type StepButton, type TextStep } from '../../ui/ask';
+import { askSteps, type Choice, type Step, type StepButton, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { ContextDraft, CredentialsKind, Extra } from './draft';
 

@@ -1,6 +1,6 @@
 import { BackupError } from '../../../engine';
 import type { ContextEditor } from '../../services/contexts/contextEditor';
-import { confirm } from '../../ui/ask';
+import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';

@@ -1,7 +1,7 @@
 import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
-import { askSteps } from '../../ui/ask';
+import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { typedName } from '../../ui/typedName';
+import { typedName } from '../../ui/questions/typedName';
 
 /** What a person is asked before something is written to a context. */
 export class WritePrompts {

@@ -1,6 +1,6 @@
 import { window, workspace } from 'vscode';
 import { visible, type GuidedStep } from '../../../engine';
-import { pickOne, type Choice } from '../../ui/ask';
+import { pickOne, type Choice } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 

@@ -11,10 +11,10 @@ import {
   type StreamInfo,
 } from '../../../engine';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
-import { askSteps, pickOne, type Choice, type Step } from '../../ui/ask';
+import { askSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedName } from '../../ui/typedName';
+import { typedName } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';

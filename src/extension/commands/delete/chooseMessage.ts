@@ -1,7 +1,7 @@
 import { window } from 'vscode';
 import { BackupError, visible, type StoredMessage } from '../../../engine';
 import type { ShownMessages } from '../../services/documents/messagePages';
-import { pickOne } from '../../ui/ask';
+import { pickOne } from '../../ui/questions/ask';
 import { describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

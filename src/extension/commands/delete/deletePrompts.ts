@@ -1,9 +1,9 @@
 import type { Removal } from '../../../engine';
 import type { Removals } from '../../services/runs/removals';
-import { askSteps, pickOne, type TextStep } from '../../ui/ask';
+import { askSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNames } from '../../ui/typedName';
+import { typedNames } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { titleOfRemoval, whatGoes, whatWent } from './removalTexts';
 

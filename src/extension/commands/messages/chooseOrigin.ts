@@ -1,7 +1,7 @@
 import { BackupError, inspectSource, visible } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { MessageOrigin } from '../../services/documents/messagePages';
-import { pickOne } from '../../ui/ask';
+import { pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';

@@ -1,7 +1,7 @@
 import { isSubjectFilter, type MessageQuery } from '../../../engine';
 import type { MessagesVerb } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
-import { askSteps } from '../../ui/ask';
+import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import { typedPlace } from './typedPlace';

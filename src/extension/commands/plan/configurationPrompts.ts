@@ -11,7 +11,7 @@ import {
 import type { Configurations } from '../../services/configuration/configurations';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PlanPage, PlanPages } from '../../services/documents/planPages';
-import { showOpenDialog } from '../../ui/dialogs';
+import { showOpenDialog } from '../../ui/questions/dialogs';
 import { describeSources } from '../../ui/describeSource';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';

@@ -2,8 +2,8 @@ import { stat } from 'node:fs/promises';
 import { workspace } from 'vscode';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import type { Configurations } from '../../services/configuration/configurations';
-import { pickOne, type Choice } from '../../ui/ask';
-import { showOpenDialog } from '../../ui/dialogs';
+import { pickOne, type Choice } from '../../ui/questions/ask';
+import { showOpenDialog } from '../../ui/questions/dialogs';
 import { countOf, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

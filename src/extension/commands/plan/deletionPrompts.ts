@@ -1,10 +1,10 @@
 import { visible, type ConfigurationPlan } from '../../../engine';
-import { askSteps, type Step } from '../../ui/ask';
-import { showModal } from '../../ui/dialogs';
+import { askSteps, type Step } from '../../ui/questions/ask';
+import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { lossByStream, type StreamLoss } from '../../ui/lossByStream';
-import { typedNames } from '../../ui/typedName';
+import { typedNames } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 
 /** Streams that a dialog has room for; the plan beside it shows each. */

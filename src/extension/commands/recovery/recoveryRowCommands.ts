@@ -2,7 +2,7 @@ import { window, workspace } from 'vscode';
 import { BackupError, stringifyJson } from '../../../engine';
 import type { RecoveryRowVerb } from '../../ids';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
-import { pickMany, pickOne } from '../../ui/ask';
+import { pickMany, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import { onlyContext } from '../options/selection';

@@ -2,11 +2,11 @@ import { BackupError, type ReplicaOutcome, type RestoreConfigurationResult } fro
 import type { Configurations } from '../../services/configuration/configurations';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
-import { askSteps, pickOne } from '../../ui/ask';
+import { askSteps, pickOne } from '../../ui/questions/ask';
 import { nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedName } from '../../ui/typedName';
+import { typedName } from '../../ui/questions/typedName';
 import { checkedNames, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {

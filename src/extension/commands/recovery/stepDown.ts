@@ -3,7 +3,7 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Peers } from '../../services/recovery/peers';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { confirm } from '../../ui/ask';
+import { confirm } from '../../ui/questions/ask';
 import { checkedNames, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { invalidOption, optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';

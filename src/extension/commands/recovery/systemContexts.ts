@@ -1,8 +1,8 @@
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { Settings } from '../../services/settings';
-import { askSteps } from '../../ui/ask';
+import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { endWayBack } from '../../ui/wayBack';
+import { endWayBack } from '../../ui/questions/wayBack';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 
 /** Which context is of the system account of a cluster, and which others have streams there. */

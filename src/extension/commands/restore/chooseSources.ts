@@ -1,6 +1,6 @@
 import { BackupError, formatBytes, inspectSource, onNoDisk, type SourceStream } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { pickMany } from '../../ui/ask';
+import { pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames, joinWithAnd, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';

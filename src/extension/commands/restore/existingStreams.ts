@@ -1,6 +1,6 @@
 import { commands } from 'vscode';
 import { commandId } from '../../ids';
-import { pickOne, type Choice } from '../../ui/ask';
+import { pickOne, type Choice } from '../../ui/questions/ask';
 import { countOf, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';

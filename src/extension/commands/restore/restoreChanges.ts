@@ -12,7 +12,7 @@ import {
 import type { Draft, Drafts } from '../../services/documents/drafts';
 import { openDiffs } from '../../services/documents/openDiffs';
 import { backupUri } from '../../services/documents/uris';
-import { askSteps, pickOne, type Choice, type Step } from '../../ui/ask';
+import { askSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { commands } from 'vscode';

@@ -12,13 +12,13 @@ import {
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
-import { askSteps } from '../../ui/ask';
-import { showModal } from '../../ui/dialogs';
+import { askSteps } from '../../ui/questions/ask';
+import { showModal } from '../../ui/questions/dialogs';
 import { countOf, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNames } from '../../ui/typedName';
-import { withWayBack } from '../../ui/wayBack';
+import { typedNames } from '../../ui/questions/typedName';
+import { withWayBack } from '../../ui/questions/wayBack';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { ExistingChoice, ExistingStreams } from './existingStreams';

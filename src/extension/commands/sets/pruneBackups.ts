@@ -2,7 +2,7 @@ import { basename, resolve } from 'node:path';
 import { formatBytes, isSetFolderName, knownSource, type PrunedSet, type RetentionRule } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneAsked, SetKeeper } from '../../services/backups/setKeeper';
-import { pickMany, type Choice } from '../../ui/ask';
+import { pickMany, type Choice } from '../../ui/questions/ask';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';

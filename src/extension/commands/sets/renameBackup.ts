@@ -2,7 +2,7 @@ import { basename, resolve } from 'node:path';
 import { BackupError, knownSource, setNameProblem } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
-import { askSteps } from '../../ui/ask';
+import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';

@@ -1,5 +1,5 @@
 import type { RetentionRule } from '../../../engine';
-import { askSteps, type Choice, type Step } from '../../ui/ask';
+import { askSteps, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 
 const kinds = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];

@@ -3,7 +3,7 @@ import { BackupError, onAbort, type RunEvent } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { setRunning, withRunProgress } from '../../ui/progress';
-import { endWayBack } from '../../ui/wayBack';
+import { endWayBack } from '../../ui/questions/wayBack';
 import { CommonCancel, signalOf } from './cancellation';
 import type { Settings } from '../settings';
 

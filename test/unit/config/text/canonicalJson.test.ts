@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../../src/engine/config/text/canonicalJson';
 import type { ConsumerConfig, StreamConfig } from '../../../../src/engine/model';
-import { parseJson } from '../../../../src/engine/util/losslessJson';
+import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
 const stream = (text: string) => canonicalStreamConfig(parseJson(text) as StreamConfig);
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../../src/engine/config/text/canonicalJson';
 import { changesBetween, inFormOf } from '../../../../src/engine/config/verdict/inFormOf';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../../src/engine/model';
-import { parseJson } from '../../../../src/engine/util/losslessJson';
+import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
 const server = { version: '2.15.2', clustered: false };
 

@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue } from '../../../model';
 import { object, objects, text, texts } from './normalForm';
 import { feedsOf } from '../../names/feeds';
 import { subjectsOverlap } from '../../names/subjects';
-import { foldName } from '../../../util/repeatedName';
+import { foldName } from '../../../util/json/repeatedName';
 
 /** Subjects on which servers take a message as a request, an acknowledgement or a part of a transfer. */
 const commandSubjects = ['$JS.API.>', '$JS.*.API.>', '$JS.ACK.>', '$JS.FC.>', '$JS.SNAPSHOT.>'];

@@ -7,7 +7,7 @@ import {
 } from '../../../config/verdict/server/publishedCommands';
 import { BackupError } from '../../../errors';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model';
-import { foldName } from '../../../util/repeatedName';
+import { foldName } from '../../../util/json/repeatedName';
 
 /**
  * Refuses a stream whose configuration or consumers would have the server send commands by itself, such as one that

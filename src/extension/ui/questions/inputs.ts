@@ -8,8 +8,8 @@ import {
   type QuickPickItem,
 } from 'vscode';
 import { openDialog, shownItem } from './dialogs';
-import { t } from './l10n';
-import { shown } from './shown';
+import { t } from '../l10n';
+import { shown } from '../shown';
 
 /** A row to choose, and what it stands for. */
 export interface Choice<T> extends QuickPickItem {

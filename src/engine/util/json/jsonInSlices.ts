@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import type { JsonObject, JsonValue } from '../model';
+import type { JsonObject, JsonValue } from '../../model';
 import { JsonWeight } from './jsonWeight';
 import { parseReplyJson, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';

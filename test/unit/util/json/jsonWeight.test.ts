@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { parseJsonInSlices } from '../../../src/engine/util/jsonInSlices';
-import { parseJson } from '../../../src/engine/util/losslessJson';
+import { parseJsonInSlices } from '../../../../src/engine/util/json/jsonInSlices';
+import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
 const megabyte = 1024 * 1024;
 

@@ -1,5 +1,5 @@
-import { namesSecret, redact, redactName } from '../redact';
-import { isObject } from './isObject';
+import { namesSecret, redact, redactName } from '../../redact';
+import { isObject } from '../isObject';
 
 /**
  * A result as JSON without secrets. Each value is redacted by itself: done to the whole text, that would take quotes and

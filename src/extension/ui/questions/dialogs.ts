@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { Uri, window, workspace, type OpenDialogOptions, type QuickPickItem, type WorkspaceFolder } from 'vscode';
-import { shown, shownLines, shownName, withoutIcons } from './shown';
+import { shown, shownLines, shownName, withoutIcons } from '../shown';
 import { agreeInDialog, askInDialog } from './wayBack';
 
 /** A row to choose, as it may be shown. */

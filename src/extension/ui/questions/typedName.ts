@@ -1,6 +1,6 @@
-import { visible } from '../../engine';
+import { visible } from '../../../engine';
 import type { TextStep } from './ask';
-import { t } from './l10n';
+import { t } from '../l10n';
 
 /** Has a person type a name, so that nobody agrees by habit. What cannot be seen cannot be typed: its visible form will do. */
 export function typedName(name: string, prompt: string): TextStep {

@@ -1,5 +1,5 @@
 import { parse, stringify } from 'lossless-json';
-import type { JsonValue } from '../model';
+import type { JsonValue } from '../../model';
 import { JsonWeight } from './jsonWeight';
 import { RepeatedNameCheck } from './repeatedName';
 

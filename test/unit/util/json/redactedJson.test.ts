@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { redactedJson } from '../../../src/engine';
+import { redactedJson } from '../../../../src/engine';
 
 describe('redactedJson', () => {
   it('takes secrets out and stays JSON', () => {

@@ -1,5 +1,5 @@
 import { parseTree, type Node, type ParseError } from 'jsonc-parser';
-import type { JsonObject, JsonValue } from '../model';
+import type { JsonObject, JsonValue } from '../../model';
 import { parseReplyJson } from './losslessJson';
 import { RepeatedNameCheck } from './repeatedName';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { parseJson, stringifyJson } from '../../../src/engine/util/losslessJson';
+import { parseJson, stringifyJson } from '../../../../src/engine/util/json/losslessJson';
 
 describe('losslessJson', () => {
   it('keeps integers beyond 2^53 and writes them as they were read', () => {

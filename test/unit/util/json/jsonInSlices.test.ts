@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { JsonValue } from '../../../src/engine/model';
-import { jsonTexts, parseJsonInSlices, parseReplyInSlices } from '../../../src/engine/util/jsonInSlices';
-import { parseJson, parseReplyJson, stringifyJson } from '../../../src/engine/util/losslessJson';
-import { neverLong } from '../../support/vscode/threadLoad';
+import type { JsonValue } from '../../../../src/engine/model';
+import { jsonTexts, parseJsonInSlices, parseReplyInSlices } from '../../../../src/engine/util/json/jsonInSlices';
+import { parseJson, parseReplyJson, stringifyJson } from '../../../../src/engine/util/json/losslessJson';
+import { neverLong } from '../../../support/vscode/threadLoad';
 
 /** Longer than what is parsed at once. */
 const long = (text: string) => text.repeat(Math.ceil(150_000 / text.length));

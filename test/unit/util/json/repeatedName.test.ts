@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { parseJsonc } from '../../../src/engine/util/jsonc';
-import { parseJson } from '../../../src/engine/util/losslessJson';
-import { foldName, RepeatedNameError } from '../../../src/engine/util/repeatedName';
+import { parseJsonc } from '../../../../src/engine/util/json/jsonc';
+import { parseJson } from '../../../../src/engine/util/json/losslessJson';
+import { foldName, RepeatedNameError } from '../../../../src/engine/util/json/repeatedName';
 
 describe('a JSON member that is there twice', () => {
   const refused: [name: string, text: string, message: RegExp][] = [
