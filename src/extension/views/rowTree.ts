@@ -38,6 +38,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   private readonly turns = new Turns();
   private lastDrawn: Promise<unknown> = Promise.resolve();
   private readonly renewals = new OneAtATime();
+  private renewed: Promise<unknown> = Promise.resolve();
   /** The rows without a parent that VS Code was given last. */
   private drawn: readonly Row[] = [];
   /** Those that it will be given next, where they were read before it asks. */
@@ -63,12 +64,15 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
    * Code knows no row while it waits for new ones, and a command would not learn what is selected: so nothing is read then.
    */
   async renew(): Promise<void> {
-    await this.renewals.run(async () => {
+    const run = this.renewals.run(async () => {
       const rows = await this.readRoots();
       if (await takeOver(rows, this.ready ?? this.drawn)) return;
       this.ready = rows;
       this.changes.fire(undefined);
     });
+    // Where another one is under way, that does the work of this one too.
+    this.renewed = Promise.allSettled([this.renewed, run]).then(() => undefined);
+    await Promise.all([run, this.renewed]);
   }
 
   /** VS Code asks for all rows of a branch at once, of which there may be thousands: each waits for the one before. */
