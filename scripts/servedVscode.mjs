@@ -9,7 +9,7 @@ import { format, parseArgs } from 'node:util';
 import { root } from './launch.mjs';
 import { messageOf } from './tools/say.mjs';
 import { getVscodeServer } from './tools/vscodeServer.mjs';
-import { startBrowser } from './vscode/browser.mjs';
+import { openPage, startBrowser } from './vscode/browser.mjs';
 import { startVscodeServer } from './vscode/server.mjs';
 
 const { values, positionals } = parseArgs({
@@ -52,7 +52,7 @@ async function runTestsInPage() {
   });
   const browser = await startBrowser();
   try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+    const page = await openPage(browser);
     const exit = new Promise((resolve) => void page.exposeFunction('codeAutomationExit', resolve));
     const crash = new Promise((resolve) => page.once('crash', () => resolve(1)));
     await page.exposeFunction('codeAutomationLog', relay);

@@ -73,7 +73,7 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     ends.push(() => server.stop());
     const browser = await browsers.startBrowser();
     ends.push(() => browser.close());
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
+    const page = await browsers.openPage(browser);
     const [url, emptyUrl] = [server.pageOf(options.workspace), server.pageOf()];
     const hasLogFiles = existsSync(join(where.server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release'));
     const folders = { userDataDir, extensionsDir, hasLogFiles };
