@@ -162,3 +162,12 @@ function withResolvers<T>(): { promise: Promise<T>; resolve: (value: T) => void 
   const promise = new Promise<T>((settle) => (resolve = settle));
   return { promise, resolve };
 }
+
+eachServer('a connection whose work is cancelled', (server) => {
+  it('gives that as the reason why it knows its server no more', async () => {
+    await withConnection(settingsOf(server()), async (connection) => {
+      await connection.cancel();
+      assert.throws(() => connection.info, { code: 'cancelled' });
+    });
+  });
+});

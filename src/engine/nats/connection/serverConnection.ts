@@ -86,7 +86,7 @@ export class ServerConnection {
     // The client's type leaves out what it does not use itself.
     const info: (ServerInfo & { domain?: string }) | undefined = this.#client.info;
     if (info === undefined)
-      throw new BackupError('connectionLost', `Context "${this.settings.context}" is not connected.`);
+      throw this.lost ?? new BackupError('connectionLost', `Context "${this.settings.context}" is not connected.`);
     return {
       serverName: info.server_name,
       serverId: info.server_id,
