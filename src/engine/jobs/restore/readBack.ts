@@ -4,7 +4,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../results';
 import { judgeMessages, type RestoredStream } from './messageCauses';
-import { goesOnAfter, isWorkQueue } from './recreateConsumers';
+import { firstWanted, goesOnAfter, isWorkQueue } from './recreateConsumers';
 import type { PlannedUpload } from './restorePlan';
 import { forgetsSequences } from '../run/announced';
 import { figuresOfState } from '../verify/archiveFigures';
@@ -181,7 +181,7 @@ function isMovedToFirst(saved: ConsumerSnapshot, live: ConsumerInfo, firstSeq: b
  * acknowledgement (measured 2.9.10, 2.14.9): where it goes on is told by what counts as delivered. Once a client took
  * messages of it there is nothing to compare any more.
  */
-function compareStart(
+export function compareStart(
   saved: ConsumerSnapshot,
   live: ConsumerInfo | undefined,
   firstSeq: bigint,
@@ -192,6 +192,11 @@ function compareStart(
   if (workQueue || delivered.consumer > 0n) return [];
   // Every place before the first message is the same.
   const place = (seq: bigint) => String(seq < firstSeq ? firstSeq - 1n : seq);
+  // One that was never given a message may have gone past some that its filter leaves out: at its start it misses nothing.
+  const beforeStart = firstWanted(saved.config) - 1n;
+  const { consumer: given, stream: passed } = saved.position.delivered;
+  const onlyPassed = given === 0n && saved.config['deliver_policy'] === 'by_start_sequence' && passed >= beforeStart;
+  if (onlyPassed && place(delivered.stream) === place(beforeStart)) return [];
   return difference(`consumer ${saved.name}: goes on after`, place(goesOnAfter(saved)), place(delivered.stream));
 }
 

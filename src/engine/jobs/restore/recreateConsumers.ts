@@ -97,7 +97,7 @@ export function goesOnAfter({ config, position }: ConsumerSnapshot): bigint {
 }
 
 /** The sequence that a configuration begins with; 1 where it names none. */
-function firstWanted({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
+export function firstWanted({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
   const named = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
   return named ? BigInt(start) : 1n;
 }

@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { compareStart } from '../../../../src/engine/jobs/restore/readBack';
+import type { ConsumerInfo } from '../../../../src/engine/model';
+
+describe('a consumer that is created anew, with a filter and a start at 200', () => {
+  const at = (consumer: bigint, stream: bigint) =>
+    ({
+      name: 'C',
+      config: { deliver_policy: 'by_start_sequence', opt_start_seq: 200, filter_subject: 'rare' },
+      position: { delivered: { consumer, stream }, ackFloor: { consumer, stream } },
+    }) as unknown as ConsumerInfo;
+  const differs = (saved: ConsumerInfo, now: bigint) => compareStart(saved, at(0n, now), 1n, false).length > 0;
+
+  it('may be at its start again where it had only gone past messages of other subjects', () => {
+    assert.deepEqual(
+      [0n, 199n, 213n, 214n].map((now) => differs(at(0n, 213n), now)),
+      [true, false, false, true],
+    );
+  });
+
+  it('may not where it had acknowledged some', () => {
+    assert.ok(differs(at(3n, 213n), 199n));
+  });
+});
