@@ -57,7 +57,7 @@ describe('the mirror of a stream whose servers are gone', () => {
 
   /** @param as the name under which it goes on */
   const inCluster = async (version: string, as: string) => {
-    const cluster = await startCluster({ version, config: (server) => `server_tags: [${server}]` });
+    const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
     const { url } = cluster;
     const [, , third] = cluster.servers;
     const started = [third];

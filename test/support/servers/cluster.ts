@@ -28,6 +28,11 @@ export interface ClusterOptions {
   config?: string | ((server: string) => string);
   /** The JetStream domain of all. */
   domain?: string;
+  /**
+   * Servers with little storage, which get a stream of one replica only by its tags. For those that a test kills: 2.9.10 gives
+   * new streams to whichever had the most free disk at its start, also in the first minutes after that is gone.
+   */
+  small?: readonly string[];
 }
 
 /** Starts a cluster and resolves when each of its servers can take part in a stream. */
@@ -56,6 +61,7 @@ async function startServers(name: string, options: ClusterOptions): Promise<Nats
       return startNatsServer({
         version: options.version,
         ...(options.domain === undefined ? {} : { domain: options.domain }),
+        ...(options.small?.includes(server) === true ? { maxFileStore: 16 * 1024 * 1024 } : {}),
         config:
           `server_name: ${server}\n` +
           `cluster { name: "${name}", listen: "127.0.0.1:${port}", routes: [${routes}] }\n${more}`,

@@ -15,6 +15,8 @@ export interface NatsServerOptions {
   config?: string;
   /** JetStream is on unless this is false. */
   jetstream?: boolean;
+  /** Bytes that JetStream may have in files; by the free space of the disk unless told. */
+  maxFileStore?: number;
   /** The JetStream domain; without it the server has none. */
   domain?: string;
   /** A data folder that outlives this process; without it the server has one of its own, removed at stop. */
@@ -85,7 +87,8 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
   const storeDirectory = options.storeDirectory ?? join(folder, 'store');
   const configFile = join(folder, 'server.conf');
   const domain = options.domain === undefined ? '' : `, domain: ${options.domain}`;
-  const enabled = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain} }`;
+  const most = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
+  const enabled = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${most} }`;
   const jetstream = options.jetstream === false ? '' : enabled;
   // Last, where it counts: a server without this folder would share that of all others.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);

@@ -223,7 +223,9 @@ function requestRestore(
 }
 
 function unanswered(what: string): BackupError {
-  const text = `${what}: no answer to the request in ${requestTimeoutMs / 1000} s. A cluster without a meta leader is silent.`;
+  const text =
+    `${what}: no answer to the request in ${requestTimeoutMs / 1000} s. A cluster without a meta leader is silent, ` +
+    `and so is one that gave the stream to a server that was lost just now. Assess the recovery in three minutes, then restore it again.`;
   return new BackupError('timeout', text);
 }
 

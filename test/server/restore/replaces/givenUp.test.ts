@@ -22,7 +22,7 @@ describe('a stream whose only server is gone', () => {
 
   const giveUpOn = async (version: string) => {
     const folder = (name: string) => temp(`${name}-${version}`);
-    const cluster = await startCluster({ version, config: (server) => `server_tags: [${server}]` });
+    const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
     try {
       const settings = plainSettings(cluster.url);
       await withClient(cluster.url, async (nc, jsm) => {
