@@ -24,8 +24,9 @@ try {
   });
   for (const workload of options.workloads) {
     for (const version of options.servers) await benchWorkload(workload, version, options);
+    // At once: who ends a long bench has what was measured until then.
+    printTable(measurements.filter((each) => each.workload === workload.title));
   }
-  printTable(measurements);
   const inVscode = options.inVscode > 0 ? await benchInVscode(options.servers.at(-1) ?? '', options.inVscode) : [];
   if (options.json !== undefined) {
     writeFileSync(options.json, `${JSON.stringify({ measurements, inVscode }, undefined, 2)}\n`);
