@@ -133,10 +133,11 @@ for (const version of natsServerVersions.slice(1)) {
         rmSync(server('n3').storeDirectory, { recursive: true });
         await Promise.all(['n2', 'n3'].map(startAgain));
         const back = await shows({ LEFT: 'behindBackup restoreStream', OTHER: unsaved, THREE: unsaved });
-        assert.deepEqual(
-          find(back, 'THREE').peers.map(({ holds }) => holds?.messages),
-          [messages, messages, messages],
-        );
+        // A replica without its store is called current before it has the messages again.
+        await eventually(async () => {
+          const held = find(await assess(), 'THREE').peers.map(({ holds }) => holds?.messages);
+          assert.deepEqual(held, [messages, messages, messages]);
+        });
         assert.equal(find(back, 'OTHER').holds?.messages, messages);
         assert.equal(find(back, 'LEFT').created, created, 'nothing else tells');
         await client(async (_, jsm) => {

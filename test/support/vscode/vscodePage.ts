@@ -142,12 +142,15 @@ export class VscodePage extends VscodeQuestions {
   /** The tooltip of a tree row. @param screenshot saved while it is shown */
   async rowTooltip(viewTitle: string, text: string | RegExp, screenshot?: string): Promise<string> {
     await this.clearTooltips();
-    // It stands there empty until the extension has said what is in it.
-    const hover = this.hover.filter({ hasNotText: /^Loading\.\.\.$/ }).last();
+    const label = await (await this.treeRow(viewTitle, text)).locator('.label-name').innerText();
+    // It stands there empty until the extension has said what is in it; of a row that VS Code reads anew it has the label alone.
+    const hover = this.hover
+      .filter({ hasNotText: new RegExp(`^\\s*(Loading\\.{3}|${label.replace(/\W/g, '\\$&')})\\s*$`) })
+      .last();
     // A row that is drawn anew under the pointer shows none until the pointer comes again.
     await untilTaken(
       async () => {
-        await this.page.mouse.move(900, 400);
+        await this.clearTooltips();
         await (await this.treeRow(viewTitle, text)).locator('.label-name').hover({ timeout: inputTimeout });
         await hover.waitFor({ timeout: inputTimeout });
       },
