@@ -1,5 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { endOfFirstBlock, firstBlockTold } from '../archive/s2/firstBlock';
+import { s2Header } from '../archive/s2/writeS2';
 import { BackupError, toPlainError } from '../errors';
 import type { ServerConnection } from '../nats/connection/serverConnection';
 import { serverRules } from '../nats/api/serverRules';
@@ -151,6 +152,11 @@ class HashedSource implements UploadSource {
     private readonly hash: Hash,
     private readonly ahead: ReadAhead,
   ) {}
+
+  /** An S2 stream may begin anew wherever a chunk ends. */
+  get probe(): Uint8Array | undefined {
+    return this.task.clustered === true ? s2Header : undefined;
+  }
 
   /** @throws BackupError where the file cannot be read, or is another one */
   async fill(): Promise<void> {

@@ -95,6 +95,8 @@ export interface RestoreTask {
   isSmall?: boolean;
   /** The server must be sent no other restore meanwhile: this one asks for its turn. */
   alone?: boolean;
+  /** The server that takes it may be another one than the connected one. */
+  clustered?: boolean;
 }
 
 export type RestoreTaskResult = RestoreTaskSuccess | RestoreTaskFailure;

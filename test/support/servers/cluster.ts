@@ -33,6 +33,8 @@ export interface ClusterOptions {
    * new streams to whichever had the most free disk at its start, also in the first minutes after that is gone.
    */
   small?: readonly string[];
+  /** Where the route to a `host:port` is dialled instead. For two servers: more tell each other of the direct way. */
+  routeVia?: (address: string) => Promise<string>;
 }
 
 /** Starts a cluster and resolves when each of its servers can take part in a stream. */
@@ -54,7 +56,9 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 async function startServers(name: string, options: ClusterOptions): Promise<NatsServer[]> {
   for (let attempt = 1; ; attempt += 1) {
     const ports = Array.from({ length: options.size ?? usualSize }, steadyPort);
-    const routes = ports.map((port) => `nats-route://127.0.0.1:${port}`).join(', ');
+    const { routeVia = (address) => Promise.resolve(address) } = options;
+    const addresses = await Promise.all(ports.map((port) => routeVia(`127.0.0.1:${port}`)));
+    const routes = addresses.map((address) => `nats-route://${address}`).join(', ');
     const starts = ports.map((port, index) => {
       const server = `n${index + 1}`;
       const more = typeof options.config === 'function' ? options.config(server) : (options.config ?? '');

@@ -7,6 +7,8 @@ export interface RelayOptions {
   target: string;
   /** Bytes a second in each direction; unlimited when absent. */
   bytesPerSecond?: number;
+  /** What has this text comes so much later, and all behind it on its connection with it; other connections go on. */
+  late?: { text: RegExp; ms: number };
 }
 
 /** A link to a server that can be slow, go silent, or be cut. */
@@ -33,7 +35,7 @@ export interface Relay {
 }
 
 /** Starts a relay on 127.0.0.1. It ends with `cut`. */
-export async function startRelay({ target, bytesPerSecond }: RelayOptions): Promise<Relay> {
+export async function startRelay({ target, ...pace }: RelayOptions): Promise<Relay> {
   const [host = '', port = ''] = target.split(':');
   const sockets = new Set<Socket>();
   const upstreams = new Set<Socket>();
@@ -59,7 +61,7 @@ export async function startRelay({ target, bytesPerSecond }: RelayOptions): Prom
       heldRequest.resolve();
       heldRequest = undefined;
     });
-    const count = (add: (bytes: number) => void) => throttle(bytesPerSecond, (bytes) => (add(bytes), seen()));
+    const count = (add: (bytes: number) => void) => throttle(pace, (bytes) => (add(bytes), seen()));
     client.pipe(count((bytes) => (sent += bytes))).pipe(upstream);
     upstream.pipe(count((bytes) => (received += bytes))).pipe(client);
   });
@@ -101,11 +103,12 @@ export async function startRelay({ target, bytesPerSecond }: RelayOptions): Prom
 }
 
 /** Lets bytes through no faster than told, and holds back whoever writes. */
-function throttle(bytesPerSecond: number | undefined, count: (bytes: number) => void): Transform {
+function throttle({ bytesPerSecond, late }: Omit<RelayOptions, 'target'>, count: (bytes: number) => void): Transform {
   let free = performance.now();
   return new Transform({
     transform(chunk: Buffer, _, done) {
       count(chunk.length);
+      if (late?.text.test(chunk.toString('latin1'))) return void setTimeout(() => done(null, chunk), late.ms);
       if (bytesPerSecond === undefined) return done(null, chunk);
       const now = performance.now();
       free = Math.max(free, now) + (chunk.length * 1000) / bytesPerSecond;

@@ -86,7 +86,8 @@ export class StreamRestorer {
     const { settings, idleTimeoutMs, cleanUp } = this.request;
     const idle = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
     const farewell = cleanUp.includes(stream) ? { farewellMs: cleanFarewellMs } : {};
-    const to = { settings, serverVersion: this.api.rules.version, stream, config, state };
+    const { rules, clustered } = this.api;
+    const to = { settings, serverVersion: rules.version, clustered, stream, config, state };
     const changes = { ...(index === undefined ? {} : { index }), ...(ahead === undefined ? {} : { ahead }) };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
     const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };

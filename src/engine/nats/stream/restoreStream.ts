@@ -34,6 +34,8 @@ export interface UploadSource {
   checkSent(): void;
   /** After so many bytes the server makes the stream, while the others still come; absent where only the last one does it. */
   readonly madeAfter?: number | undefined;
+  /** For a cluster: bytes that may stand before the first piece any number of times; see {@link UploadWindow.untilTaken}. */
+  readonly probe?: Uint8Array | undefined;
 }
 
 /**
@@ -237,7 +239,8 @@ async function sendAllButLast(
   listener: RestoreListener,
   failure: Failure,
 ): Promise<{ piece: Uint8Array; acknowledged: (size: number) => void } | undefined> {
-  const { madeAfter = Infinity } = source;
+  const { madeAfter = Infinity, probe } = source;
+  if (probe !== undefined) await failure.race(window.untilTaken(subject, probe));
   let sent = 0;
   let bytes = 0;
   let chunks = 0;

@@ -1,5 +1,6 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
-import { withTimeout } from '../../util/withTimeout';
+import { settledWithin, withTimeout } from '../../util/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
 import type { Received, ServerConnection } from '../connection/serverConnection';
@@ -13,6 +14,8 @@ export interface UploadLimit extends Pick<RestoreWindow, 'chunks' | 'bytes'> {
 
 /** What a server says of a chunk is here soon after it took no other one. */
 const lastWordsMs = 2000;
+/** A probe is sent again so long after nobody took it, or nobody answered; a server waits for its first chunk for `waitsMs`. */
+const probes = { afterRefusalMs: 20, afterSilenceMs: 1000, waitsMs: 5000 };
 
 interface Waiting {
   size: number;
@@ -31,6 +34,7 @@ export class UploadWindow {
   private lastHeard = performance.now();
   private bytesWaiting = 0;
   private sequence = 0;
+  private isProbing = false;
   private failure: BackupError | undefined;
   private changed: () => void = () => undefined;
   private takeEnd: ((data: Uint8Array) => void) | undefined;
@@ -50,6 +54,27 @@ export class UploadWindow {
   /** What it is subscribed to. */
   get answers(): string {
     return `${this.inbox}.*`;
+  }
+
+  /**
+   * Sends `probe` until the server acknowledges it. In a cluster the answer that names the subject comes by the route of the system
+   * account, and may overtake the interest in that subject: until then the connected server drops chunks, without a word where
+   * anybody else listens to them.
+   *
+   * @param probe bytes that change nothing, however often they arrive
+   */
+  async untilTaken(subject: Subject, probe: Uint8Array): Promise<void> {
+    const begin = performance.now();
+    const isTaken = () => !this.isProbing;
+    this.isProbing = true;
+    while (!isTaken()) {
+      await this.send(subject, probe, () => (this.isProbing = false));
+      const answered = this.until(() => isTaken() || this.waiting.size === 0);
+      await settledWithin(answered, probes.afterSilenceMs);
+      if (isTaken() || this.waiting.size > 0) continue;
+      if (performance.now() - begin > probes.waitsMs) this.fail(this.abandoned());
+      await delay(probes.afterRefusalMs);
+    }
   }
 
   /** Publishes one chunk as soon as the window has room for it. */
@@ -97,7 +122,8 @@ export class UploadWindow {
   private take(error: Error | null, message: Received): void {
     if (error !== null) return this.fail(toNatsError(error, this.what));
     const token = message.subject.slice(message.subject.lastIndexOf('.') + 1);
-    if (message.status?.code === 503) return this.notTaken(token);
+    if (this.isProbing) this.forgetBefore(token);
+    if (message.status?.code === 503) return this.isProbing ? this.forget(token) : this.notTaken(token);
     if (token === 'end') return this.ended(message.data);
     if (message.data.length > 0) return this.fail(this.refused(message.data));
     this.acknowledge(token);
@@ -121,10 +147,19 @@ export class UploadWindow {
   private acknowledge(token: string): void {
     const entry = this.waiting.get(token);
     if (entry === undefined) return;
-    this.waiting.delete(token);
-    this.bytesWaiting -= entry.size;
     this.lastHeard = performance.now();
     entry.acknowledged(entry.size);
+    this.forget(token);
+  }
+
+  /** Answers come in order: probes before one that has an answer were dropped. */
+  private forgetBefore(token: string): void {
+    for (const each of this.waiting.keys()) if (Number(each) < Number(token)) this.forget(each);
+  }
+
+  private forget(token: string): void {
+    this.bytesWaiting -= this.waiting.get(token)?.size ?? 0;
+    this.waiting.delete(token);
     this.changed();
   }
 

@@ -1,0 +1,55 @@
+import assert from 'node:assert/strict';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
+import { startCluster, type Cluster } from '../../support/servers/cluster';
+import { startRelay, type Relay } from '../../support/servers/relay';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+
+/** How a server tells another one that it takes the chunks of a restore. */
+const late = { text: /RS\+ \S+ \$JS\.SNAPSHOT\.RESTORE\.\w+\.\w/, ms: 300 };
+
+for (const version of natsServerVersions) {
+  describe(`a restore whose subject the connected server learns after us, on nats-server ${version}`, () => {
+    const folder = useTempDir();
+    const relays: Relay[] = [];
+    let cluster: Cluster;
+
+    before(async () => {
+      const routeVia = async (target: string) => {
+        const relay = await startRelay({ target, late });
+        relays.push(relay);
+        return new URL(relay.url).host;
+      };
+      cluster = await startCluster({ version, size: 2, config: (server) => `server_tags: [${server}]`, routeVia });
+    });
+    after(async () => {
+      await Promise.all(relays.map((relay) => relay.cut()));
+      await cluster.stop();
+    });
+
+    /** The stream is on the second server, and is restored through the first. */
+    async function assertRestored(name: string): Promise<void> {
+      const own = cluster.servers[1]?.url ?? '';
+      const set = await withClient(own, async (nc, jsm) => {
+        await jsm.streams.add({ name, subjects: [name], placement: { cluster: cluster.name, tags: ['n2'] } });
+        await nc.jetstream().publish(name, 'one');
+        const { result } = await runBackup(backupRequest(plainSettings(own), folder(name), { streams: [name] }));
+        await jsm.streams.delete(name);
+        return result.directory ?? '';
+      });
+      const [restored] = (await runRestore(restoreRequest(plainSettings(cluster.url), set))).result.streams;
+      assert.equal(restored?.outcome, 'restored', restored?.error?.message);
+      assert.equal(restored.compared, 'equal');
+    }
+
+    it('waits until its chunks are taken', () => assertRestored('ALONE'));
+
+    it('does so where somebody else listens, so that nothing says that they are lost', () =>
+      withClient(cluster.url, async (nc) => {
+        nc.subscribe('$JS.SNAPSHOT.>');
+        await nc.flush();
+        await assertRestored('OVERHEARD');
+      }));
+  });
+}
