@@ -4,11 +4,13 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 import { peakMemory, resetPeak, watchPeak } from './memory.mjs';
+import { processorSeconds } from './processor.mjs';
 
 /**
  * What one operation took.
  * @typedef {object} Cost
  * @property {number} seconds
+ * @property {number} processor seconds that processors worked for it
  * @property {number | undefined} memory the most bytes over what its process has while it is idle
  */
 
@@ -33,21 +35,24 @@ export async function ourselves(parallel) {
   await once(engine, 'message');
   /** @type {string} */
   let directory = '';
+  /** The least that it ever had: what an earlier operation has not given back counts for the later ones too. */
+  let idle = Infinity;
   const run = async (/** @type {import('./engine.mjs').Order} */ order) => {
-    const idle = resetPeak(engine.pid);
+    idle = Math.min(idle, resetPeak(engine.pid) ?? NaN);
     if (order.what !== 'verify') {
       // As in VS Code, the first thread starts while the command's question is answered. Its memory counts.
-      engine.send({ what: 'prepare', kind: order.what === 'backup' ? 'backup' : 'verify' });
+      engine.send({ what: 'prepare', kind: order.what });
       await once(engine, 'message');
     }
-    const begin = performance.now();
+    const [begin, worked] = [performance.now(), processorSeconds([engine.pid])];
     engine.send(order);
     const [answer] = /** @type {[import('./engine.mjs').Answer]} */ (await once(engine, 'message'));
     const seconds = (performance.now() - begin) / 1000;
+    const processor = processorSeconds([engine.pid]) - worked;
     const peak = peakMemory(engine.pid);
     if (answer.error !== undefined) throw new Error(`${order.what}: ${answer.error}`);
     directory = answer.directory ?? directory;
-    return { seconds, memory: idle === undefined || peak === undefined ? undefined : peak - idle };
+    return { seconds, processor, memory: peak === undefined ? undefined : peak - idle };
   };
   return {
     name: 'this tree',
@@ -59,14 +64,14 @@ export async function ourselves(parallel) {
 }
 
 /**
- * The `nats` command line. It verifies only archives of servers from 2.15 on.
+ * The `nats` command line. It verifies one stream at a time, and only archives of servers from 2.15 on.
  * @param {string} program
  * @param {boolean} verifies
  * @returns {Contestant}
  */
 export function commandLine(program, verifies) {
   const run = async (/** @type {string[]} */ ...args) => {
-    const begin = performance.now();
+    const [begin, worked, own] = [performance.now(), processorSeconds([process.pid]), process.cpuUsage()];
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const endWatch = watchPeak(child.pid);
     /** @type {Buffer[]} */
@@ -76,29 +81,14 @@ export function commandLine(program, verifies) {
     const seconds = (performance.now() - begin) / 1000;
     const memory = endWatch();
     if (code !== 0) throw new Error(`nats ${args.join(' ')}: ${Buffer.concat(output).toString().slice(-1000)}`);
-    return { seconds, memory };
+    const { user, system } = process.cpuUsage(own);
+    return { seconds, processor: processorSeconds([process.pid]) - worked - (user + system) / 1e6, memory };
   };
   return {
     name: 'nats',
     backup: (url, folder) => run('--server', url, 'backup', 'account', folder, '--force'),
-    verify: verifies ? (folder) => validateAll(folder, run) : undefined,
+    verify: verifies ? (folder) => run('backup', 'validate', join(folder, readdirSync(folder)[0] ?? '')) : undefined,
     restore: (url, folder) => run('--server', url, 'backup', 'restore', 'account', folder),
     stop: () => undefined,
   };
-}
-
-/**
- * It validates one stream at a time.
- * @param {string} folder
- * @param {(...args: string[]) => Promise<Cost>} run
- */
-async function validateAll(folder, run) {
-  /** @type {Cost} */
-  const all = { seconds: 0, memory: 0 };
-  for (const stream of readdirSync(folder)) {
-    const { seconds, memory } = await run('backup', 'validate', join(folder, stream));
-    all.seconds += seconds;
-    all.memory = memory === undefined ? undefined : Math.max(all.memory ?? 0, memory);
-  }
-  return all;
 }

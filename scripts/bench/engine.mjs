@@ -8,7 +8,7 @@ import { root } from '../launch.mjs';
  * @typedef {{ what: 'backup', url: string, folder: string, parallel: number }
  *   | { what: 'restore', url: string, source: string, parallel: number }
  *   | { what: 'verify', source: string, parallel: number }
- *   | { what: 'prepare', kind: 'backup' | 'verify' }} Order
+ *   | { what: 'prepare', kind: 'backup' | 'restore' }} Order
  * @typedef {{ error?: string, directory?: string }} Answer
  */
 

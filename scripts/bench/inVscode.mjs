@@ -5,24 +5,31 @@ import { connect, StorageType } from 'nats';
 import { getNatsServer } from '../tools/nats.mjs';
 import { timed } from '../tools/say.mjs';
 import { runInside } from '../vscode/inside.mjs';
-import { eachAtOnce } from './streams.mjs';
+import { eachAtOnce, makeStreams } from './streams.mjs';
 import { startTarget } from './target.mjs';
 
 /**
- * @typedef {object} InVscode as test/bench/inVscode.ts measures it
+ * @typedef {object} InVscode as test/bench/steps.ts measures it
  * @property {string} what
  * @property {number} seconds
  * @property {number} longestBlock milliseconds
- * @property {number} memory bytes of the extension host's process, with VS Code's own
+ * @property {number} memory the most bytes of the extension host's process, with VS Code's own
+ * @property {number} kept bytes of its heap afterwards, without garbage
  */
 
 /**
- * Measures a large account in a real VS Code, and prints it.
+ * @typedef {object} Load
+ * @property {number} streams of the account, without messages
+ * @property {import('./workloads.mjs').Workload} big of one stream; it is reached without a delay
+ */
+
+/**
+ * Measures a big stream and a large account in a real VS Code, and prints it.
  * @param {string} version of the server
- * @param {number} streams of the account, without messages
+ * @param {Load} load
  * @returns {Promise<InVscode[]>}
  */
-export async function benchInVscode(version, streams) {
+export async function benchInVscode(version, { streams, big }) {
   const program = await getNatsServer(version);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-bench-'));
   const [account, other] = await Promise.all(
@@ -34,6 +41,8 @@ export async function benchInVscode(version, streams) {
   const result = join(folder, 'result.json');
   try {
     await timed(`in VS Code, nats-server ${version}`, `making ${streams} streams`, () => make(account?.url, streams));
+    const nc = await connect({ servers: other?.url ?? '' });
+    await makeStreams(nc, big).finally(() => nc.close());
     const env = {
       JETSTREAM_BENCH_URL: account?.url,
       JETSTREAM_BENCH_OTHER: other?.url,
@@ -71,9 +80,10 @@ async function make(url, streams) {
  */
 function print(version, streams, measured) {
   console.log(`\n${streams} streams in VS Code, nats-server ${version}`);
-  console.log(`${''.padEnd(28)}${'s'.padStart(9)}${'longest block ms'.padStart(18)}${'MB afterwards'.padStart(15)}`);
-  for (const { what, seconds, longestBlock, memory } of measured) {
-    const cells = [seconds.toFixed(2).padStart(9), longestBlock.toFixed(0).padStart(18)];
-    console.log(`${what.padEnd(28)}${cells.join('')}${(memory / 1e6).toFixed(0).padStart(15)}`);
+  const line = (/** @type {string} */ what, /** @type {string[]} */ cells) =>
+    console.log(`${what.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
+  line('', ['s', 'longest block ms', 'most MB', 'MB kept']);
+  for (const { what, seconds, longestBlock, memory, kept } of measured) {
+    line(what, [seconds.toFixed(2), ...[longestBlock, memory / 1e6, kept / 1e6].map((each) => each.toFixed(0))]);
   }
 }

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,8 +11,9 @@ import { commandLine, ourselves } from './contestants.mjs';
 import { benchInVscode } from './inVscode.mjs';
 import { startRelay } from './link.mjs';
 import { benchOptions } from './options.mjs';
+import { processorSeconds } from './processor.mjs';
 import { countMessages, makeStreams, removeStreams } from './streams.mjs';
-import { printTable } from './table.mjs';
+import { printTable, summarize } from './table.mjs';
 import { startTarget } from './target.mjs';
 
 /** @type {import('./table.mjs').Measurement[]} */
@@ -27,9 +29,12 @@ try {
     // At once: who ends a long bench has what was measured until then.
     printTable(measurements.filter((each) => each.workload === workload.title));
   }
-  const inVscode = options.inVscode > 0 ? await benchInVscode(options.servers.at(-1) ?? '', options.inVscode) : [];
+  const inVscode = options.inVscode ? await benchInVscode(options.servers.at(-1) ?? '', options.inVscode) : [];
   if (options.json !== undefined) {
-    writeFileSync(options.json, `${JSON.stringify({ measurements, inVscode }, undefined, 2)}\n`);
+    writeFileSync(
+      options.json,
+      `${JSON.stringify({ rows: summarize(measurements), measurements, inVscode }, undefined, 2)}\n`,
+    );
   }
 } catch (error) {
   console.error(messageOf(error));
@@ -48,7 +53,8 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const target = await startTarget(program, folder, workload.cluster);
   const link = await startRelay(target.url, workload.roundTripMs);
   const nc = await connect({ servers: target.url });
-  const contestants = [await ourselves(parallel), commandLine(cli, Number(version.split('.')[1]) >= 15)];
+  const validates = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
+  const contestants = [await ourselves(parallel), commandLine(cli, validates)];
   try {
     const bytes = await timed(topic, `making ${workload.title}`, () => makeStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
@@ -56,7 +62,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
       // Whoever comes second finds warmer caches.
       for (const contestant of run % 2 === 1 ? contestants : contestants.toReversed()) {
         const own = join(folder, `${contestant.name} ${run}`);
-        for (const [operation, cost] of await measure(nc, contestant, link.url, own)) {
+        for (const [operation, cost] of await measure(nc, contestant, link.url, own, target.pids)) {
           const { title } = workload;
           measurements.push({ workload: title, server: version, operation, who: contestant.name, ...cost, bytes });
         }
@@ -76,17 +82,22 @@ async function benchWorkload(workload, version, { runs, parallel }) {
  * @param {import('./contestants.mjs').Contestant} contestant
  * @param {string} url
  * @param {string} folder
- * @returns {Promise<[string, import('./contestants.mjs').Cost][]>}
+ * @param {readonly (number | undefined)[]} servers their processes
  */
-async function measure(nc, contestant, url, folder) {
+async function measure(nc, { name, backup, verify, restore }, url, folder, servers) {
   const before = await countMessages(nc);
   mkdirSync(folder);
-  /** @type {[string, import('./contestants.mjs').Cost][]} */
-  const costs = [['backup', await contestant.backup(url, folder)]];
-  if (contestant.verify !== undefined) costs.push(['verify', await contestant.verify(folder)]);
+  const costOf = async (/** @type {() => Promise<import('./contestants.mjs').Cost>} */ work) => {
+    // What others have written or deleted would else be flushed by whoever flushes next.
+    spawnSync('sync');
+    const worked = processorSeconds(servers);
+    return { ...(await work()), serverProcessor: processorSeconds(servers) - worked };
+  };
+  const costs = new Map([['backup', await costOf(() => backup(url, folder))]]);
+  if (verify !== undefined) costs.set('verify', await costOf(() => verify(folder)));
   await removeStreams(nc);
-  costs.push(['restore', await contestant.restore(url, folder)]);
-  if ((await countMessages(nc)) !== before) throw new Error(`${contestant.name} has not restored every message`);
+  costs.set('restore', await costOf(() => restore(url, folder)));
+  if ((await countMessages(nc)) !== before) throw new Error(`${name} has not restored every message`);
   rmSync(folder, { recursive: true });
   return costs;
 }

@@ -11,7 +11,7 @@ const vscodeId = 'vscode';
  * @property {number} runs of each side
  * @property {string[]} servers versions
  * @property {number} parallel streams at once on our side, as the setting of VS Code has it
- * @property {number} inVscode streams of the account that is measured in VS Code; 0 for none
+ * @property {import('./inVscode.mjs').Load | undefined} inVscode what is measured in VS Code, if anything
  * @property {string | undefined} json file for the measurements
  */
 
@@ -38,7 +38,7 @@ export function benchOptions(args) {
   const inVscode = only === undefined || only.includes(vscodeId);
   return {
     workloads: chosen.filter((id) => id !== vscodeId).map(workloadOf),
-    inVscode: inVscode ? (quick ? 1_000 : 10_000) : 0,
+    inVscode: inVscode ? { streams: quick ? 1_000 : 10_000, big: workloadOf(quick ? 'far' : 'big') } : undefined,
     runs: wholeNumber('--runs', values.runs ?? (quick ? '1' : '5')),
     servers: values.server ?? (quick ? versions.natsServer.slice(-1) : versions.natsServer.slice(1)),
     parallel: wholeNumber('--parallel', values.parallel),

@@ -5,6 +5,8 @@
  * @property {string} operation
  * @property {string} who
  * @property {number} seconds
+ * @property {number} processor seconds that processors worked for who did it
+ * @property {number} serverProcessor the same for the servers
  * @property {number | undefined} memory bytes over idle
  * @property {number} bytes of all streams
  */
@@ -19,8 +21,10 @@ const header = [
   'nats ÷ ours',
   'ours MB/s',
   'ours MB over idle',
+  'cpu s ours+server',
+  'nats+server',
 ];
-const widths = [10, 9, 9, 14, 9, 14, 13, 11, 19];
+const widths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
 
 /**
  * Prints both sides of each operation in one row: the middle, the least and the most of its runs.
@@ -30,10 +34,16 @@ export function printTable(measurements) {
   for (const ofWorkload of groupsOf(measurements, ({ workload }) => workload)) {
     console.log(`\n${ofWorkload[0]?.workload}`);
     printLine(header);
-    for (const group of groupsOf(ofWorkload, ({ server, operation }) => `${operation} ${server}`)) {
-      printLine(rowOf(group));
-    }
+    for (const row of summarize(ofWorkload)) printLine(cellsOf(row));
   }
+}
+
+/**
+ * One row for each operation of a workload on a server. What was not measured is NaN.
+ * @param {readonly Measurement[]} measurements
+ */
+export function summarize(measurements) {
+  return groupsOf(measurements, ({ workload, server, operation }) => `${workload} ${operation} ${server}`).map(rowOf);
 }
 
 /**
@@ -51,25 +61,44 @@ function printLine(cells) {
   console.log(cells.map((cell, index) => cell[index < 2 ? 'padEnd' : 'padStart'](widths[index] ?? 0)).join(''));
 }
 
-/**
- * @param {readonly Measurement[]} group of one operation on one server
- * @returns {string[]}
- */
+/** @param {readonly Measurement[]} group of one operation on one server */
 function rowOf(group) {
-  const [first] = group;
-  const isNats = (/** @type {Measurement} */ { who }) => who === 'nats';
-  const secondsOf = (/** @type {readonly Measurement[]} */ side) => spreadOf(side.map(({ seconds }) => seconds));
-  const ours = secondsOf(group.filter((each) => !isNats(each)));
-  const nats = secondsOf(group.filter(isNats));
-  const memory = spreadOf(group.flatMap((each) => (isNats(each) ? [] : (each.memory ?? []))));
+  const { workload = '', server = '', operation = '', bytes = NaN } = group[0] ?? {};
+  const ours = sideOf(group.filter(({ who }) => who !== 'nats'));
+  const nats = sideOf(group.filter(({ who }) => who === 'nats'));
+  return { workload, server, operation, bytes, ours, nats, ratio: nats.seconds.median / ours.seconds.median };
+}
+
+/** @param {readonly Measurement[]} runs */
+function sideOf(runs) {
+  return {
+    seconds: spreadOf(runs.map(({ seconds }) => seconds)),
+    processor: spreadOf(runs.map(({ processor }) => processor)).median,
+    serverProcessor: spreadOf(runs.map(({ serverProcessor }) => serverProcessor)).median,
+    memory: spreadOf(runs.flatMap(({ memory }) => memory ?? [])).max,
+  };
+}
+
+/** @param {ReturnType<typeof rowOf>} row */
+function cellsOf({ operation, server, bytes, ours, nats, ratio }) {
   return [
-    first?.operation ?? '',
-    first?.server ?? '',
-    ...[ours, nats].flatMap(({ median, min, max }) => [fixed(median), `${fixed(min)}–${fixed(max)}`]),
-    fixed(nats.median / ours.median),
-    fixed((first?.bytes ?? NaN) / 1e6 / ours.median, 0),
-    fixed(memory.max / 1e6, 0),
+    operation,
+    server,
+    ...[ours, nats].flatMap(({ seconds: { median, min, max } }) => [fixed(median), pair(min, '–', max)]),
+    fixed(ratio),
+    fixed(bytes / 1e6 / ours.seconds.median, 0),
+    fixed(ours.memory / 1e6, 0),
+    ...[ours, nats].map(({ processor, serverProcessor }) => pair(processor, '+', serverProcessor)),
   ];
+}
+
+/**
+ * @param {number} one
+ * @param {string} sign
+ * @param {number} other
+ */
+function pair(one, sign, other) {
+  return Number.isFinite(one) ? `${fixed(one)}${sign}${fixed(other)}` : '–';
 }
 
 /** @param {readonly number[]} values */

@@ -10,10 +10,11 @@ const members = 3;
  * @param {string} program
  * @param {string} folder
  * @param {boolean} cluster
- * @returns {Promise<{ url: string, stop: () => Promise<void> }>} the address of the first one
+ * @returns {Promise<{ url: string, pids: (number | undefined)[], stop: () => Promise<void> }>} the address of the first one
  */
 export async function startTarget(program, folder, cluster) {
-  if (!cluster) return await startNatsServer(program, folder);
+  if (!cluster)
+    return await startNatsServer(program, folder).then(({ pid, ...server }) => ({ ...server, pids: [pid] }));
   const ports = await Promise.all(Array.from({ length: members }, freePort));
   const routes = ports.map((port) => `nats-route://127.0.0.1:${port}`).join(', ');
   const servers = await Promise.all(
@@ -25,7 +26,7 @@ export async function startTarget(program, folder, cluster) {
     }),
   );
   const stop = async () => void (await Promise.all(servers.map((server) => server.stop())));
-  return { url: servers[0]?.url ?? '', stop };
+  return { url: servers[0]?.url ?? '', pids: servers.map(({ pid }) => pid), stop };
 }
 
 /** @returns {Promise<number>} */

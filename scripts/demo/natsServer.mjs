@@ -9,7 +9,7 @@ import { endWithThisProcess, killGroup } from '../tools/runProgram.mjs';
  * @param {string} program
  * @param {string} folder for its store and its log
  * @param {string} [more] text added to its configuration
- * @returns {Promise<{ url: string, stop: () => Promise<void> }>}
+ * @returns {Promise<{ url: string, pid: number | undefined, stop: () => Promise<void> }>}
  */
 export async function startNatsServer(program, folder, more = '') {
   const config = join(folder, 'nats-server.conf');
@@ -28,7 +28,7 @@ export async function startNatsServer(program, folder, more = '') {
   const portsFile = join(folder, `nats-server_${child.pid}.ports`);
   for (let attempt = 0; attempt < 200; attempt++) {
     const url = urlIn(portsFile);
-    if (url !== undefined) return { url, stop };
+    if (url !== undefined) return { url, pid: child.pid, stop };
     await new Promise((resolve) => setTimeout(resolve, 50));
     if (child.exitCode !== null) break;
   }

@@ -14,7 +14,7 @@ import { Tally } from './tally.mjs';
 import { runTestProcess } from './testProcess.mjs';
 
 /** Of the tests inside VS Code, on two quiet cores. */
-const hostSeconds = 80;
+const hostSeconds = 250;
 
 const tally = new Tally();
 const lanes = new Lanes();

@@ -1,39 +1,32 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { commands, extensions } from 'vscode';
-import { writeManifest } from '../../src/engine/backupSet/manifest/manifestFile';
-import type { BackupResult, RestoreResult } from '../../src/extension/api';
+import { commands, extensions, TreeItem, window, workspace } from 'vscode';
+import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extension/api';
+import { viewIds } from '../../src/extension/ids';
 import { BackupSets } from '../../src/extension/services/backups/backupSets';
 import { OpenedFolders } from '../../src/extension/services/backups/openedFolders';
+import type { Drift } from '../../src/extension/services/configuration/drift';
 import { Disposables } from '../../src/extension/services/disposables';
 import { RefreshRequests } from '../../src/extension/services/refreshRequests';
 import { Settings } from '../../src/extension/services/settings';
 import { createBackupsTree } from '../../src/extension/views/backups/backupsView';
+import { createRowView } from '../../src/extension/views/rowTree';
+import { eventually } from '../support/eventually';
+import { deleteStream } from '../support/streams/sampleStreams';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { newMemento } from '../support/vscode/extensionState';
 import { writeContext } from '../support/vscode/hostContext';
 import { printMarked } from '../support/vscode/printMarked';
-import { measureThread } from '../support/vscode/threadLoad';
-import { content } from '../unit/backupSet/sampleSet';
+import { Steps, untilIdle } from './steps';
 
 const setsInFolder = 1000;
 
-/** One thing that was measured in VS Code's extension host. */
-export interface InVscode {
-  what: string;
-  seconds: number;
-  /** Milliseconds during which nothing else on VS Code's thread had its turn. */
-  longestBlock: number;
-  /** Bytes of the extension host's process afterwards, with VS Code's own. */
-  memory: number;
-}
-
 /**
- * What `npm run bench` has VS Code run: activation, a large account and a folder of many backups. The account is
- * that of the server at `JETSTREAM_BENCH_URL`, and is restored into the empty one at `JETSTREAM_BENCH_OTHER`; the figures go to the file
- * that `JETSTREAM_BENCH_RESULT` names.
+ * What `npm run bench` has VS Code run. The server at `JETSTREAM_BENCH_URL` has a large account; the one at
+ * `JETSTREAM_BENCH_OTHER` one big stream, in whose place that account is restored. The figures go to the file that
+ * `JETSTREAM_BENCH_RESULT` names.
  */
 export async function run(): Promise<void> {
   const {
@@ -41,61 +34,23 @@ export async function run(): Promise<void> {
     JETSTREAM_BENCH_OTHER: other = '',
     JETSTREAM_BENCH_RESULT: file = '',
   } = process.env;
-  const measured: InVscode[] = [];
-  const measure = async <T>(what: string, body: () => Promise<T>): Promise<T> => {
-    const begin = performance.now();
-    const { result, longestBlock } = await measureThread(body);
-    const seconds = (performance.now() - begin) / 1000;
-    measured.push({ what, seconds, longestBlock, memory: process.memoryUsage.rss() });
-    writeFileSync(file, JSON.stringify(measured));
-    return result;
-  };
+  const steps = new Steps(file);
   const folder = mkdtempSync(join(tmpdir(), 'bench-'));
   const owned = new Disposables();
   try {
+    writeContext('bench', { url });
+    writeContext('other', { url: other });
     const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
     assert.ok(extension?.isActive === false, 'the extension is active although nobody needed it');
-    await measure('activation', async () => void (await extension.activate()));
-
-    // These rows are made by the tests' own modules, whose client library is many files where the bundle has one.
-    await import('../../src/engine/nats/connection/dial.js');
-    writeContext('bench', { url });
-    const { tree } = createContextsTree(owned);
-    const context = (await tree.getChildren()).find((row) => row.context === 'bench');
-    const rows = await measure('first rows of the account', () => tree.getChildren(context));
-    await measure('drawing them', () => Promise.all(rows.map((row) => tree.getTreeItem(row))));
-
-    const many = join(folder, 'many');
-    for (let id = 0; id < setsInFolder; id += 1) {
-      const set = join(many, 'bench', new Date(id * 3_600_000).toISOString().slice(0, 19).replaceAll(':', '-') + 'Z');
-      mkdirSync(set, { recursive: true });
-      await writeManifest(set, { ...content(['ORDERS']), files: [] });
-    }
-    const opened = owned.add(new OpenedFolders(newMemento()));
-    await opened.add(many);
-    const sets = owned.add(new BackupSets(new Settings(), opened, owned.add(new RefreshRequests())));
-    const backups = owned.add(createBackupsTree(sets));
-    await measure(`a folder of ${setsInFolder} backups`, async () => {
-      const found = (await backups.getChildren()).find((row) => row.path === many);
-      assert.equal((await backups.getChildren(found)).length, setsInFolder);
-    });
-
-    const options = { context: 'bench', data: true, directory: join(folder, 'account') };
-    const made = await measure(
-      'backup of the account',
-      async () => await commands.executeCommand<BackupResult>('jetstream.backupAccount', options),
-    );
-    assert.equal(made.streams.length, rows.filter(({ stream }) => stream !== undefined).length);
-    await measure('its comparison with live', async () => {
-      await commands.executeCommand('jetstream.compareWithLive', { context: 'bench', source: made.directory });
-    });
-    writeContext('other', { url: other });
-    const back = { context: 'other', source: made.directory };
-    const result = await measure(
-      'its restore',
-      async () => await commands.executeCommand<RestoreResult>('jetstream.restoreStream', back),
-    );
-    assert.ok(result.streams.every(({ outcome }) => outcome === 'restored'));
+    await extensions.getExtension('vscode.emmet')?.activate();
+    await untilIdle();
+    await steps.measure('before activation', () => Promise.resolve());
+    await steps.measure('activation', () => extension.activate());
+    await bigStream(steps, other, join(folder, 'big'));
+    await manySets(steps, folder);
+    const drift = await listAccount(steps, owned);
+    await copyAccount(steps, drift, join(folder, 'account'));
+    await bareRows(steps, owned);
   } catch (error) {
     printMarked(error);
     throw error;
@@ -103,4 +58,99 @@ export async function run(): Promise<void> {
     owned.dispose();
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+async function bigStream(steps: Steps, url: string, directory: string): Promise<void> {
+  const { directory: source, streams } = await steps.measure('big stream: backup', () => backUp('other', directory));
+  const verify = () => commands.executeCommand<VerifyResult>('jetstream.verifyBackup', { source });
+  assert.ok((await steps.measure('big stream: verify', verify)).whole);
+  const name = streams[0]?.name ?? '';
+  await deleteStream(url, name);
+  await steps.measure('big stream: restore', () => restore(source));
+  await deleteStream(url, name);
+}
+
+async function manySets(steps: Steps, folder: string): Promise<void> {
+  const options = { context: 'bench', streams: ['STREAM_0'], directory: join(folder, 'one') };
+  const { directory: set = '' } = await commands.executeCommand<BackupResult>('jetstream.backupStream', options);
+  const many = join(folder, 'many');
+  for (let id = 0; id < setsInFolder; id += 1) {
+    cpSync(set, join(many, 'bench', `set-${id}`), { recursive: true, preserveTimestamps: true });
+  }
+  const owned = new Disposables();
+  const opened = owned.add(new OpenedFolders(newMemento()));
+  await opened.add(many);
+  const sets = owned.add(new BackupSets(new Settings(), opened, owned.add(new RefreshRequests())));
+  const tree = owned.add(createBackupsTree(sets));
+  await steps.measure(`folder of ${setsInFolder} backups`, async () => {
+    const rows = await tree.getChildren((await tree.getChildren()).find((row) => row.path === many));
+    assert.equal((await Promise.all(rows.map((row) => tree.getTreeItem(row)))).length, setsInFolder);
+  });
+  assert.ok((await sets.list(many)).every(({ condition }) => condition.state !== 'damaged'));
+  owned.dispose();
+}
+
+/** In the real view, which stays open: only with rows of its own can the bench tell when VS Code has them. */
+async function listAccount(steps: Steps, owned: Disposables): Promise<Drift> {
+  const { tree, drift } = createContextsTree(owned);
+  const view = owned.add(createRowView(viewIds.contexts, tree));
+  const context = (await tree.getChildren()).find((row) => row.context === 'bench');
+  assert.ok(context);
+  // The tests' own modules have the client library as many files, where the bundle has one.
+  await import('../../src/engine/nats/connection/dial.js');
+  await view.reveal(context);
+  await untilIdle();
+  await steps.measure('account: first rows', () => view.reveal(context, { expand: true }));
+  context.forget();
+  await steps.measure('account: all rows, anew', async () => {
+    tree.redraw(context);
+    await view.reveal((await tree.getChildren(context)).at(-1) ?? context);
+  });
+  return drift;
+}
+
+async function copyAccount(steps: Steps, drift: Drift, directory: string): Promise<void> {
+  const { directory: source = '' } = await steps.measure('account: backup', () => backUp('bench', directory));
+  const compare = () => commands.executeCommand('jetstream.compareWithLive', { context: 'bench', source });
+  await steps.measure('account: comparison', compare);
+  const files = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups', 'bench', 'config');
+  drift.show(false);
+  cpSync(join(source, 'config'), files, { recursive: true });
+  await untilIdle();
+  await steps.measure('account: drift', () => {
+    drift.show(true);
+    return eventually(() => assert.ok(drift.reportOf('bench')));
+  });
+  await steps.measure('account: restore', () => restore(source));
+}
+
+/** What VS Code itself takes for a long branch. */
+async function bareRows(steps: Steps, owned: Disposables): Promise<void> {
+  const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
+  const treeDataProvider = {
+    getChildren: () => names,
+    getTreeItem: (name: string) => new TreeItem(name),
+    getParent: () => undefined,
+  };
+  await steps.measure('10000 bare labels', () =>
+    owned.add(window.createTreeView(viewIds.recovery, { treeDataProvider })).reveal('STREAM_0'),
+  );
+}
+
+async function backUp(context: string, directory: string): Promise<BackupResult> {
+  const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
+    context,
+    data: true,
+    directory,
+  });
+  assert.ok(made.streams.every(({ outcome }) => outcome === 'backedUp'));
+  return made;
+}
+
+async function restore(source: string | undefined): Promise<void> {
+  const { streams } = await commands.executeCommand<RestoreResult>('jetstream.restoreStream', {
+    context: 'other',
+    source,
+  });
+  assert.ok(streams.every(({ outcome }) => outcome === 'restored'));
 }
