@@ -1,16 +1,20 @@
 /**
  * Entry of dist/worker.js: runs transfers and checks off the extension host's thread, on connections of its own. A
  * worker that backs up has a second thread, of this same file, for the disk, and that one a third to flush what is big.
+ * One that verifies what is big has a second one for the hash.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { toPlainError } from './errors';
 import { BackupReceiver } from './transfer/backupReceiver';
 import { FlushThread, flushRole, serveFlushes } from './transfer/flushThread';
+import { hashRole, serveHash } from './transfer/hashThread';
+import { KeptConnections } from './transfer/keptConnections';
 import { MessageReader } from './transfer/messageReader';
 import { RestoreSender } from './transfer/restoreSender';
 import { runTransfer } from './transfer/runTransfer';
 import { serveSpool } from './transfer/spoolArchive';
 import { SpoolThread, spoolRole } from './transfer/spoolThread';
+import type { TransferTask } from './transfer/transferTasks';
 import type { FromWorker, ToWorker } from './transfer/workerProtocol';
 
 const port = parentPort;
@@ -18,30 +22,40 @@ if (port === null) throw new Error('worker.js runs as a worker thread of the ext
 
 if (workerData === spoolRole) serveSpool(port, new FlushThread(__filename));
 else if (workerData === flushRole) serveFlushes(port);
+else if (workerData === hashRole) serveHash(port);
 else serveTransfers(port);
 
 function serveTransfers(port: MessagePort): void {
   const running = new Map<number, AbortController>();
   const turns = new Map<number, () => void>();
-  const spool = new SpoolThread(__filename);
-  const thread = { backups: new BackupReceiver(spool), restores: new RestoreSender(), messages: new MessageReader() };
+  const [connections, spool] = [new KeptConnections(), new SpoolThread(__filename)];
+  const thread = {
+    workerFile: __filename,
+    backups: new BackupReceiver(connections, spool),
+    restores: new RestoreSender(connections),
+    messages: new MessageReader(),
+  };
   const send = (message: FromWorker) => port.postMessage(message);
+  port.on('message', take);
 
-  port.on('message', (message: ToWorker) => {
-    if (message.type === 'prepare') {
-      if (message.kind === 'backup') spool.start();
-      if (message.kind === 'backup' || message.kind === 'restore') void import('./nats/connection/dial.js');
-      return;
+  function take(message: ToWorker): void {
+    switch (message.type) {
+      case 'prepare':
+        if (message.kind === 'backup') spool.start();
+        if (message.kind === 'backup' || message.kind === 'restore') void import('./nats/connection/dial.js');
+        return;
+      case 'connect':
+        return connections.prepare(message.settings);
+      case 'abort':
+        return running.get(message.id)?.abort();
+      case 'turn':
+        return turns.get(message.id)?.();
+      case 'run':
+        return run(message.id, message.task);
     }
-    if (message.type === 'abort') {
-      running.get(message.id)?.abort();
-      return;
-    }
-    if (message.type === 'turn') {
-      turns.get(message.id)?.();
-      return;
-    }
-    const { id, task } = message;
+  }
+
+  function run(id: number, task: TransferTask): void {
     const abort = new AbortController();
     running.set(id, abort);
     const turn = () =>
@@ -56,5 +70,5 @@ function serveTransfers(port: MessagePort): void {
         running.delete(id);
         turns.delete(id);
       });
-  });
+  }
 }

@@ -8,7 +8,7 @@ import { throwIfAborted, untilAborted } from '../util/abort';
 import { AtMost } from '../util/atMost';
 import { AnnouncedSink } from './announcedSink';
 import { CollectedArchive } from './collectedArchive';
-import { KeptConnections } from './keptConnections';
+import type { KeptConnections } from './keptConnections';
 import type { Spool, SpoolThread } from './spoolThread';
 import type { BackupTask, BackupTaskResult } from './transferTasks';
 
@@ -22,7 +22,6 @@ type Emit = (progress: TransferProgress) => void;
  * of the one behind it, so that a disk that stands still for seconds does not end the backup.
  */
 export class BackupReceiver {
-  private readonly connections = new KeptConnections();
   /** That thread has one archive at a time that comes in pieces. */
   private readonly spools = new AtMost(1);
   /** Of those that came whole a few, so that a cancel finds little to wait for. */
@@ -33,7 +32,10 @@ export class BackupReceiver {
    */
   private readonly grown = new Set<string>();
 
-  constructor(private readonly thread: SpoolThread) {}
+  constructor(
+    private readonly connections: KeptConnections,
+    private readonly thread: SpoolThread,
+  ) {}
 
   /** @throws BackupError; what the folder then holds is to be removed */
   async receive(task: BackupTask, emit: Emit, signal: AbortSignal): Promise<BackupTaskResult> {

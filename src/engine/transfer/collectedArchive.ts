@@ -54,6 +54,6 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
     this.bytes += bytes.length;
     this.isOutgrown = this.bytes > mostBytes;
     if (this.isOutgrown) throw new BackupError('internal', `Stream ${this.stream} has grown.`);
-    this.chunks.push(Uint8Array.from(bytes));
+    this.chunks.push(new Uint8Array(bytes));
   }
 }

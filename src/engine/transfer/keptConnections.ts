@@ -19,14 +19,18 @@ interface Kept {
 export class KeptConnections {
   private readonly kept = new Set<Kept>();
 
+  /** Dials before the first stream. What goes wrong is told when that dials again. */
+  prepare(settings: ConnectionSettings): void {
+    this.keptFor(settings);
+  }
+
   /** @throws BackupError as `connectServer`; what `body` throws */
   async use<T>(
     settings: ConnectionSettings,
     signal: AbortSignal,
     body: (connection: ServerConnection) => Promise<T>,
   ): Promise<T> {
-    const key = JSON.stringify(settings);
-    const one = [...this.kept].find((each) => each.key === key) ?? this.dial(key, settings);
+    const one = this.keptFor(settings);
     one.users += 1;
     try {
       return await body(await untilAborted(one.opening, signal, `Connecting to context "${settings.context}"`));
@@ -37,6 +41,11 @@ export class KeptConnections {
       one.users -= 1;
       if (one.users === 0 && !this.kept.has(one)) await end(one);
     }
+  }
+
+  private keptFor(settings: ConnectionSettings): Kept {
+    const key = JSON.stringify(settings);
+    return [...this.kept].find((each) => each.key === key) ?? this.dial(key, settings);
   }
 
   private dial(key: string, settings: ConnectionSettings): Kept {

@@ -62,7 +62,7 @@ export class MessageReader {
 
 async function indexOf(task: VerifyTask, emit: Emit, signal: AbortSignal): Promise<IndexedArchive> {
   const indexer = new MessageIndexer();
-  const { summary, identity } = await transferVerify(task, emit, signal, indexer);
+  const { summary, identity } = await transferVerify(task, emit, signal, { observer: indexer });
   return { index: indexer.end(summary), identity, isGzip: (await readMagic(task.archivePath)) === 'gzip' };
 }
 

@@ -9,7 +9,7 @@ import type { Phase, TransferProgress } from '../progress';
 import { untilAborted } from '../util/abort';
 import { AtMost } from '../util/atMost';
 import { openForServer } from './archiveStream';
-import { KeptConnections } from './keptConnections';
+import type { KeptConnections } from './keptConnections';
 import { ReadAhead } from './readAhead';
 import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './transferTasks';
 
@@ -21,9 +21,10 @@ type Failure = Omit<RestoreTaskFailure, 'error'>;
  * if all of it is what was verified.
  */
 export class RestoreSender {
-  private readonly connections = new KeptConnections();
   /** Of those that go one after the other, the next is asked for as soon as the one before has its last piece sent. */
   private readonly asking = new AtMost(1);
+
+  constructor(private readonly connections: KeptConnections) {}
 
   /**
    * A failure is a result, with how far it came.

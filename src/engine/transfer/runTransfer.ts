@@ -18,7 +18,7 @@ export async function runTransfer(
   task: TransferTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
-  thread: { backups: BackupReceiver; restores: RestoreSender; messages: MessageReader },
+  thread: { workerFile: string; backups: BackupReceiver; restores: RestoreSender; messages: MessageReader },
   turn: () => Promise<void>,
 ): Promise<TransferResult<TransferTask>> {
   const limiter = new RateLimiter(emit, progressIntervalMs);
@@ -28,7 +28,7 @@ export async function runTransfer(
       case 'backup':
         return await thread.backups.receive(task, progress, signal);
       case 'verify':
-        return await transferVerify(task, progress, signal);
+        return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':
         return await thread.restores.send(task, progress, signal, turn);
       case 'extract':

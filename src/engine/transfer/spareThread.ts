@@ -6,7 +6,7 @@ import type { ToWorker } from './workerProtocol';
 /** A thread that no run has taken by then is ended. */
 const keptMs = 60_000;
 
-/** By the worker's file. None has had a task, so that nothing of one run comes into another. */
+/** By the worker's file. None has had a connection, so that nothing of one run comes into another. */
 const spares = new Map<string, { thread: Worker; end: NodeJS.Timeout }>();
 
 /**
@@ -14,7 +14,7 @@ const spares = new Map<string, { thread: Worker; end: NodeJS.Timeout }>();
  * streams. It keeps no process from ending.
  */
 export function prepareThread(workerFile: string, kind: TransferTask['kind']): void {
-  const { thread, end } = spares.get(workerFile) ?? startSpare(workerFile);
+  const { thread, end } = spares.get(workerFile) ?? keep(workerFile, startThread(workerFile));
   end.refresh();
   thread.postMessage({ type: 'prepare', kind } satisfies ToWorker);
 }
@@ -28,8 +28,14 @@ export function takeSpareThread(workerFile: string): Worker | undefined {
   return spare?.thread;
 }
 
-function startSpare(workerFile: string) {
-  const thread = startThread(workerFile);
+/** Has a thread wait again that has only verified. @returns false where another one waits: then it stays the caller's */
+export function giveBackThread(workerFile: string, thread: Worker): boolean {
+  if (spares.has(workerFile)) return false;
+  keep(workerFile, thread.removeAllListeners('message').removeAllListeners('error').removeAllListeners('exit'));
+  return true;
+}
+
+function keep(workerFile: string, thread: Worker) {
   const drop = () => {
     if (spares.get(workerFile)?.thread === thread) void takeSpareThread(workerFile)?.terminate();
   };

@@ -1,8 +1,8 @@
-import { createHash } from 'node:crypto';
+import { availableParallelism } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
 import type { MessageObserver } from '../archive/bytes/messageObserver';
 import { createArchiveVerifier } from '../archive/open';
-import { fileIdentity } from '../disk/archiveFile';
+import { fileIdentity, type FileIdentity } from '../disk/archiveFile';
 import { misspelling } from '../config/fields/fieldSpelling';
 import { unreadableValue } from '../config/fields/unreadableValue';
 import { withoutNull } from '../config/fields/withoutNull';
@@ -12,8 +12,18 @@ import type { ArchiveSummary, JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/abort';
 import { openArchiveStream } from './archiveStream';
+import { hashBeside, hashHere, type Sha256 } from './hashThread';
 import type { VerifyTask, VerifyTaskResult } from './transferTasks';
 import { progressIntervalMs } from './workerProtocol';
+
+/** To hash so many bytes takes clearly longer than to start a thread for it. */
+const worthThreadBytes = 256 * 1024 * 1024;
+
+interface VerifyOptions {
+  observer?: MessageObserver;
+  /** With it a big archive is hashed by another thread. */
+  workerFile?: string;
+}
 
 /**
  * Reads an archive from disk to its last record, in the calling thread. The hash is that of the bytes that a server is
@@ -25,17 +35,35 @@ export async function transferVerify(
   task: VerifyTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
-  observer?: MessageObserver,
+  { observer, workerFile }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
+  const identity = await fileIdentity(task.archivePath);
+  const isBeside = workerFile !== undefined && identity.size >= worthThreadBytes && availableParallelism() > 1;
+  const hash = isBeside ? await hashBeside(workerFile) : hashHere();
+  try {
+    const summary = await readToEnd(task, { identity, hash, observer }, emit, signal);
+    const sha256 = await hash.digest();
+    checkHash(task, sha256);
+    checkConfigurations(summary);
+    return { summary: nullsLeftOut(summary), sha256, identity };
+  } finally {
+    hash.dispose();
+  }
+}
+
+async function readToEnd(
+  task: VerifyTask,
+  { identity, hash, observer }: { identity: FileIdentity; hash: Sha256; observer: MessageObserver | undefined },
+  emit: (progress: TransferProgress) => void,
+  signal: AbortSignal,
+): Promise<ArchiveSummary> {
   const verifier = createArchiveVerifier({
     ...(task.anyStream === true ? {} : { stream: task.stream }),
     ...(task.sent === undefined ? {} : { sent: task.sent }),
     observer,
   });
-  const hash = createHash('sha256');
   let chunks = 0;
   const turn = new Turn();
-  const identity = await fileIdentity(task.archivePath);
   const archive = await openArchiveStream(task.archivePath, identity, signal, true);
   const report = () => {
     const { archiveBytes } = verifier;
@@ -54,11 +82,7 @@ export async function transferVerify(
     chunks += 1;
     report();
   }
-  const summary = verifier.end();
-  const sha256 = hash.digest('hex');
-  checkHash(task, sha256);
-  checkConfigurations(summary);
-  return { summary: nullsLeftOut(summary), sha256, identity };
+  return verifier.end();
 }
 
 /** Tells when others should have their turn: an abort, and whoever waits for progress. */

@@ -1,9 +1,11 @@
 import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../errors';
+import type { ConnectionSettings } from '../model';
 import type { TransferProgress } from '../progress';
 import { onAbort } from '../util/abort';
+import { Turns } from '../util/turns';
 import { settledWithin } from '../util/withTimeout';
-import { takeSpareThread } from './spareThread';
+import { giveBackThread, takeSpareThread } from './spareThread';
 import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorker, ToWorker } from './workerProtocol';
@@ -34,6 +36,8 @@ interface Pending {
  */
 export class WorkerPool {
   private readonly all = new Set<TransferWorker>();
+  /** Node hands on up to a thousand messages of a thread in one go, each with all that follows from it. */
+  private readonly turns = new Turns();
 
   /** @param workerFile the bundled worker, or the compiled `worker.js` beside the engine */
   constructor(private readonly workerFile: string) {}
@@ -53,12 +57,18 @@ export class WorkerPool {
       return await worker.run(task, progress, signal, turn);
     } finally {
       if (!worker.alive) this.all.delete(worker);
+      await this.turns.next();
     }
   }
 
   /** Starts a thread before it is needed. */
   prepare(kind: TransferTask['kind']): void {
     if (this.all.size === 0) this.spawn().post({ type: 'prepare', kind });
+  }
+
+  /** Has the thread that {@link prepare} started dial its connection while the run still asks what it needs to know. */
+  connect(settings: ConnectionSettings): void {
+    for (const worker of this.all) worker.post({ type: 'connect', settings });
   }
 
   /** Ends all threads; one that hangs is not waited for, and does nothing more when it wakes. */
@@ -100,9 +110,13 @@ class TransferWorker {
   private readonly worker: Worker;
   private readonly pending = new Map<number, Pending>();
   private id = 0;
+  /** It was started ahead, and has done nothing but verify: the restore that follows a plan finds it waiting. */
+  private isSpare: boolean;
 
-  constructor(file: string) {
-    this.worker = takeSpareThread(file) ?? startThread(file);
+  constructor(private readonly file: string) {
+    const spare = takeSpareThread(file);
+    this.isSpare = spare !== undefined;
+    this.worker = spare ?? startThread(file);
     this.worker.on('message', (message: FromWorker) => this.take(message));
     this.worker.on('error', (cause) =>
       this.end(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
@@ -156,12 +170,15 @@ class TransferWorker {
   }
 
   async dispose(): Promise<void> {
+    const isKept = this.alive && this.isSpare && this.tasks === 0 && giveBackThread(this.file, this.worker);
     this.alive = false;
+    if (isKept) return;
     await settledWithin(this.worker.terminate(), endGraceMs);
     this.end(() => new BackupError('internal', 'The worker was ended in the middle of its task.'));
   }
 
   post(message: ToWorker): void {
+    this.isSpare &&= message.type === 'prepare' || (message.type === 'run' && message.task.kind === 'verify');
     this.worker.postMessage(message);
   }
 

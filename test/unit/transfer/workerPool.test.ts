@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import type { Worker } from 'node:worker_threads';
-import { prepareThread } from '../../../src/engine/transfer/spareThread';
+import { prepareThread, takeSpareThread } from '../../../src/engine/transfer/spareThread';
 import type { VerifyTask } from '../../../src/engine/transfer/transferTasks';
 import { WorkerPool } from '../../../src/engine/transfer/workerPool';
 import type { TransferProgress } from '../../../src/engine/progress';
-import { workerFile } from '../../support/engine/engineRun';
+import { plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { natsArchive, s2, stateEntry } from '../archive/makeArchive';
 
@@ -28,6 +28,7 @@ describe('WorkerPool', () => {
   afterEach(async () => {
     process.off('worker', take);
     await pool.dispose();
+    await takeSpareThread(workerFile)?.terminate();
   });
 
   const task = (file: string): VerifyTask => ({ kind: 'verify', archivePath: temp(file), stream: 'S' });
@@ -119,6 +120,23 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 1);
     await Promise.all([pool.run(small('a', 1), never), pool.run(small('b', 1), never)]);
     assert.equal(workers.length, 2);
+  });
+
+  it('leaves that thread to the next run where it has only verified', async () => {
+    prepareThread(workerFile, 'restore');
+    await pool.run(small('a', 1), never);
+    await pool.dispose();
+    pool = new WorkerPool(workerFile);
+    assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
+    assert.equal(workers.length, 1);
+  });
+
+  it('leaves no thread to the next run that was given credentials', async () => {
+    prepareThread(workerFile, 'restore');
+    await pool.run(small('a', 1), never);
+    pool.connect(plainSettings('nats://127.0.0.1:1'));
+    await pool.dispose();
+    assert.equal(takeSpareThread(workerFile), undefined);
   });
 
   it('does without a thread that was started ahead and has died', async () => {

@@ -61,6 +61,7 @@ async function backUpWith(
   const startedAt = new Date();
   const server = await ServerWatch.connect(request, signal);
   try {
+    pool?.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
     const selected = await selectStreams(api, request.streams);
     const { streams, unsure } = selected;

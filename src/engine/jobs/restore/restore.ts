@@ -78,6 +78,7 @@ async function restoreAll(
     emit(event);
   };
   try {
+    pool.connect(request.settings);
     const api = await JetStreamApi.open(server.connection);
     const turns = new ServerTurns(api, emit, signal);
     const restorer = new StreamRestorer(api, request, pool, meter, heard, signal);

@@ -6,7 +6,6 @@ import type { ArchiveSummary } from '../../model';
 import type { RunEvent } from '../../progress';
 import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results';
 import { formatBytes } from '../../util/formatBytes';
-import { inParallel } from '../../util/inParallel';
 import {
   checkAgainstDeclared,
   checkAgainstFileName,
@@ -18,6 +17,7 @@ import { tellNotRestorable } from '../run/notRestorable';
 import { problemAt } from '../run/problemAt';
 import { RunMeter } from '../run/runMeter';
 import { WorkerPool } from '../../transfer/workerPool';
+import { inVerifyLanes } from './verifyLanes';
 import type { VerifyRequest } from './verifyRequest';
 import { figuresOf, noFigures, verifyTaskOf } from './archiveFigures';
 import { countOf } from '../../util/countOf';
@@ -35,7 +35,7 @@ export async function verifyArchives(
   const sizes = source.streams.map((stream) => [stream.name, stream.archiveBytes] as const);
   const verifier = new ArchivesVerifier(source, pool, new RunMeter('verify', sizes), emit, signal);
   try {
-    return await inParallel(source.streams, parallel, (stream) => verifier.verify(stream));
+    return await inVerifyLanes(source.streams, parallel, (stream, isSmall) => verifier.verify(stream, isSmall));
   } finally {
     await pool.dispose();
   }
@@ -50,11 +50,11 @@ class ArchivesVerifier {
     private readonly signal: AbortSignal,
   ) {}
 
-  async verify(stream: SourceStream): Promise<VerifiedArchive> {
+  async verify(stream: SourceStream, isSmall: boolean): Promise<VerifiedArchive> {
     const at = stream.archivePath ?? stream.folder;
     const base = { stream: stream.name, path: at };
     try {
-      const summary = await this.read(stream);
+      const summary = await this.read(stream, isSmall);
       const { messages, bytes, firstSeq, lastSeq } = figuresOf(summary);
       const problems = this.compare(stream, summary);
       const consumers = summary.consumers.length;
@@ -70,10 +70,10 @@ class ArchivesVerifier {
     }
   }
 
-  private async read(stream: SourceStream): Promise<ArchiveSummary> {
+  private async read(stream: SourceStream, isSmall: boolean): Promise<ArchiveSummary> {
     const report = (progress: Parameters<RunMeter['report']>[0]) =>
       this.emit({ kind: 'progress', progress: this.meter.report(progress) });
-    return (await this.pool.run(verifyTaskOf(stream), report, this.signal)).summary;
+    return (await this.pool.run({ ...verifyTaskOf(stream), isSmall }, report, this.signal)).summary;
   }
 
   /** The archive is whole; now it must be the one that manifest and `backup.json` are about. */

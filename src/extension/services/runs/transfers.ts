@@ -50,7 +50,7 @@ export class Transfers {
   ) {}
 
   /** To be called before the question that such a run follows: its thread starts while the person answers. */
-  prepare(kind: 'backup' | 'verify' | 'restore'): void {
+  prepare(kind: 'backup' | 'restore'): void {
     prepareThread(this.installation.workerFile, kind);
   }
 

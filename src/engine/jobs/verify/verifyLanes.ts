@@ -1,0 +1,29 @@
+import type { SourceStream } from '../../backupSet/read/source';
+import { verifiedAtOnce } from '../../transfer/workerPool';
+import { inParallel } from '../../util/inParallel';
+
+/** Of smaller archives, in bytes, many are verified at once. */
+const smallBytes = 256 * 1024;
+/** So many of them take as long as another thread needs to start and to get its code compiled. */
+const worthThread = 500;
+
+/**
+ * Calls `verify` for every stream: for the small ones many at once, then for the others.
+ *
+ * @param parallel threads at most
+ * @returns the answers in the order of the streams
+ */
+export async function inVerifyLanes<T extends object>(
+  streams: readonly SourceStream[],
+  parallel: number,
+  verify: (stream: SourceStream, isSmall: boolean) => Promise<T>,
+): Promise<T[]> {
+  const answers = new Map<SourceStream, T>();
+  const isSmall = ({ archiveBytes }: SourceStream) => archiveBytes <= smallBytes;
+  const verifyOne = async (stream: SourceStream) => void answers.set(stream, await verify(stream, isSmall(stream)));
+  const [small, big] = [streams.filter(isSmall), streams.filter((stream) => !isSmall(stream))];
+  const threads = Math.min(parallel, Math.ceil(small.length / worthThread));
+  await inParallel(small, threads * verifiedAtOnce, verifyOne);
+  await inParallel(big, parallel, verifyOne);
+  return streams.flatMap((stream) => answers.get(stream) ?? []);
+}

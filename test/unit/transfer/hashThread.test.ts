@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { createHash, randomBytes, randomFillSync } from 'node:crypto';
+import { once } from 'node:events';
+import type { Worker } from 'node:worker_threads';
+import { hashBeside } from '../../../src/engine/transfer/hashThread';
+import { workerFile } from '../../support/engine/engineRun';
+
+describe('SHA-256 on a thread of its own', () => {
+  it('is that of the bytes as they were given, also of more than its ring holds', async () => {
+    const [hash, expected] = [await hashBeside(workerFile), createHash('sha256')];
+    const bytes = randomBytes(1_000_003);
+    for (let piece = 0; piece < 20; piece++) {
+      expected.update(randomFillSync(bytes));
+      hash.update(bytes);
+    }
+    assert.equal(await hash.digest().finally(() => hash.dispose()), expected.digest('hex'));
+  });
+
+  it('fails where the thread cannot start', async () => {
+    await assert.rejects(hashBeside(`${workerFile}.gone`), { code: 'internal', message: /thread that hashes/ });
+  });
+
+  it('fails where the thread ends without a word', async () => {
+    const started = once(process, 'worker') as Promise<[Worker]>;
+    const hash = await hashBeside(workerFile);
+    await (await started)[0].terminate();
+    await assert.rejects(hash.digest(), { code: 'internal', message: /thread that hashes/ });
+  });
+});
