@@ -128,7 +128,7 @@ export {
 export type { ComparedPair, LiveConfigurationOf } from './jobs/configuration/compare/comparison';
 export { serverOfDefaults } from './jobs/configuration/compare/serverOfDefaults';
 export { connectServer } from './nats/connection/connect';
-export { compareNames, JetStreamApi } from './nats/api/jetstreamApi';
+export { compareNames, JetStreamApi, type FirstStreams } from './nats/api/jetstreamApi';
 export {
   mayBeLeftByRestore,
   troubleOfGroup,

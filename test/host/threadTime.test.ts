@@ -14,12 +14,14 @@ import { OpenedFolders } from '../../src/extension/services/backups/openedFolder
 import { RefreshRequests } from '../../src/extension/services/refreshRequests';
 import { Settings } from '../../src/extension/services/settings';
 import { createBackupsTree } from '../../src/extension/views/backups/backupsView';
+import type { Row } from '../../src/extension/views/row';
 import type { RowTree } from '../../src/extension/views/rowTree';
 import { makeBigStream } from '../support/streams/bigStream';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { newMemento } from '../support/vscode/extensionState';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { eventually } from '../support/eventually';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
 import { neverLong } from '../support/vscode/threadLoad';
 import { natsServerVersions } from '../support/servers/tools';
@@ -86,16 +88,24 @@ describe("VS Code's thread", () => {
     await deleteStreams(server.url, names);
   });
 
-  it(`is free while ${liveStreams} streams of a server are listed and drawn`, async () => {
+  it(`is free while ${liveStreams} streams of a server are listed and drawn, the first of them at once`, async () => {
     const names = tenThousand.slice(0, liveStreams);
     await makeStreams(server.url, names);
     writeContext('many', { url: server.url });
-    const { tree } = createContextsTree(owned);
-    const rows = await neverLong('listing', async () => {
-      const contexts = await tree.getChildren();
-      return await tree.getChildren(contexts.find((each) => each.context === 'many'));
+    const { tree, rows } = await neverLong('listing', async () => {
+      const { tree } = createContextsTree(owned);
+      const context = (await tree.getChildren()).find((each) => each.context === 'many');
+      const [note, first, ...others] = await tree.getChildren(context);
+      assert.equal(note?.item().label, 'Listing 2,500 streams…');
+      assert.deepEqual([first?.stream, others.length], ['STREAM_0', 255]);
+      let rows: Row[] = [];
+      tree.onDidChangeTreeData((row) => row === context && tree.getChildren(row).then((drawn) => (rows = drawn)));
+      await eventually(() => assert.equal(rows.length, 1 + names.length));
+      assert.equal(rows[1], first);
+      context?.forget();
+      assert.equal((await tree.getChildren(context)).length, rows.length, 'a refresh has taken rows away meanwhile');
+      return { tree, rows };
     });
-    assert.ok(rows.length >= names.length, `${rows.length} rows`);
     const manyMore = Array.from({ length: 20 }, () => rows).flat();
     await neverLong('drawing', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
   });

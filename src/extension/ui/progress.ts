@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { commands, ProgressLocation, StatusBarAlignment, window } from 'vscode';
-import type { RunProgress } from '../../engine';
+import { RateLimiter, type RunProgress } from '../../engine';
 import { commandId, contextKeys, type CommandTarget } from '../ids';
 import { t } from './l10n';
 import type { Log } from './log';
@@ -16,6 +16,9 @@ const briefMs = 1500;
 /** Milliseconds between two progress lines of the log, and between two that say that nothing has come. */
 const logIntervalMs = 2000;
 const quietLogIntervalMs = 30_000;
+
+/** A run of thousands of streams has news more often than anybody can read them. */
+const drawIntervalMs = 100;
 
 /** Shows how far a run is, from its begin to the end of `body`. */
 export async function withRunProgress<T>(
@@ -33,9 +36,10 @@ export async function withRunProgress<T>(
 /** @param quiet seconds since `run` was news */
 type Draw = (run: RunProgress, quiet: number) => void;
 
-/** Calls `draw` with every report, and each second with the last one while there is no other. */
+/** Calls `draw` with the newest report, and each second with the last one while there is no other. */
 async function redrawn<T>(draw: Draw, body: (report: (progress: RunProgress) => void) => Promise<T>): Promise<T> {
   let last: { run: RunProgress; at: number } | undefined;
+  const news = new RateLimiter((run: RunProgress) => draw(run, 0), drawIntervalMs);
   const timer = setInterval(() => {
     const quiet = last === undefined ? 0 : (performance.now() - last.at) / 1000;
     if (last !== undefined && quiet >= quietAfter) draw(last.run, quiet);
@@ -43,10 +47,11 @@ async function redrawn<T>(draw: Draw, body: (report: (progress: RunProgress) => 
   try {
     return await body((run) => {
       last = { run, at: performance.now() };
-      draw(run, 0);
+      news.push(run);
     });
   } finally {
     clearInterval(timer);
+    news.flush();
   }
 }
 

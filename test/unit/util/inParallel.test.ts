@@ -15,6 +15,13 @@ describe('inParallel', () => {
     assert.equal(most, 2);
   });
 
+  it('lets other work have its turn where none of the items waits for anything', async () => {
+    let hadTurn = false;
+    setImmediate(() => (hadTurn = true));
+    const seen = await inParallel([1, 2, 3, 4], 2, () => Promise.resolve(hadTurn));
+    assert.deepEqual(seen, [false, false, true, true]);
+  });
+
   it('begins nothing after a failure, and throws it when all that was begun has ended', async () => {
     const begun: number[] = [];
     let ended = 0;

@@ -4,6 +4,7 @@ import { limits, withinLimit } from '../bytes/limits';
 import { readExtendedHeader, type ExtendedHeader } from './extendedHeader';
 
 const blockSize = 512;
+const zeros = Buffer.alloc(blockSize);
 
 /** Where the content of one file goes. */
 export interface FileSink {
@@ -102,7 +103,7 @@ export class TarReader {
   }
 
   private readHeader(): void {
-    if (this.block.every((byte) => byte === 0)) {
+    if (this.block.equals(zeros)) {
       if (this.extended !== undefined)
         throw damaged(`the tar ends between the two headers of a file after ${this.path}`);
       this.zeroBlocks++;

@@ -104,12 +104,15 @@ function escapedOrHashed(names: Map<string, string>, name: string): string {
 function assign(names: Iterable<string>, escape: (name: string) => string): Map<string, string> {
   const escaped = [...new Set(names)].sort().map((name) => ({ name, part: escape(name) }));
   const hashed = repeated(escaped.map(({ part }) => part));
+  if (hashed.size === 0 && escaped.every(({ part }) => Buffer.byteLength(part) <= maxPartBytes)) {
+    return new Map(escaped.map(({ name, part }) => [name, part]));
+  }
   const short = escaped.map(({ name, part }) => {
     const fits = Buffer.byteLength(part) <= maxPartBytes && !hashed.has(folded(part));
     return { name, escaped: part, part: fits ? part : withHash(name, part, 8) };
   });
   // A short hash that two of them share: the whole hash tells them apart.
-  const again = short.some(({ escaped, part }) => part !== escaped) ? repeated(short.map(({ part }) => part)) : hashed;
+  const again = repeated(short.map(({ part }) => part));
   return new Map(
     short.map(({ name, escaped, part }) => [name, again.has(folded(part)) ? withHash(name, escaped, 64) : part]),
   );

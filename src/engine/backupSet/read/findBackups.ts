@@ -38,6 +38,8 @@ export interface FindOptions {
 }
 
 const foldersAtOnce = 16;
+/** Each may be of 10,000 streams, and then has its few milliseconds in every turn of the thread. */
+const manifestsAtOnce = 4;
 
 /** Folders that are large and hold no backups. */
 export const passedOver: ReadonlySet<string> = new Set(['.git', 'node_modules']);
@@ -52,16 +54,21 @@ export async function* findBackups(root: string, options: FindOptions = {}): Asy
   const path = resolve(root);
   beforeListing(path, options);
   const look = await lookIfThere(path);
-  if (look !== undefined) yield* search(look, options.depth ?? 3, options);
+  if (look !== undefined) yield* search(look, await setIn(look, options), options.depth ?? 3, options);
 }
 
-async function* search(look: Look, depth: number, options: FindOptions): AsyncGenerator<FoundBackup, void> {
+/** @param set what its manifest makes of the folder */
+async function* search(
+  look: Look,
+  set: FoundBackup | undefined,
+  depth: number,
+  options: FindOptions,
+): AsyncGenerator<FoundBackup, void> {
   if ('problem' in look) {
     yield { kind: 'damaged', ...look };
     return;
   }
   const { path } = look;
-  const set = look.hasManifest ? await readSummary(path, options.summaries) : undefined;
   if (set !== undefined) yield set;
   else if (archivesInFlatFolder(look) > 0) yield flatFolder(look);
   else if (isStreamFolder(look)) yield { kind: 'streamFolder', path };
@@ -94,7 +101,8 @@ async function* searchBelow(look: FolderLook, depth: number, options: FindOption
     yield { kind: 'accountFolder', path: look.path, streamFolders: streamFolders.length };
     return;
   }
-  for (const child of below) yield* search(child, depth - 1, options);
+  const sets = await inParallel(below, manifestsAtOnce, (child) => setIn(child, options));
+  for (const [index, child] of below.entries()) yield* search(child, sets[index], depth - 1, options);
 }
 
 /**
@@ -120,8 +128,14 @@ function beforeListing(path: string, { visit, signal }: FindOptions): void {
   visit?.(path);
 }
 
-/** Undefined if the manifest is another program's. */
-async function readSummary(path: string, summaries = new KnownSummaries()): Promise<FoundBackup | undefined> {
+/** Undefined without a manifest, or with another program's. */
+async function setIn(
+  look: Look,
+  { summaries = new KnownSummaries(), signal }: FindOptions,
+): Promise<FoundBackup | undefined> {
+  if ('problem' in look || !look.hasManifest) return undefined;
+  throwIfAborted(signal, 'The search for backups');
+  const { path } = look;
   try {
     return { kind: 'set', path, summary: await summaries.of(path) };
   } catch (error) {

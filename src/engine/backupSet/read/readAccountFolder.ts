@@ -1,6 +1,7 @@
 import { basename, join } from 'node:path';
 import { BackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
+import { inTurns } from '../../util/turns';
 import { nameOfLoneArchive } from '../layout/layout';
 import { isEmptyFolder, isStreamFolder, lookBelow, lookInto } from '../layout/lookInto';
 import { readStreamFolder } from './readStreamFolder';
@@ -21,7 +22,8 @@ export async function readAccountFolder(
   backup = path,
 ): Promise<SourceStream[]> {
   const { folders, linkedFolders } = await lookInto(path);
-  const names = [...folders, ...linkedFolders].sort().filter((name) => wanted(join(path, name)));
+  const all = [...folders, ...linkedFolders].sort();
+  const names = (await inTurns(all, (name) => (wanted(join(path, name)) ? [name] : []))).flat();
   const ofStreams = (await lookBelow(path, names)).filter(
     (look) => 'problem' in look || isStreamFolder(look) || isEmptyFolder(look),
   );

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
+import { inTurns } from '../../util/turns';
 import type { ConfigurationArchive, ConfigurationProblem } from '../configuration/configurationSource';
 import type { FoundConfiguration, Gathered } from '../configuration/gathered';
 import { backupJsonName, configFolder, dataFolder, isConfigurationName, manifestName } from '../layout/layout';
@@ -36,15 +37,16 @@ export async function setConfigurations(path: string, only?: string): Promise<Se
   const streams = known === undefined ? await foundStreams(path, only) : await listedStreams(path, known, named);
   const data = fromData(streams.filter(({ name }) => !named.has(name)));
   const file = join(path, manifestName);
+  const listed = await listedFiles(path, known);
   return {
     found: [
-      ...(known === undefined ? found : withChangesTold(path, known, found, read)),
+      ...(known === undefined ? found : await withChangesTold(listed, found, read)),
       ...data.found,
       ...fromManifest(file, known),
     ],
     problems: [
       ...(manifest instanceof BackupError ? [problemOf(file, manifest)] : []),
-      ...lostFiles(path, known, read),
+      ...(await lostFiles(listed, read)),
       ...problems,
       ...data.problems,
     ],
@@ -97,16 +99,23 @@ async function foundStreams(path: string, only: string | undefined): Promise<Sou
   return only === undefined ? streams : streams.filter(({ folder }) => folder === join(path, dataFolder, only));
 }
 
+/** The SHA-256 that the manifest has of each file in `config`, by its whole path. */
+async function listedFiles(path: string, manifest: Manifest | undefined): Promise<Map<string, string>> {
+  const listed = new Map<string, string>();
+  await inTurns(manifest?.files ?? [], (file) => {
+    if (file.path.startsWith(`${configFolder}/`)) listed.set(join(path, file.path), file.sha256);
+  });
+  return listed;
+}
+
 /** A person may have edited a file of a set. It is used as it is, and said so. */
-function withChangesTold(
-  path: string,
-  { files }: Manifest,
+async function withChangesTold(
+  listed: ReadonlyMap<string, string>,
   found: FoundConfiguration[],
   read: readonly ReadConfiguration[],
-): FoundConfiguration[] {
-  const listed = new Map(files.map((file) => [join(path, file.path), file.sha256]));
+): Promise<FoundConfiguration[]> {
   const now = new Map(read.map((each) => [each.file, 'sha256' in each ? each.sha256 : '']));
-  return found.map((each) => {
+  return await inTurns(found, (each) => {
     const { file, warnings = [] } = each;
     const saved = listed.get(file);
     if (saved === now.get(file)) return each;
@@ -115,17 +124,13 @@ function withChangesTold(
   });
 }
 
-function lostFiles(
-  path: string,
-  manifest: Manifest | undefined,
+async function lostFiles(
+  listed: ReadonlyMap<string, string>,
   read: readonly ReadConfiguration[],
-): ConfigurationProblem[] {
+): Promise<ConfigurationProblem[]> {
   const there = new Set(read.map(({ file }) => file));
-  const lost = (manifest?.files ?? [])
-    .filter((file) => file.path.startsWith(`${configFolder}/`))
-    .map((file) => join(path, file.path))
-    .filter((file) => !there.has(file));
-  return lost.map((file) => {
+  const lost = [...listed.keys()].filter((file) => !there.has(file));
+  return await inTurns(lost, (file) => {
     const text = `${file} is not there, although the manifest of its set lists it. It was deleted or moved since.`;
     return { file, error: new BackupError('fileAccess', text) };
   });

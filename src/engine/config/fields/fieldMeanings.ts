@@ -1,4 +1,5 @@
 import { formatDuration } from '../../util/formatDuration';
+import { groupDigits } from '../../util/groupDigits';
 import type { declaredFields } from './declaredFields';
 import type { FieldMeaning, FieldUnit } from './fieldTypes';
 
@@ -17,8 +18,7 @@ const duration = (ofZero: string): FieldMeaning => ({ special: { '0': ofZero } }
 
 /** A field for which the server has a value of its own, and where it takes that. */
 function usually(value: number, where: string, unit: FieldUnit = 'nanoseconds'): FieldMeaning {
-  // As toLocaleString would, whose first call takes 20 ms of the extension's activation.
-  const words = unit === 'nanoseconds' ? formatDuration(value) : String(value).replace(/\B(?=(\d{3})+$)/g, ',');
+  const words = unit === 'nanoseconds' ? formatDuration(value) : groupDigits(value);
   return { unit, usual: value, special: { '0': `the server's default: ${words}${where}` } };
 }
 

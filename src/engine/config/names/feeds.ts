@@ -40,6 +40,7 @@ export function inOrder<T>(
   nameOf: (stream: T) => string,
   before: (stream: T) => readonly string[],
 ): T[] {
+  if (streams.every((stream) => before(stream).length === 0)) return [...streams];
   const byName = new Map(streams.map((stream) => [nameOf(stream), stream]));
   const ordered = new Set<T>();
   const visiting = new Set<T>();

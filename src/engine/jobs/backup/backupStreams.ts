@@ -5,7 +5,6 @@ import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { Turns } from '../../util/turns';
 import type { StreamBackup } from './backupManifest';
 import { unanswered } from '../run/unanswered';
 
@@ -51,9 +50,7 @@ export async function writeConfigurations(
 ): Promise<StreamBackup[]> {
   // What a cluster says of their number may be old.
   const hasNone = ({ state }: StreamInfo) => !api.clustered && state.consumerCount === 0;
-  const thread = new Turns();
   return await inParallel(streams, streamsAtOnce, async (info) => {
-    await thread.next();
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);

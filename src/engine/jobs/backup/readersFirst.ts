@@ -1,5 +1,6 @@
 import { originsOf } from '../../config/names/feeds';
 import type { StreamConfig } from '../../model';
+import { inTurns } from '../../util/turns';
 import { eachInOrder } from '../run/eachInOrder';
 
 /**
@@ -13,16 +14,16 @@ export async function readersFirst<T>(
   configOf: (stream: T) => StreamConfig,
   body: (stream: T) => Promise<void>,
 ): Promise<void> {
-  const before = streamsBefore(streams.map(configOf));
+  const before = await streamsBefore(streams.map(configOf));
   const nameOf = (stream: T) => configOf(stream).name;
   await eachInOrder(streams, nameOf, (stream) => before.get(nameOf(stream)) ?? [], body);
 }
 
 /** For each stream those that have to be done before it. */
-function streamsBefore(configs: readonly StreamConfig[]): Map<string, string[]> {
-  const byName = new Map(configs.map((config) => [config.name, config]));
-  const before = new Map(configs.map(({ name }): [string, string[]] => [name, []]));
-  for (const reader of configs) {
+async function streamsBefore(configs: readonly StreamConfig[]): Promise<Map<string, string[]>> {
+  const byName = new Map(await inTurns(configs, (config) => [config.name, config] as const));
+  const before = new Map(await inTurns(configs, ({ name }): [string, string[]] => [name, []]));
+  await inTurns(configs, (reader) => {
     for (const name of originsOf(reader)) {
       const origin = byName.get(name);
       if (origin === undefined) continue;
@@ -30,6 +31,6 @@ function streamsBefore(configs: readonly StreamConfig[]): Map<string, string[]> 
       if (keepsAll) before.get(name)?.push(reader.name);
       else before.get(reader.name)?.push(name);
     }
-  }
+  });
   return before;
 }

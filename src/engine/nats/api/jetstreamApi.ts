@@ -21,11 +21,18 @@ import { serverRules, type ServerRules } from './serverRules';
 /** Small requests that a job has under way at once. */
 export const requestsAtOnce = 8;
 
+/** The beginning of a long listing. */
+export interface FirstStreams {
+  /** Those that a server answered for. */
+  streams: StreamInfo[];
+  /** How many the account has. */
+  total: number;
+}
+
 /** The handful of JetStream requests that jobs and views make of a server. Each fails as {@link apiRequest} does. */
 export class JetStreamApi {
   /** What the connected server said of itself when this was made; known also after the connection has ended. */
   readonly server: ServerFacts;
-  private known: ServerRules | undefined;
 
   private constructor(
     readonly connection: ServerConnection,
@@ -41,8 +48,7 @@ export class JetStreamApi {
 
   /** Of the server that answers, which may be another one than the connected one. */
   get rules(): ServerRules {
-    if (this.known?.version !== this.answering.version) this.known = serverRules(this.answering.version);
-    return this.known;
+    return serverRules(this.answering.version);
   }
 
   /** Whether the server that answers is part of a cluster. */
@@ -69,10 +75,14 @@ export class JetStreamApi {
     return toAccountInfo(await apiRequest(this.connection, ['INFO'], 'Reading the JetStream account'));
   }
 
-  /** All streams of the account, sorted by name, also where streams come and go meanwhile. */
-  async listStreams(): Promise<StreamListing> {
+  /**
+   * All streams of the account, sorted by name, also where streams come and go meanwhile.
+   *
+   * @param onFirst is told of the first page before others are asked for, if there are any
+   */
+  async listStreams(onFirst?: (first: FirstStreams) => void): Promise<StreamListing> {
     const listing = { tokens: ['STREAM', 'LIST'], list: 'streams', what: 'Listing the streams' } as const;
-    const pages = await readPages(this.connection, listing);
+    const pages = await readPages(this.connection, listing, (page) => onFirst?.(firstStreams(page)));
     const listed = await entriesOf(pages, 'streams', toStreamInfo);
     const nameOf = (stream: StreamInfo) => stream.config.name;
     const find = (name: string) => this.findStream(name);
@@ -256,6 +266,12 @@ export class JetStreamApi {
       ...unsure,
     };
   }
+}
+
+function firstStreams(page: JsonObject): FirstStreams {
+  const missing = new Set(listOf(page['missing']).map(textOf));
+  const listed = listOf(page['streams']).map((each) => toStreamInfo(objectOf(each)));
+  return { streams: listed.filter(({ config }) => !missing.has(config.name)), total: numberOf(page['total']) };
 }
 
 /** Of thousands of entries; other work of the thread has its turn after each page. */

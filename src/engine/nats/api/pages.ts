@@ -22,14 +22,21 @@ export interface Listing {
  * Reads a paged listing: the first page tells how many entries there are, the others are asked for side by side. Of a
  * listing that changes meanwhile an entry may stand on two pages, or on none: what more than one page has is to be
  * checked with {@link readNames}.
+ *
+ * @param onFirst is given the first page, where others follow
  */
-export async function readPages(connection: ServerConnection, { tokens, list, what }: Listing): Promise<JsonObject[]> {
+export async function readPages(
+  connection: ServerConnection,
+  { tokens, list, what }: Listing,
+  onFirst?: (page: JsonObject) => void,
+): Promise<JsonObject[]> {
   const page = (offset: number) => apiRequest(connection, tokens, what, { offset }, 20_000);
   const first = await page(0);
   // A page has fewer where nobody answers for some: each further one would then wait for these again.
   const size = numberOf(first['limit']) || listOf(first[list]).length;
   const total = numberOf(first['total']);
   if (size === 0 || total <= size) return [first];
+  onFirst?.(first);
   const offsets = Array.from({ length: Math.ceil(total / size) - 1 }, (_, index) => (index + 1) * size);
   return [first, ...(await inParallel(offsets, pagesAtOnce, page))];
 }

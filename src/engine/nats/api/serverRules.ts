@@ -105,7 +105,15 @@ export function serverOfIndex(indexVersion: number): string {
   return `2.${[9, ...indexMinors][indexVersion] ?? indexMinors.at(-1)}.0`;
 }
 
-export function serverRules(version: string): ServerRules {
+let lastRules: ServerRules | undefined;
+
+/** Each of thousands of streams asks, and for the same version. */
+export function serverRules(version: string): Readonly<ServerRules> {
+  if (lastRules?.version !== version) lastRules = rulesOf(version);
+  return lastRules;
+}
+
+function rulesOf(version: string): ServerRules {
   const since = (minor: number, patch = 0) => isAtLeast(version, minor, patch);
   return {
     version,

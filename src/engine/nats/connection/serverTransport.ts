@@ -42,7 +42,7 @@ interface Endpoint {
  * Before the client sees what comes, {@link MessagesInPlace} takes its part.
  */
 export class ServerTransport extends NodeTransport {
-  readonly inPlace = new MessagesInPlace((bytes) => this.yields.push(Uint8Array.from(bytes)));
+  readonly inPlace = new MessagesInPlace((bytes) => this.yields.push(new Uint8Array(bytes)));
   private endpoint: Endpoint | undefined;
   private readonly sockets = new Set<Socket>();
   private forgetLife: () => void = () => undefined;

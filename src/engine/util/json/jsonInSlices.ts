@@ -7,7 +7,7 @@ import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
 /** Bytes that are parsed at once: a few milliseconds' work, also where integers beyond 2^53 make it slow. */
 const sliceBytes = 64 * 1024;
 /** Bytes that are looked at for where a value ends before others have their turn. */
-const scanBytes = 1024 * 1024;
+const scanBytes = 256 * 1024;
 /** Levels of lists and objects that are taken apart. What lies deeper in a file of ours is small. */
 const maxDepth = 4;
 /** Elements of a list that are written at once. */

@@ -1,4 +1,10 @@
-import { isBackupError, type AccountInfo, type JetStreamApi, type StreamListing } from '../../../engine';
+import {
+  isBackupError,
+  type AccountInfo,
+  type FirstStreams,
+  type JetStreamApi,
+  type StreamListing,
+} from '../../../engine';
 import { Pace } from './pace';
 
 /** What was read of an account. One part may be refused without the other. */
@@ -15,11 +21,14 @@ export interface AccountReading {
 export class AccountReader {
   private readonly pace = new Pace();
   private readonly account = unlessRefused((api) => api.accountInfo());
-  private readonly listing = unlessRefused((api) => api.listStreams());
+  private readonly listing = unlessRefused((api) => api.listStreams(this.onFirst));
   private lastUse: string | undefined;
   /** Something changed that was not listed yet. */
   private isBehind = false;
   private failed: PromiseRejectedResult | undefined;
+
+  /** @param onFirst is told of the beginning of each long listing */
+  constructor(private readonly onFirst?: (first: FirstStreams) => void) {}
 
   /** Everything; both are asked for side by side. */
   async read(api: JetStreamApi): Promise<Required<AccountReading>> {

@@ -3,12 +3,14 @@ import {
   inTurns,
   toBackupError,
   type BackupError,
+  type FirstStreams,
   type JetStreamApi,
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
 import type { ListedStreams } from '../../services/backups/lastBackups';
 import { AccountReader, type AccountReading } from '../../services/contexts/accountReader';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
 import type { Row } from '../row';
@@ -16,9 +18,15 @@ import { AccountRow } from './accountRow';
 import { StreamRow } from './streamRow';
 import { mostSingleRows, type RowServices } from './rowServices';
 
+/** Up to so many streams are listed soon enough to be drawn once. */
+const listedSoon = 1000;
+
 /** The account and the streams of a context, as rows below it: read once, and again as long as they are shown. */
 export class AccountRows {
-  private readonly reader = new AccountReader();
+  private showFirst: (rows: readonly Row[]) => void = () => undefined;
+  /** What can be shown of a large account while the rest is listed. Of another one it never resolves. */
+  readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.showFirst = resolve));
+  private readonly reader = new AccountReader((first) => this.learnFirst(first));
   private account: Row | undefined;
   /** By name, in order. */
   private streams: ReadonlyMap<string, StreamRow> = new Map();
@@ -80,6 +88,15 @@ export class AccountRows {
     if (this.ended) return [];
     const streams = listing?.status === 'fulfilled' ? await this.learnStreams(listing.value, account, api) : [];
     return [...this.learnAccount(account, api), ...streams];
+  }
+
+  /** The note stands where the account will, so that no stream moves. */
+  private learnFirst({ streams, total }: FirstStreams): void {
+    if (total <= listedSoon || this.account !== undefined || this.streams.size > 0) return;
+    const { parent, services } = this;
+    const rows = streams.map((info) => new StreamRow(parent, services, parent.context, info.config.name, info));
+    this.streams = new Map(rows.map((row) => [row.stream, row]));
+    this.showFirst([new InfoRow(parent, t('Listing {0}…', countOf(total, 'stream')), 'loading~spin'), ...rows]);
   }
 
   private learnAccount(account: AccountReading['account'], { connection }: JetStreamApi): Row[] {

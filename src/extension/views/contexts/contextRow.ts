@@ -29,6 +29,8 @@ export class ContextRow extends Row {
   private error: BackupError | undefined;
   /** Why what is listed may be old. */
   private problem: BackupError | undefined;
+  /** From then on VS Code keeps the rows that it has until all are read again: with fewer it would lose the person's place. */
+  private wasListed = false;
 
   constructor(
     public entry: ContextEntry,
@@ -86,7 +88,9 @@ export class ContextRow extends Row {
   }
 
   override async children(): Promise<readonly Row[]> {
-    const notes = await super.children();
+    const loaded = super.children();
+    const early = this.wasListed ? undefined : this.account?.firstRows;
+    const notes = await Promise.race(early === undefined ? [loaded] : [loaded, early]);
     const [first, ...others] = this.account?.rows ?? [];
     if (first === undefined) return notes;
     return this.files.isThere ? [first, this.files, ...others] : [first, ...others];
@@ -127,7 +131,10 @@ export class ContextRow extends Row {
   protected override async load(): Promise<readonly Row[]> {
     if (this.entry.error !== undefined) throw this.entry.error;
     const account = (this.account = new AccountRows(this, this.services));
-    await this.connections.useUnasked(this.context, (api) => account.read(api));
+    const read = this.connections.useUnasked(this.context, (api) => account.read(api));
+    if (!this.wasListed) void Promise.allSettled([account.firstRows, read]).then(() => this.services.redraw(this));
+    await read;
+    this.wasListed ||= account.rows.length > 0;
     return [];
   }
 
