@@ -28,23 +28,31 @@ import { processorSeconds } from './processor.mjs';
  * This tree: the engine in a process that is already there, as it is in VS Code. Its backup is proved on the way, its restore
  * is proved before and read back after.
  * @param {number} parallel
- * @returns {Promise<Contestant>}
+ * @param {boolean} anew each operation has a new process: an old one would hide memory in what the one before has not given back
+ * @returns {Contestant}
  */
-export async function ourselves(parallel) {
-  const engine = fork(join(root, 'scripts', 'bench', 'engine.mjs'), { stdio: 'inherit' });
-  await once(engine, 'message');
-  /** @type {string} */
+export function ourselves(parallel, anew) {
+  /** @type {import('node:child_process').ChildProcess | undefined} */
+  let engine;
+  /** @type {number | undefined} */
+  let idle;
   let directory = '';
-  /** The least that it ever had: what an earlier operation has not given back counts for the later ones too. */
-  let idle = Infinity;
   const run = async (/** @type {import('./engine.mjs').Order} */ order) => {
-    idle = Math.min(idle, resetPeak(engine.pid) ?? NaN);
+    if (anew || engine === undefined) {
+      engine?.kill();
+      engine = fork(join(root, 'scripts', 'bench', 'engine.mjs'), { stdio: 'inherit', execArgv: [] });
+      await once(engine, 'message');
+      idle = undefined;
+    }
+    const now = resetPeak(engine.pid);
+    idle ??= now;
+    const worked = processorSeconds([engine.pid]);
     if (order.what !== 'verify') {
-      // As in VS Code, the first thread starts while the command's question is answered. Its memory counts.
+      // As in VS Code, the first thread starts while the command's question is answered. Its memory and its work count.
       engine.send({ what: 'prepare', kind: order.what });
       await once(engine, 'message');
     }
-    const [begin, worked] = [performance.now(), processorSeconds([engine.pid])];
+    const begin = performance.now();
     engine.send(order);
     const [answer] = /** @type {[import('./engine.mjs').Answer]} */ (await once(engine, 'message'));
     const seconds = (performance.now() - begin) / 1000;
@@ -52,14 +60,14 @@ export async function ourselves(parallel) {
     const peak = peakMemory(engine.pid);
     if (answer.error !== undefined) throw new Error(`${order.what}: ${answer.error}`);
     directory = answer.directory ?? directory;
-    return { seconds, processor, memory: peak === undefined ? undefined : peak - idle };
+    return { seconds, processor, memory: idle === undefined || peak === undefined ? undefined : peak - idle };
   };
   return {
     name: 'this tree',
     backup: (url, folder) => run({ what: 'backup', url, folder, parallel }),
     verify: () => run({ what: 'verify', source: directory, parallel }),
     restore: (url) => run({ what: 'restore', url, source: directory, parallel }),
-    stop: () => void engine.kill(),
+    stop: () => void engine?.kill(),
   };
 }
 

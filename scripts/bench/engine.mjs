@@ -16,6 +16,8 @@ const require = createRequire(import.meta.url);
 const engine = /** @type {typeof import('../../src/engine/index.js')} */ (
   require(join(root, 'out', 'src', 'engine', 'index.js'))
 );
+// In VS Code the command has asked the server for its streams by then.
+require(join(root, 'out', 'src', 'engine', 'nats', 'connection', 'dial.js'));
 const workerFile = join(root, 'dist', 'worker.js');
 const never = new AbortController().signal;
 /** What a quick person takes for a question. */

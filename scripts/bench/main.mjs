@@ -54,7 +54,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const link = await startRelay(target.url, workload.roundTripMs);
   const nc = await connect({ servers: target.url });
   const validates = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
-  const contestants = [await ourselves(parallel), commandLine(cli, validates)];
+  const contestants = [ourselves(parallel, workload.streams === 1), commandLine(cli, validates)];
   try {
     const bytes = await timed(topic, `making ${workload.title}`, () => makeStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {

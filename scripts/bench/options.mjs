@@ -38,7 +38,7 @@ export function benchOptions(args) {
   const inVscode = only === undefined || only.includes(vscodeId);
   return {
     workloads: chosen.filter((id) => id !== vscodeId).map(workloadOf),
-    inVscode: inVscode ? { streams: quick ? 1_000 : 10_000, big: workloadOf(quick ? 'far' : 'big') } : undefined,
+    inVscode: inVscode ? { streams: quick ? 1_500 : 10_000, big: workloadOf(quick ? 'far' : 'big') } : undefined,
     runs: wholeNumber('--runs', values.runs ?? (quick ? '1' : '5')),
     servers: values.server ?? (quick ? versions.natsServer.slice(-1) : versions.natsServer.slice(1)),
     parallel: wholeNumber('--parallel', values.parallel),

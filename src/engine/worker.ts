@@ -4,6 +4,7 @@
  * One that verifies what is big has a second one for the hash.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
+import { loadWasm } from './archive/bytes/wasm';
 import { toPlainError } from './errors';
 import { BackupReceiver } from './transfer/backupReceiver';
 import { FlushThread, flushRole, serveFlushes } from './transfer/flushThread';
@@ -42,6 +43,7 @@ function serveTransfers(port: MessagePort): void {
     switch (message.type) {
       case 'prepare':
         if (message.kind === 'backup') spool.start();
+        else loadWasm();
         if (message.kind === 'backup' || message.kind === 'restore') void import('./nats/connection/dial.js');
         return;
       case 'connect':

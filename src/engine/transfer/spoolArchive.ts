@@ -1,4 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
+import { loadWasm } from '../archive/bytes/wasm';
 import { createArchiveVerifier } from '../archive/open';
 import { openArchiveFile, type ArchiveSink } from '../backupSet/write/openArchiveFile';
 import { writeArchive } from '../backupSet/write/writeArchive';
@@ -17,6 +18,7 @@ import { progressIntervalMs } from './workerProtocol';
  * All of that waits for the disk on this thread, so nobody else does, and what is under way can be left to itself.
  */
 export function serveSpool(port: MessagePort, flushes: FlushThread): void {
+  loadWasm();
   const send = (message: FromSpool) => port.postMessage(message);
   const fail = (error: unknown) => send({ type: 'failed', error: toPlainError(error) });
   let spool: ArchiveSpool | undefined;

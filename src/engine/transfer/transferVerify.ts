@@ -39,7 +39,8 @@ export async function transferVerify(
 ): Promise<VerifyTaskResult> {
   const identity = await fileIdentity(task.archivePath);
   const isBeside = workerFile !== undefined && identity.size >= worthThreadBytes && availableParallelism() > 1;
-  const hash = isBeside ? await hashBeside(workerFile) : hashHere();
+  // That no other thread can be had says nothing against the archive.
+  const hash = isBeside ? await hashBeside(workerFile).catch(hashHere) : hashHere();
   try {
     const summary = await readToEnd(task, { identity, hash, observer }, emit, signal);
     const sha256 = await hash.digest();

@@ -7,13 +7,20 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 /** How a server tells another one that it takes the chunks of a restore. */
-const late = { text: /RS\+ \S+ \$JS\.SNAPSHOT\.RESTORE\.\w+\.\w/, ms: 300 };
+const interest = /RS\+ \S+ \$JS\.SNAPSHOT\.RESTORE\.(\w+)\.\w/;
 
 for (const version of natsServerVersions) {
   describe(`a restore whose subject the connected server learns after us, on nats-server ${version}`, () => {
     const folder = useTempDir();
     const relays: Relay[] = [];
     let cluster: Cluster;
+    const delayed = new Set<string>();
+    const late = (bytes: Buffer) => {
+      const stream = interest.exec(bytes.toString('latin1'))?.[1];
+      if (stream === undefined) return 0;
+      delayed.add(stream);
+      return 300;
+    };
 
     before(async () => {
       const routeVia = async (target: string) => {
@@ -41,6 +48,7 @@ for (const version of natsServerVersions) {
       const [restored] = (await runRestore(restoreRequest(plainSettings(cluster.url), set))).result.streams;
       assert.equal(restored?.outcome, 'restored', restored?.error?.message);
       assert.equal(restored.compared, 'equal');
+      assert.ok(delayed.has(name), 'the interest was not seen on any route');
     }
 
     it('waits until its chunks are taken', () => assertRestored('ALONE'));

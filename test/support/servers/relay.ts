@@ -7,8 +7,8 @@ export interface RelayOptions {
   target: string;
   /** Bytes a second in each direction; unlimited when absent. */
   bytesPerSecond?: number;
-  /** What has this text comes so much later, and all behind it on its connection with it; other connections go on. */
-  late?: { text: RegExp; ms: number };
+  /** Milliseconds by which these bytes come late, and all behind them on their connection; other connections go on. */
+  late?: (bytes: Buffer) => number;
 }
 
 /** A link to a server that can be slow, go silent, or be cut. */
@@ -108,7 +108,8 @@ function throttle({ bytesPerSecond, late }: Omit<RelayOptions, 'target'>, count:
   return new Transform({
     transform(chunk: Buffer, _, done) {
       count(chunk.length);
-      if (late?.text.test(chunk.toString('latin1'))) return void setTimeout(() => done(null, chunk), late.ms);
+      const lateMs = late?.(chunk) ?? 0;
+      if (lateMs > 0) return void setTimeout(() => done(null, chunk), lateMs);
       if (bytesPerSecond === undefined) return done(null, chunk);
       const now = performance.now();
       free = Math.max(free, now) + (chunk.length * 1000) / bytesPerSecond;

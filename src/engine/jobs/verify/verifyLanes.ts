@@ -4,8 +4,8 @@ import { inParallel } from '../../util/inParallel';
 
 /** Of smaller archives, in bytes, many are verified at once. */
 const smallBytes = 256 * 1024;
-/** So many of them take as long as another thread needs to start and to get its code compiled. */
-const worthThread = 500;
+/** So many of them, or so many bytes, take as long as another thread needs to start and to get its code compiled. */
+const worthThread = { archives: 500, bytes: 16 * 1024 * 1024 };
 
 /**
  * Calls `verify` for every stream: for the small ones many at once, then for the others.
@@ -22,7 +22,8 @@ export async function inVerifyLanes<T extends object>(
   const isSmall = ({ archiveBytes }: SourceStream) => archiveBytes <= smallBytes;
   const verifyOne = async (stream: SourceStream) => void answers.set(stream, await verify(stream, isSmall(stream)));
   const [small, big] = [streams.filter(isSmall), streams.filter((stream) => !isSmall(stream))];
-  const threads = Math.min(parallel, Math.ceil(small.length / worthThread));
+  const bytes = small.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);
+  const threads = Math.min(parallel, Math.ceil(small.length / worthThread.archives + bytes / worthThread.bytes));
   await inParallel(small, threads * verifiedAtOnce, verifyOne);
   await inParallel(big, parallel, verifyOne);
   return streams.flatMap((stream) => answers.get(stream) ?? []);

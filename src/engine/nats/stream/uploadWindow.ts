@@ -14,8 +14,11 @@ export interface UploadLimit extends Pick<RestoreWindow, 'chunks' | 'bytes'> {
 
 /** What a server says of a chunk is here soon after it took no other one. */
 const lastWordsMs = 2000;
-/** A probe is sent again so long after nobody took it, or nobody answered; a server waits for its first chunk for `waitsMs`. */
-const probes = { afterRefusalMs: 20, afterSilenceMs: 1000, waitsMs: 5000 };
+/**
+ * A probe is sent again so long after nobody took it, or nobody answered. A server waits for its first chunk for `waitsMs`:
+ * where the window has room for only two, the second one is kept until `latestMs`.
+ */
+const probes = { afterRefusalMs: 20, afterSilenceMs: 1000, latestMs: 3500, waitsMs: 5000 };
 
 interface Waiting {
   size: number;
@@ -70,7 +73,7 @@ export class UploadWindow {
     while (!isTaken()) {
       await this.send(subject, probe, () => (this.isProbing = false));
       const answered = this.until(() => isTaken() || this.waiting.size === 0);
-      await settledWithin(answered, probes.afterSilenceMs);
+      await settledWithin(answered, this.limit.chunks > 2 ? probes.afterSilenceMs : probes.latestMs);
       if (isTaken() || this.waiting.size > 0) continue;
       if (performance.now() - begin > probes.waitsMs) this.fail(this.abandoned());
       await delay(probes.afterRefusalMs);

@@ -90,9 +90,9 @@ export class AccountRows {
     return [...this.learnAccount(account, api), ...streams];
   }
 
-  /** The note stands where the account will, so that no stream moves. */
+  /** The note stands where the account will. */
   private learnFirst({ streams, total }: FirstStreams): void {
-    if (total <= listedSoon || this.account !== undefined || this.streams.size > 0) return;
+    if (this.ended || total <= listedSoon || this.account !== undefined || this.streams.size > 0) return;
     const { parent, services } = this;
     const rows = streams.map((info) => new StreamRow(parent, services, parent.context, info.config.name, info));
     this.streams = new Map(rows.map((row) => [row.stream, row]));
