@@ -23,6 +23,8 @@ export interface ReadOptions {
   identity?: FileIdentity;
   /** A chunk is good only until the next one is asked for: then all of a file goes through the memory of a few. */
   inPlace?: boolean;
+  /** Gives the memory of a chunk, for a taker who knows when it may be written to again. */
+  allocate?: (size: number) => Buffer;
   /** Only the bytes from `begin` on, and before `end`. */
   range?: { begin: number; end: number };
 }
@@ -43,6 +45,7 @@ export async function fileIdentity(path: string): Promise<FileIdentity> {
  */
 export async function* readChunks(path: string, options: ReadOptions = {}): AsyncGenerator<Buffer, void, undefined> {
   const { chunkSize = 1024 * 1024, readAhead = 3, signal, inPlace = false } = options;
+  const { allocate = (size) => Buffer.allocUnsafeSlow(size) } = options;
   const file = await withFileErrors('open the archive', path, () => open(path, 'r'));
   const ahead: Promise<Buffer>[] = [];
   const free: Buffer[] = [];
@@ -53,8 +56,8 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
     let offset = begin;
     do {
       for (; ahead.length <= readAhead && offset < end; offset += chunkSize) {
-        const room = free.pop() ?? Buffer.allocUnsafeSlow(Math.min(chunkSize, end - begin));
-        const chunk = readFully(path, file, offset, room.subarray(0, end - offset));
+        const size = Math.min(chunkSize, end - offset);
+        const chunk = readFully(path, file, offset, free.pop()?.subarray(0, size) ?? allocate(size));
         // Whoever awaits it hears of its failure; until then it is not unhandled.
         chunk.catch(() => undefined);
         ahead.push(chunk);

@@ -2,11 +2,12 @@ import type { Hash } from 'node:crypto';
 import { forServer } from '../archive/forServer';
 import { renamed } from '../archive/renamed';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
-import { readChunks, type FileIdentity } from '../disk/archiveFile';
+import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
 import { readMagic, wrappingOf } from '../disk/magic';
 import { regularFile } from '../disk/readJson';
 import type { ServerRules } from '../nats/api/serverRules';
+import type { ChunkMemory } from './chunkMemory';
 import type { RestoreTask } from './transferTasks';
 
 /** An archive's bytes as a server takes them, and how far its file is read. */
@@ -22,20 +23,20 @@ const smallBytes = 256 * 1024;
  * Reads an archive from disk in the calling thread; one inside gzip is recompressed on the way.
  *
  * @param identity what the file must still be, at the beginning and at the end
- * @param inPlace a chunk is good only until the next one is asked for
+ * @param memory of the chunks of a big file that is not inside gzip
  * @throws BackupError `fileAccess`; the chunks also `archiveMismatch`, `archiveDamaged`, `archiveTruncated`, `cancelled`
  */
 export async function openArchiveStream(
   path: string,
   identity: FileIdentity,
   signal: AbortSignal,
-  inPlace = false,
+  memory: Pick<ReadOptions, 'inPlace' | 'allocate'> = {},
 ): Promise<ArchiveStream> {
   const progress = { fileBytes: 0 };
   const isSmall = identity.size > 0 && identity.size <= smallBytes;
   const whole = isSmall ? await readWhole(path, identity, signal) : undefined;
   const isGzip = (whole === undefined ? await readMagic(path) : wrappingOf(whole)) === 'gzip';
-  const read = whole === undefined ? readChunks(path, { signal, identity, inPlace: inPlace && !isGzip }) : [whole];
+  const read = whole === undefined ? readChunks(path, { signal, identity, ...(isGzip ? {} : memory) }) : [whole];
   const file = counted(read, progress);
   const chunks = isGzip ? gzipToS2(file) : file;
   return {
@@ -56,11 +57,12 @@ export async function openForServer(
   { archivePath, identity, stream, changes, renamed: isRenamed }: RestoreTask,
   { streamIndexVersion }: ServerRules,
   hash: Hash,
+  memory: ChunkMemory,
   signal: AbortSignal,
 ): Promise<AsyncGenerator<Uint8Array, void>> {
-  const archive = await openArchiveStream(archivePath, identity, signal);
+  const archive = await openArchiveStream(archivePath, identity, signal, { allocate: memory.allocate });
   const chunks = forServer(hashed(archive.chunks, hash), stream, changes, streamIndexVersion);
-  return isRenamed === true ? renamed(chunks, stream) : chunks;
+  return memory.follow(isRenamed === true ? renamed(chunks, stream) : chunks);
 }
 
 /** The same chunks, each hashed as it goes by. */

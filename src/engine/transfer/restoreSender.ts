@@ -9,6 +9,7 @@ import type { Phase, TransferProgress } from '../progress';
 import { untilAborted } from '../util/abort';
 import { AtMost } from '../util/atMost';
 import { openForServer } from './archiveStream';
+import { ChunkMemory } from './chunkMemory';
 import type { KeptConnections } from './keptConnections';
 import { ReadAhead } from './readAhead';
 import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './transferTasks';
@@ -57,7 +58,8 @@ export class RestoreSender {
   ): Promise<RestoreTaskSuccess> {
     const rules = serverRules(task.serverVersion);
     const hash = createHash('sha256');
-    const chunks = await openForServer(task, rules, hash, signal);
+    const memory = new ChunkMemory();
+    const chunks = await openForServer(task, rules, hash, memory, signal);
     const source = new HashedSource(task, hash, new ReadAhead(chunks, uploadChunkSize(connection, rules)));
     const upload = new Upload(task, emit);
     let leave: () => void = () => undefined;
@@ -77,7 +79,10 @@ export class RestoreSender {
             upload.reached(step === 'last' ? 'recover' : 'upload');
             if (step === 'last') leave();
           },
-          uploaded: (bytes, count) => upload.acknowledged(bytes, count),
+          uploaded: (bytes, count) => {
+            memory.acknowledged(bytes);
+            upload.acknowledged(bytes, count);
+          },
           refused: (error) => (failure.refusal = toPlainError(error)),
           ...(task.alone === true ? { turn } : {}),
         },

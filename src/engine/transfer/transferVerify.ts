@@ -65,7 +65,7 @@ async function readToEnd(
   });
   let chunks = 0;
   const turn = new Turn();
-  const archive = await openArchiveStream(task.archivePath, identity, signal, true);
+  const archive = await openArchiveStream(task.archivePath, identity, signal, { inPlace: true });
   const report = () => {
     const { archiveBytes } = verifier;
     const progress = { bytes: archive.fileBytes, total: identity.size, archiveBytes, chunks };

@@ -26,8 +26,9 @@ export interface RestoreUpload {
 /** Where the bytes come from. */
 export interface UploadSource {
   /**
-   * The next piece of 1 … `chunkSize` bytes, undefined at the end. The bytes are not touched afterwards. A piece that
-   * takes long to read is bridged: {@link restoreStream} keeps some back to keep the server from giving up.
+   * The next piece of 1 … `chunkSize` bytes, undefined at the end. The bytes stay as they are until they are
+   * acknowledged. A piece that takes long to read is bridged: {@link restoreStream} keeps some back
+   * to keep the server from giving up.
    */
   next(): Promise<Uint8Array | undefined>;
   /** Called when all was read and before the last piece is sent: throws if it is not what was verified. */

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { ChunkMemory } from '../../../src/engine/transfer/chunkMemory';
+
+describe('the memory of an upload', () => {
+  const upload = (memory: ChunkMemory, ...chunks: Uint8Array[]) =>
+    Readable.from(memory.follow(Readable.from(chunks))).toArray();
+
+  it('is given out again when its last byte is acknowledged, and only once', async () => {
+    const memory = new ChunkMemory();
+    const chunk = memory.allocate(10);
+    await upload(memory, Buffer.alloc(5), chunk);
+    memory.acknowledged(14);
+    assert.notEqual(memory.allocate(10), chunk);
+    memory.acknowledged(15);
+    assert.equal(memory.allocate(10), chunk);
+    assert.notEqual(memory.allocate(10), chunk);
+  });
+
+  it("is not where only a part of it was sent, or where it is somebody else's", async () => {
+    const memory = new ChunkMemory();
+    const [cut, foreign] = [memory.allocate(10), Buffer.alloc(10)];
+    await upload(memory, cut.subarray(0, 5), foreign);
+    memory.acknowledged(15);
+    for (const size of [10, 5]) assert.ok(![cut.buffer, foreign.buffer].includes(memory.allocate(size).buffer));
+  });
+});
