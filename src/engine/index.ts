@@ -151,7 +151,7 @@ export { makePrivateFolder } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';
 export { findStore, type ServerStore } from './serverStore/findStore';
 export { stoppedWord, whoUses } from './serverStore/assertStopped';
-export { prepareThread } from './transfer/spareThread';
+export { prepareThread } from './transfer/threads/spareThread';
 export { onAbort } from './util/abort';
 export { countOf } from './util/countOf';
 export { formatBytes } from './util/formatBytes';

@@ -6,17 +6,17 @@
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { loadWasm } from './archive/bytes/wasm';
 import { toPlainError } from './errors';
-import { BackupReceiver } from './transfer/backupReceiver';
-import { FlushThread, flushRole, serveFlushes } from './transfer/flushThread';
-import { hashRole, serveHash } from './transfer/hashThread';
-import { KeptConnections } from './transfer/keptConnections';
+import { BackupReceiver } from './transfer/backup/backupReceiver';
+import { FlushThread, flushRole, serveFlushes } from './transfer/backup/flushThread';
+import { hashRole, serveHash } from './transfer/threads/hashThread';
+import { KeptConnections } from './transfer/threads/keptConnections';
 import { MessageReader } from './transfer/messageReader';
 import { RestoreSender } from './transfer/restoreSender';
 import { runTransfer } from './transfer/runTransfer';
-import { serveSpool } from './transfer/spoolArchive';
-import { SpoolThread, spoolRole } from './transfer/spoolThread';
-import type { TransferTask } from './transfer/transferTasks';
-import type { FromWorker, ToWorker } from './transfer/workerProtocol';
+import { serveSpool } from './transfer/backup/spoolArchive';
+import { SpoolThread, spoolRole } from './transfer/backup/spoolThread';
+import type { TransferTask } from './transfer/threads/transferTasks';
+import type { FromWorker, ToWorker } from './transfer/threads/workerProtocol';
 
 const port = parentPort;
 if (port === null) throw new Error('worker.js runs as a worker thread of the extension');

@@ -8,7 +8,7 @@ import { readMagic, wrappingOf } from '../disk/magic';
 import { regularFile } from '../disk/readJson';
 import type { ServerRules } from '../nats/api/serverRules';
 import type { ChunkMemory } from './chunkMemory';
-import type { RestoreTask } from './transferTasks';
+import type { RestoreTask } from './threads/transferTasks';
 
 /** An archive's bytes as a server takes them, and how far its file is read. */
 export interface ArchiveStream {

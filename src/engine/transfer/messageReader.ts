@@ -5,7 +5,7 @@ import { readMagic } from '../disk/magic';
 import { BackupError, toBackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { openArchiveStream } from './archiveStream';
-import type { MessagesTask, MessagesTaskResult, VerifyTask } from './transferTasks';
+import type { MessagesTask, MessagesTaskResult, VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 
 /** Of so many archives, those that were read last, the index is kept. */

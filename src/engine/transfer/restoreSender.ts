@@ -10,9 +10,9 @@ import { untilAborted } from '../util/abort';
 import { AtMost } from '../util/atMost';
 import { openForServer } from './archiveStream';
 import { ChunkMemory } from './chunkMemory';
-import type { KeptConnections } from './keptConnections';
+import type { KeptConnections } from './threads/keptConnections';
 import { ReadAhead } from './readAhead';
-import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './transferTasks';
+import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './threads/transferTasks';
 
 type Emit = (progress: TransferProgress) => void;
 type Failure = Omit<RestoreTaskFailure, 'error'>;

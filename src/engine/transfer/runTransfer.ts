@@ -1,12 +1,12 @@
 import { RateLimiter, type TransferProgress } from '../progress';
-import type { BackupReceiver } from './backupReceiver';
+import type { BackupReceiver } from './backup/backupReceiver';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
 import { transferCopy } from './transferCopy';
 import { transferExtract } from './transferExtract';
-import type { TransferResult, TransferTask } from './transferTasks';
+import type { TransferResult, TransferTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
-import { progressIntervalMs } from './workerProtocol';
+import { progressIntervalMs } from './threads/workerProtocol';
 
 /**
  * Runs one task in the calling thread, which is the worker's. Progress comes at most every 100 ms and once at the end.

@@ -8,7 +8,7 @@ import { withFileErrors } from '../disk/fileError';
 import { createNew, flush, makePrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
-import type { CopiedFile, CopyTask } from './transferTasks';
+import type { CopiedFile, CopyTask } from './threads/transferTasks';
 
 /**
  * Copies the files of a backup set, in the calling thread and in their order. Each is flushed, then read again: only with the size

@@ -6,7 +6,7 @@ import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import { writeStreamFolder } from '../serverStore/writeStreamFolder';
 import { hashed, openArchiveStream } from './archiveStream';
-import type { ExtractTask } from './transferTasks';
+import type { ExtractTask } from './threads/transferTasks';
 
 /**
  * Writes the files of a verified archive, in the calling thread, and hashes it again on the way.

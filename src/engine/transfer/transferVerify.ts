@@ -12,9 +12,9 @@ import type { ArchiveSummary, JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/abort';
 import { openArchiveStream } from './archiveStream';
-import { hashBeside, hashHere, type Sha256 } from './hashThread';
-import type { VerifyTask, VerifyTaskResult } from './transferTasks';
-import { progressIntervalMs } from './workerProtocol';
+import { hashBeside, hashHere, type Sha256 } from './threads/hashThread';
+import type { VerifyTask, VerifyTaskResult } from './threads/transferTasks';
+import { progressIntervalMs } from './threads/workerProtocol';
 
 /** To hash so many bytes takes clearly longer than to start a thread for it. */
 const worthThreadBytes = 256 * 1024 * 1024;

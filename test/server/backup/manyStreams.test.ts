@@ -8,7 +8,7 @@ import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFil
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { takeSnapshot } from '../../../src/engine/nats/stream/snapshot';
-import { CollectedArchive } from '../../../src/engine/transfer/collectedArchive';
+import { CollectedArchive } from '../../../src/engine/transfer/backup/collectedArchive';
 import { inParallel } from '../../../src/engine/util/inParallel';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

@@ -10,7 +10,7 @@ import { toBackupError } from '../../../src/engine/errors';
 import { checkArchive } from '../../../src/engine/jobs/restore/checks/archiveChecks';
 import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
-import { WorkerPool } from '../../../src/engine/transfer/workerPool';
+import { WorkerPool } from '../../../src/engine/transfer/threads/workerPool';
 import { s2 } from '../../unit/archive/makeArchive';
 import { workerFile } from '../engine/engineRun';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';

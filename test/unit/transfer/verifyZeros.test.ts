@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { crc32c, maskCrc } from '../../../src/engine/archive/s2/crc32c';
-import { WorkerPool } from '../../../src/engine/transfer/workerPool';
+import { WorkerPool } from '../../../src/engine/transfer/threads/workerPool';
 import { useTempDir } from '../../support/disk/tempDir';
 import { workerFile } from '../../support/engine/engineRun';
 import { entry, s2, stateEntry, uvarint, varint } from '../archive/makeArchive';

@@ -13,7 +13,7 @@ import { backupManifest, type StreamBackup } from './backupManifest';
 import { failedStream, writeConfigurations, selectStreams, type SelectedStreams } from './backupStreams';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { withWorkers, type WorkerPool } from '../../transfer/workerPool';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { BackupRequest } from './backupRequest';
 
 /**

@@ -12,7 +12,7 @@ import type {
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
 import type { ComparedArchive } from '../../results';
-import type { BackupTaskResult } from '../../transfer/transferTasks';
+import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { forgetsSequences, removedOnesIn } from '../run/announced';
 import type { ServerWatch } from '../run/serverWatch';
 import { checkCompleteness, whyFewer } from './completeness';

@@ -31,7 +31,7 @@ import {
   type RestoreRequest,
 } from './restorePlan';
 import { verifySources, type Verified } from './verifySources';
-import { withWorkers, type WorkerPool } from '../../transfer/workerPool';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { RunProgress } from '../../progress';
 import { runEvents } from '../run/runEvents';
 import { knownServer } from '../run/knownServer';

@@ -17,7 +17,7 @@ import { runEvents } from '../run/runEvents';
 import { ServerTurns } from '../run/serverTurns';
 import { ServerWatch } from '../run/serverWatch';
 import { updatedResult } from './updateExisting';
-import { withWorkers, type WorkerPool } from '../../transfer/workerPool';
+import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 
 /**
  * Carries out a plan. What the plan refused or skips is in the result as such; a stream that fails does not stop the

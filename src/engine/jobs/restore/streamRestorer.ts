@@ -14,8 +14,8 @@ import { notRestored, type PlannedStream, type PlannedUpload, type RestoreReques
 import { isSmall } from './restoreLanes';
 import type { RunMeter } from '../run/runMeter';
 import type { ServerTurn } from '../run/serverTurns';
-import type { RestoreTaskResult, RestoreTaskSuccess } from '../../transfer/transferTasks';
-import type { WorkerPool } from '../../transfer/workerPool';
+import type { RestoreTaskResult, RestoreTaskSuccess } from '../../transfer/threads/transferTasks';
+import type { WorkerPool } from '../../transfer/threads/workerPool';
 import { figuresOfState } from '../verify/archiveFigures';
 import { canBeOf, whatIsLeft } from './whoseStream';
 import { countOf } from '../../util/countOf';

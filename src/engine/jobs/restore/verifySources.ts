@@ -1,8 +1,8 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import { isCancelled, toBackupError, type BackupError } from '../../errors';
 import type { RunProgress } from '../../progress';
-import type { VerifyTaskResult } from '../../transfer/transferTasks';
-import type { WorkerPool } from '../../transfer/workerPool';
+import type { VerifyTaskResult } from '../../transfer/threads/transferTasks';
+import type { WorkerPool } from '../../transfer/threads/workerPool';
 import { withOverrides } from '../configuration/plan/overrides';
 import { RunMeter } from '../run/runMeter';
 import { verifyTaskOf } from '../verify/archiveFigures';

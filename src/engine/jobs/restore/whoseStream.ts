@@ -2,7 +2,7 @@ import type { PlainError } from '../../errors';
 import type { ArchiveFormat, StreamState } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { toStreamState } from '../../nats/api/replies';
-import type { RestoreTaskFailure } from '../../transfer/transferTasks';
+import type { RestoreTaskFailure } from '../../transfer/threads/transferTasks';
 import type { PlannedUpload } from './restorePlan';
 
 /**

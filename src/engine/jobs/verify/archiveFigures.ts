@@ -2,7 +2,7 @@ import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamState } from '../../model';
 import type { StreamFigures } from '../../results';
-import type { VerifyTask } from '../../transfer/transferTasks';
+import type { VerifyTask } from '../../transfer/threads/transferTasks';
 
 /**
  * What has a worker read a stream's archive to its last record. An archive without a configuration beside it names its

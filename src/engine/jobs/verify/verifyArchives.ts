@@ -16,7 +16,7 @@ import {
 import { tellNotRestorable } from '../run/notRestorable';
 import { problemAt } from '../run/problemAt';
 import { RunMeter } from '../run/runMeter';
-import { WorkerPool } from '../../transfer/workerPool';
+import { WorkerPool } from '../../transfer/threads/workerPool';
 import { inVerifyLanes } from './verifyLanes';
 import type { VerifyRequest } from './verifyRequest';
 import { figuresOf, noFigures, verifyTaskOf } from './archiveFigures';

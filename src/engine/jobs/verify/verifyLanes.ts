@@ -1,5 +1,5 @@
 import type { SourceStream } from '../../backupSet/read/source';
-import { verifiedAtOnce } from '../../transfer/workerPool';
+import { verifiedAtOnce } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
 
 /** Of smaller archives, in bytes, many are verified at once. */

@@ -13,7 +13,7 @@ import type { ArchiveSummary } from '../../../model';
 import type { RunProgress } from '../../../progress';
 import { inParallel } from '../../../util/inParallel';
 import { RunMeter } from '../../run/runMeter';
-import { WorkerPool } from '../../../transfer/workerPool';
+import { WorkerPool } from '../../../transfer/threads/workerPool';
 
 /** What is wanted of a source. */
 export interface ConfigurationChoice {

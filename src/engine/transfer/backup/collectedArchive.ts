@@ -1,5 +1,5 @@
-import { BackupError } from '../errors';
-import type { SnapshotAnnouncement, SnapshotSink } from '../nats/stream/snapshot';
+import { BackupError } from '../../errors';
+import type { SnapshotAnnouncement, SnapshotSink } from '../../nats/stream/snapshot';
 import { AnnouncedSink } from './announcedSink';
 
 /** What one small stream may hold of this thread's memory. */

@@ -1,17 +1,17 @@
 import type { MessagePort } from 'node:worker_threads';
-import { loadWasm } from '../archive/bytes/wasm';
-import { createArchiveVerifier } from '../archive/open';
-import { openArchiveFile, type ArchiveSink } from '../backupSet/write/openArchiveFile';
-import { writeArchive } from '../backupSet/write/writeArchive';
-import { writeBackupJson } from '../backupSet/read/backupJson';
-import { toPlainError } from '../errors';
-import type { ArchiveSummary } from '../model';
-import type { SnapshotAnnouncement } from '../nats/stream/snapshot';
-import { RateLimiter } from '../progress';
-import { ByteRing } from './byteRing';
+import { loadWasm } from '../../archive/bytes/wasm';
+import { createArchiveVerifier } from '../../archive/open';
+import { openArchiveFile, type ArchiveSink } from '../../backupSet/write/openArchiveFile';
+import { writeArchive } from '../../backupSet/write/writeArchive';
+import { writeBackupJson } from '../../backupSet/read/backupJson';
+import { toPlainError } from '../../errors';
+import type { ArchiveSummary } from '../../model';
+import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
+import { RateLimiter } from '../../progress';
+import { ByteRing } from '../threads/byteRing';
 import type { FlushThread } from './flushThread';
 import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
-import { progressIntervalMs } from './workerProtocol';
+import { progressIntervalMs } from '../threads/workerProtocol';
 
 /**
  * The second thread of a backup: it checks and writes what the first one receives and hashes, one archive after the other.

@@ -1,5 +1,5 @@
-import { BackupError } from '../errors';
-import type { SnapshotAnnouncement } from '../nats/stream/snapshot';
+import { BackupError } from '../../errors';
+import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 
 /** Keeps what the server announced of a snapshot until its end. */
 export class AnnouncedSink {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes, randomFillSync } from 'node:crypto';
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
-import { hashBeside } from '../../../src/engine/transfer/hashThread';
-import { workerFile } from '../../support/engine/engineRun';
+import { hashBeside } from '../../../../src/engine/transfer/threads/hashThread';
+import { workerFile } from '../../../support/engine/engineRun';
 
 describe('SHA-256 on a thread of its own', () => {
   it('is that of the bytes as they were given, also of more than its ring holds', async () => {

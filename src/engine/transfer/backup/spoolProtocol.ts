@@ -1,8 +1,8 @@
-import type { PlainError } from '../errors';
-import type { ArchiveSummary } from '../model';
-import type { SnapshotAnnouncement } from '../nats/stream/snapshot';
-import type { TransferProgress } from '../progress';
-import type { WrittenFile } from '../disk/privateFile';
+import type { PlainError } from '../../errors';
+import type { ArchiveSummary } from '../../model';
+import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
+import type { TransferProgress } from '../../progress';
+import type { WrittenFile } from '../../disk/privateFile';
 
 /** One archive that the second thread checks and writes. */
 export interface SpoolOrder {

@@ -1,9 +1,9 @@
 import { getSystemErrorName } from 'node:util';
 import type { MessagePort, Worker } from 'node:worker_threads';
-import { fileError } from '../disk/fileError';
-import { flushSync } from '../disk/privateFile';
-import { startThread } from './startThread';
-import type { BackupError } from '../errors';
+import { fileError } from '../../disk/fileError';
+import { flushSync } from '../../disk/privateFile';
+import { startThread } from '../threads/startThread';
+import type { BackupError } from '../../errors';
 
 /** The `workerData` of the thread that flushes. */
 export const flushRole = 'flush';

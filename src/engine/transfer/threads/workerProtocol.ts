@@ -1,6 +1,6 @@
-import type { PlainError } from '../errors';
-import type { ConnectionSettings } from '../model';
-import type { TransferProgress } from '../progress';
+import type { PlainError } from '../../errors';
+import type { ConnectionSettings } from '../../model';
+import type { TransferProgress } from '../../progress';
 import type { TransferResult, TransferTask } from './transferTasks';
 
 /** Milliseconds between two progress events of one transfer. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CollectedArchive } from '../../../src/engine/transfer/collectedArchive';
+import { CollectedArchive } from '../../../../src/engine/transfer/backup/collectedArchive';
 
 describe('CollectedArchive', () => {
   it('keeps chunks whose memory is used again', () => {

@@ -5,14 +5,14 @@ import type {
   JsonObject,
   StreamConfig,
   StreamState,
-} from '../model';
-import type { SentOtherwise } from '../archive/forServer';
-import type { StreamChanges } from '../archive/v1/renamedTar';
-import type { FileIdentity } from '../disk/archiveFile';
-import type { PlainError } from '../errors';
-import type { MessagePage, MessageQuery } from '../messageResults';
-import type { StoreOwner } from '../serverStore/findStore';
-import type { RestoreStep } from '../nats/stream/restoreStream';
+} from '../../model';
+import type { SentOtherwise } from '../../archive/forServer';
+import type { StreamChanges } from '../../archive/v1/renamedTar';
+import type { FileIdentity } from '../../disk/archiveFile';
+import type { PlainError } from '../../errors';
+import type { MessagePage, MessageQuery } from '../../messageResults';
+import type { StoreOwner } from '../../serverStore/findStore';
+import type { RestoreStep } from '../../nats/stream/restoreStream';
 
 /** One stream's snapshot to one folder. */
 export interface BackupTask {

@@ -1,5 +1,5 @@
 import type { Worker } from 'node:worker_threads';
-import { BackupError, fromPlainError } from '../errors';
+import { BackupError, fromPlainError } from '../../errors';
 import type { FromSpool, SpooledArchive, ToSpool, WholeArchive } from './spoolProtocol';
 
 interface Waiting {

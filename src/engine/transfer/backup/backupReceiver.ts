@@ -1,16 +1,16 @@
-import type { BackupError } from '../errors';
-import type { ServerConnection } from '../nats/connection/serverConnection';
-import { serverRules } from '../nats/api/serverRules';
-import { takeSnapshot, type SnapshotSink } from '../nats/stream/snapshot';
-import { bytesAhead, sendingWindow } from '../nats/stream/snapshotPace';
-import type { TransferProgress } from '../progress';
-import { throwIfAborted, untilAborted } from '../util/abort';
-import { AtMost } from '../util/atMost';
+import type { BackupError } from '../../errors';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { serverRules } from '../../nats/api/serverRules';
+import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
+import { bytesAhead, sendingWindow } from '../../nats/stream/snapshotPace';
+import type { TransferProgress } from '../../progress';
+import { throwIfAborted, untilAborted } from '../../util/abort';
+import { AtMost } from '../../util/atMost';
 import { AnnouncedSink } from './announcedSink';
 import { CollectedArchive } from './collectedArchive';
-import type { KeptConnections } from './keptConnections';
+import type { KeptConnections } from '../threads/keptConnections';
 import type { Spool, SpoolThread } from './spoolThread';
-import type { BackupTask, BackupTaskResult } from './transferTasks';
+import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
 
 /** More only wait, and take memory twice. */
 const writtenAhead = 8;

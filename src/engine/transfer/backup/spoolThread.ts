@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto';
 import type { Worker } from 'node:worker_threads';
-import { BackupError, fromPlainError } from '../errors';
-import type { SnapshotAnnouncement } from '../nats/stream/snapshot';
-import { untilAborted } from '../util/abort';
-import { settledWithin } from '../util/withTimeout';
-import { ByteRing } from './byteRing';
+import { BackupError, fromPlainError } from '../../errors';
+import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
+import { untilAborted } from '../../util/abort';
+import { settledWithin } from '../../util/withTimeout';
+import { ByteRing } from '../threads/byteRing';
 import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
-import { startThread } from './startThread';
+import { startThread } from '../threads/startThread';
 import { WholeArchives } from './wholeArchives';
 
 /** The `workerData` of the second thread. */

@@ -1,7 +1,7 @@
-import { connectServer } from '../nats/connection/connect';
-import type { ServerConnection } from '../nats/connection/serverConnection';
-import type { ConnectionSettings } from '../model';
-import { untilAborted } from '../util/abort';
+import { connectServer } from '../../nats/connection/connect';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import type { ConnectionSettings } from '../../model';
+import { untilAborted } from '../../util/abort';
 
 /** One connection, and how many streams are on their way over it. */
 interface Kept {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
-import { BackupError } from '../errors';
+import { BackupError } from '../../errors';
 import { ByteRing } from './byteRing';
 import { startThread } from './startThread';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Worker } from 'node:worker_threads';
 import { join } from 'node:path';
-import { ByteRing } from '../../../src/engine/transfer/byteRing';
-import { repositoryRoot } from '../../support/servers/tools';
+import { ByteRing } from '../../../../src/engine/transfer/threads/byteRing';
+import { repositoryRoot } from '../../../support/servers/tools';
 
 /** Adds up what it reads, and tells it at the end. */
 const reader = `
@@ -13,7 +13,7 @@ const reader = `
   for (let bytes = ring.next(); bytes !== undefined; bytes = ring.next()) all.push(Buffer.from(bytes));
   parentPort.postMessage(Buffer.concat(all));
 `;
-const file = join(repositoryRoot, 'out', 'src', 'engine', 'transfer', 'byteRing.js');
+const file = join(repositoryRoot, 'out', 'src', 'engine', 'transfer', 'threads', 'byteRing.js');
 
 describe('ByteRing', () => {
   it('gives another thread every byte in order, also of pieces larger than itself', async () => {

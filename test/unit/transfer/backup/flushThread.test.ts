@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
-import { FlushThread } from '../../../src/engine/transfer/flushThread';
-import { SpoolThread } from '../../../src/engine/transfer/spoolThread';
-import { useTempDir } from '../../support/disk/tempDir';
-import { workerFile } from '../../support/engine/engineRun';
-import { eventually } from '../../support/eventually';
-import { withFault } from '../../support/faults/withFault';
-import { natsArchive, s2, stateEntry } from '../archive/makeArchive';
+import { FlushThread } from '../../../../src/engine/transfer/backup/flushThread';
+import { SpoolThread } from '../../../../src/engine/transfer/backup/spoolThread';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { workerFile } from '../../../support/engine/engineRun';
+import { eventually } from '../../../support/eventually';
+import { withFault } from '../../../support/faults/withFault';
+import { natsArchive, s2, stateEntry } from '../../archive/makeArchive';
 
 const mebibyte = 1024 * 1024;
 /** As many are flushed while more is written. */

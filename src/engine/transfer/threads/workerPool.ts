@@ -1,10 +1,10 @@
 import type { Worker } from 'node:worker_threads';
-import { BackupError, fromPlainError } from '../errors';
-import type { ConnectionSettings } from '../model';
-import type { TransferProgress } from '../progress';
-import { onAbort } from '../util/abort';
-import { Turns } from '../util/turns';
-import { settledWithin } from '../util/withTimeout';
+import { BackupError, fromPlainError } from '../../errors';
+import type { ConnectionSettings } from '../../model';
+import type { TransferProgress } from '../../progress';
+import { onAbort } from '../../util/abort';
+import { Turns } from '../../util/turns';
+import { settledWithin } from '../../util/withTimeout';
 import { giveBackThread, takeSpareThread } from './spareThread';
 import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
