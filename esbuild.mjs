@@ -53,13 +53,34 @@ async function writePieces({ outputFiles = [] }) {
       const sourcemap = production ? false : 'inline';
       // Then `import()` becomes a require() at that moment.
       const { code } = await transform(text, { ...output, sourcemap, supported: { 'dynamic-import': false } });
+      if (production) assertAscii(path, code);
       await writeFile(path, code);
     }),
   );
 }
 
-/** @type {import('esbuild').BuildOptions} */
-const worker = { ...shared, entryPoints: { worker: 'src/engine/worker.ts' } };
+/**
+ * For one other character V8 decodes a whole file the slow way, and may keep it in two bytes each. esbuild escapes all but
+ * those of regular expressions.
+ * @param {string} path
+ * @param {string} code
+ */
+function assertAscii(path, code) {
+  const at = code.search(/\P{ASCII}/u);
+  if (at >= 0) throw new Error(`${path}: write "${code[at]}" as an escape in ${code.slice(at - 20, at + 20)}`);
+}
+
+/**
+ * In pieces of its own, of which a thread reads those of its role.
+ *
+ * @type {import('esbuild').BuildOptions}
+ */
+const worker = {
+  ...extension,
+  entryPoints: { worker: 'src/engine/worker.ts' },
+  external: [],
+  chunkNames: 'worker-[hash]',
+};
 
 /**
  * The client library is almost half of what activation would read.

@@ -144,7 +144,8 @@ const keyShapes: readonly { hint: string; shape: RegExp; replacement: string }[]
 const addresses = /\b((?!https?:|file:)[a-z][a-z0-9+.-]*:\/\/)((?:(?!"(?:[,}\]\s]|$))\S)+)/gi;
 
 /** `user:password@` without a scheme, or in an address of the web. */
-const bareAddress = /(?<![\w/%.…-])(?!mailto:)[\w.%+~-]+:(?!\/\/|\\)[^\s"]*@(?=[\w[])|(?<=\bhttps?:\/\/)[^\s/]+@/gi;
+const bareAddress =
+  /(?<![\w/%.\u2026-])(?!mailto:)[\w.%+~-]+:(?!\/\/|\\)[^\s"]*@(?=[\w[])|(?<=\bhttps?:\/\/)[^\s/]+@/gi;
 
 /** `"password": "x"`, `token=x` */
 const namedValue =

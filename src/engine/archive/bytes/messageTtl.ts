@@ -9,7 +9,7 @@ const seconds: Readonly<Record<string, number>> = {
   m: 60,
   h: 3600,
 };
-const duration = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+$/;
+const duration = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/;
 
 /** The time to live that headers, at `bytes[start..end)`, give a message of its own (servers from 2.11 on), as it is written. */
 export function ttlOf(bytes: Uint8Array, start: number, end: number): string | undefined {
@@ -29,7 +29,7 @@ export function isReadableTtl(ttl: string): boolean {
   if (ttl === '' || ttl.toLowerCase() === 'never') return true;
   if (/^[+-]?0$/.test(ttl)) return false;
   if (!duration.test(ttl)) return /^\d+$/.test(ttl);
-  const parts = ttl.matchAll(/([\d.]+)([a-zµμ]+)/g);
+  const parts = ttl.matchAll(/([\d.]+)([a-z\u00b5\u03bc]+)/g);
   const sum = [...parts].reduce((total, [, count, unit]) => total + Number(count) * (seconds[unit ?? ''] ?? 0), 0);
   return !ttl.startsWith('-') && sum >= 1;
 }

@@ -17,7 +17,7 @@ const plain = /^[\w$-]+$/;
 const ascii = /^[\x20-\x7e]*$/;
 
 /** Devices of Windows: no file can have such a name there, with or without an extension. */
-const device = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9¹²³])\s*(\.|$)/i;
+const device = /^(con|prn|aux|nul|conin\$|conout\$|(com|lpt)[0-9\u00b9\u00b2\u00b3])\s*(\.|$)/i;
 
 /**
  * A file or folder part for each stream: the stream's own name where that is possible, else escaped (`a:b` is `a%3Ab`).

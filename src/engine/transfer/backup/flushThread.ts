@@ -5,9 +5,6 @@ import { flushSync } from '../../disk/privateFile';
 import { startThread } from '../threads/startThread';
 import type { BackupError } from '../../errors';
 
-/** The `workerData` of the thread that flushes. */
-export const flushRole = 'flush';
-
 /** Written bytes after which a file is flushed while more is written. Less is flushed at its end in no time. */
 const stretchBytes = 64 * 1024 * 1024;
 
@@ -49,7 +46,7 @@ export class FlushThread {
   private order: FlushOrder | undefined;
   private flushedBytes = 0;
 
-  /** @param workerFile what the thread runs, with {@link flushRole} */
+  /** @param workerFile what the thread runs */
   constructor(private readonly workerFile: string) {}
 
   /**
@@ -87,7 +84,7 @@ export class FlushThread {
   }
 
   private start(): Worker {
-    const worker = startThread(this.workerFile, flushRole);
+    const worker = startThread(this.workerFile, 'flush');
     // Without it the file is flushed at its end; an error without a listener would end this thread too.
     return worker.on('error', () => undefined);
   }

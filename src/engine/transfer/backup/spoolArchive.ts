@@ -9,7 +9,7 @@ import type { ArchiveSummary } from '../../model';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { RateLimiter } from '../../progress';
 import { ByteRing } from '../threads/byteRing';
-import type { FlushThread } from './flushThread';
+import { FlushThread } from './flushThread';
 import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
 import { progressIntervalMs } from '../threads/workerProtocol';
 
@@ -17,8 +17,9 @@ import { progressIntervalMs } from '../threads/workerProtocol';
  * The second thread of a backup: it checks and writes what the first one receives and hashes, one archive after the other.
  * All of that waits for the disk on this thread, so nobody else does, and what is under way can be left to itself.
  */
-export function serveSpool(port: MessagePort, flushes: FlushThread): void {
+export function serveSpool(port: MessagePort, workerFile: string): void {
   loadWasm();
+  const flushes = new FlushThread(workerFile);
   const send = (message: FromSpool) => port.postMessage(message);
   const fail = (error: unknown) => send({ type: 'failed', error: toPlainError(error) });
   let spool: ArchiveSpool | undefined;

@@ -9,9 +9,6 @@ import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, Who
 import { startThread } from '../threads/startThread';
 import { WholeArchives } from './wholeArchives';
 
-/** The `workerData` of the second thread. */
-export const spoolRole = 'spool';
-
 /** After a cancel a write that is under way may end; one that hangs is left to itself, with its thread. */
 const abortGraceMs = 500;
 /** A server that does not wait for us has given up by then. */
@@ -22,7 +19,7 @@ export class SpoolThread {
   private worker: Worker | undefined;
   private readonly whole = new WeakMap<Worker, WholeArchives>();
 
-  /** @param workerFile what the thread runs, with {@link spoolRole} */
+  /** @param workerFile what the thread runs */
   constructor(private readonly workerFile: string) {}
 
   /** Starts one archive. It ends with `finish` or `abort`, before the next one starts. */
@@ -53,7 +50,7 @@ export class SpoolThread {
   /** Starts the thread, unless it runs: it takes as long as a connection, so both are begun together. */
   start(): Worker {
     if (this.worker !== undefined) return this.worker;
-    const worker = startThread(this.workerFile, spoolRole);
+    const worker = startThread(this.workerFile, 'spool');
     const forget = () => this.forget(worker);
     // Also for a thread that dies while it has nothing to do: an error without a listener would end this one too.
     return (this.worker = worker.on('error', forget).on('exit', forget));

@@ -5,9 +5,6 @@ import { BackupError } from '../../errors';
 import { ByteRing } from './byteRing';
 import { startThread } from './startThread';
 
-/** The `workerData` of the thread that hashes. */
-export const hashRole = 'hash';
-
 const ringBytes = 4 * 1024 * 1024;
 /** That thread waits for nothing but the ring: one that takes nothing for so long has ended. */
 const fullRingMs = 60_000;
@@ -34,13 +31,13 @@ export function hashHere(): Sha256 {
 /**
  * On a thread of its own, which is given the very bytes that the caller has.
  *
- * @param workerFile what the thread runs, with {@link hashRole}
+ * @param workerFile what the thread runs
  * @throws BackupError `internal` where that thread cannot run
  */
 export async function hashBeside(workerFile: string): Promise<Sha256> {
   const memory = ByteRing.memory(ringBytes);
   const ring = new ByteRing(memory);
-  const thread = startThread(workerFile, hashRole);
+  const thread = startThread(workerFile, 'hash');
   const ended = once(thread, 'exit').then(() => fail());
   const answer = async () => String((await Promise.race([once(thread, 'message'), ended]).catch(fail))[0]);
   thread.postMessage(memory);

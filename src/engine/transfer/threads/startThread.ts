@@ -6,11 +6,10 @@ import { Worker } from 'node:worker_threads';
  */
 const youngMb = 6;
 
-/**
- * Starts a thread of the worker's file.
- *
- * @param role its `workerData`; none for the one that takes tasks
- */
-export function startThread(workerFile: string, role?: string): Worker {
+/** What a thread does: take tasks, or help one that does. */
+export type ThreadRole = 'transfer' | 'spool' | 'flush' | 'hash';
+
+/** Starts a thread of the worker's file. */
+export function startThread(workerFile: string, role: ThreadRole = 'transfer'): Worker {
   return new Worker(workerFile, { workerData: role, resourceLimits: { maxYoungGenerationSizeMb: youngMb } });
 }

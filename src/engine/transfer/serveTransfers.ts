@@ -1,0 +1,65 @@
+import type { MessagePort } from 'node:worker_threads';
+import { loadWasm } from '../archive/bytes/wasm';
+import { toPlainError } from '../errors';
+import { BackupReceiver } from './backup/backupReceiver';
+import { KeptConnections } from './threads/keptConnections';
+import { MessageReader } from './messageReader';
+import { RestoreSender } from './restoreSender';
+import { runTransfer } from './runTransfer';
+import { SpoolThread } from './backup/spoolThread';
+import type { TransferTask } from './threads/transferTasks';
+import type { FromWorker, ToWorker } from './threads/workerProtocol';
+
+/**
+ * The thread that takes tasks.
+ *
+ * @param workerFile what the threads behind it run
+ */
+export function serveTransfers(port: MessagePort, workerFile: string): void {
+  const running = new Map<number, AbortController>();
+  const turns = new Map<number, () => void>();
+  const [connections, spool] = [new KeptConnections(), new SpoolThread(workerFile)];
+  const thread = {
+    workerFile,
+    backups: new BackupReceiver(connections, spool),
+    restores: new RestoreSender(connections),
+    messages: new MessageReader(),
+  };
+  const send = (message: FromWorker) => port.postMessage(message);
+  port.on('message', take);
+
+  function take(message: ToWorker): void {
+    switch (message.type) {
+      case 'prepare':
+        if (message.kind === 'backup') spool.start();
+        else loadWasm();
+        if (message.kind === 'backup' || message.kind === 'restore') void import('../nats/connection/dial.js');
+        return;
+      case 'connect':
+        return connections.prepare(message.settings);
+      case 'abort':
+        return running.get(message.id)?.abort();
+      case 'turn':
+        return turns.get(message.id)?.();
+      case 'run':
+        return run(message.id, message.task);
+    }
+  }
+
+  function run(id: number, task: TransferTask): void {
+    const abort = new AbortController();
+    running.set(id, abort);
+    const turn = () =>
+      new Promise<void>((resolve) => {
+        turns.set(id, resolve);
+        send({ type: 'turn', id });
+      });
+    runTransfer(task, (progress) => send({ type: 'progress', id, progress }), abort.signal, thread, turn)
+      .then((result) => send({ type: 'done', id, result }))
+      .catch((error: unknown) => send({ type: 'failed', id, error: toPlainError(error) }))
+      .finally(() => {
+        running.delete(id);
+        turns.delete(id);
+      });
+  }
+}
