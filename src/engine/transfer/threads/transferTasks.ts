@@ -13,25 +13,18 @@ import type { PlainError } from '../../errors';
 import type { MessagePage, MessageQuery } from '../../messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { RestoreStep } from '../../nats/stream/restoreStream';
+import type { SnapshotRequest } from '../../nats/stream/snapshot';
 
 /** One stream's snapshot to one folder. */
-export interface BackupTask {
+export interface BackupTask extends SnapshotRequest {
   kind: 'backup';
   settings: ConnectionSettings;
   /** Of the server that answers. */
   serverVersion: string;
-  stream: string;
   /** The stream's own data folder, which exists and is empty. */
   folder: string;
   /** Bytes of the stream, for progress. */
   expectedBytes: number;
-  noConsumers: boolean;
-  checkMessages: boolean;
-  chunkSize: number;
-  windowSize?: number;
-  idleTimeoutMs: number;
-  /** The JetStream API is another account's. */
-  imported?: boolean;
   /** It is received whole before it goes to the disk, beside others of its kind; see `CollectedArchive`. */
   isSmall?: boolean;
 }
