@@ -41,7 +41,7 @@ export class UploadWindow {
   private failure: BackupError | undefined;
   private changed: () => void = () => undefined;
   private takeEnd: ((data: Uint8Array) => void) | undefined;
-  /** Runs when nobody took the end although chunks before it are not answered yet. */
+  /** Runs when nobody took a chunk, or the end, although those before it are not answered yet. Nothing is sent meanwhile. */
   private lastWords: NodeJS.Timeout | undefined;
 
   constructor(
@@ -118,6 +118,7 @@ export class UploadWindow {
   }
 
   private hasRoomFor(size: number): boolean {
+    if (this.lastWords !== undefined) return false;
     if (this.waiting.size === 0) return true;
     return this.waiting.size < this.limit.chunks && this.bytesWaiting + size <= this.limit.bytes;
   }
@@ -143,8 +144,9 @@ export class UploadWindow {
    * by a slower way.
    */
   private notTaken(token: string): void {
-    if (token !== 'end' || this.waiting.size === 0) return this.fail(this.abandoned());
-    this.lastWords = setTimeout(() => this.fail(this.abandoned()), lastWordsMs);
+    const [oldest = token] = this.waiting.keys();
+    if (oldest === token) return this.fail(this.abandoned());
+    this.lastWords ??= setTimeout(() => this.fail(this.abandoned()), lastWordsMs);
   }
 
   private acknowledge(token: string): void {

@@ -121,6 +121,25 @@ describe('the window of an upload', () => {
     await rejects(window.drained(), 'stalled', /stopped taking data/);
   });
 
+  it('waits for the reason of a refusal that the next chunk has overtaken, and sends no more meanwhile', async () => {
+    open({ ...patient, chunks: 10 });
+    await send(1);
+    await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
+    await settled();
+    const refused = rejects(send(3), 'serverError', /storage failure/);
+    await settled();
+    assert.equal(taken.length, 1);
+    taken[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
+    await refused;
+  });
+
+  it('ends where nobody takes a chunk, and the one before it is never answered', async () => {
+    open(patient);
+    await send(1);
+    await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
+    await rejects(window.drained(), 'stalled', /stopped taking data/);
+  });
+
   it('ends when nothing is acknowledged for too long', async () => {
     open({ ...patient, idleTimeoutMs: 300 });
     await send(1);
