@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator } from 'playwright-core';
+import { RowCommands } from './rowCommands';
 import { untilTaken } from './untilTaken';
 import { VscodeQuestions } from './vscodeQuestions';
 import { inputTimeout } from './vscodeWindow';
@@ -19,6 +20,8 @@ interface DrawnRow {
  * their rows, menus and tooltips; the window itself is in `vscodeWindow`, what it asks in `vscodeQuestions`.
  */
 export class VscodePage extends VscodeQuestions {
+  private readonly rowCommands = new RowCommands(this.page);
+
   /** A view of the side bar, by its title. */
   view(title: string): Locator {
     const header = this.page.locator('.pane-header').filter({ has: this.page.getByText(title, { exact: true }) });
@@ -82,8 +85,10 @@ export class VscodePage extends VscodeQuestions {
 
   /** Chooses an entry of a tree row's context menu. */
   async contextMenu(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
-    await this.openContextMenu(await this.treeRow(viewTitle, text));
-    await this.chooseMenuEntry(entry);
+    await this.rowCommands.give(async () => {
+      await this.openContextMenu(await this.treeRow(viewTitle, text));
+      await this.chooseMenuEntry(entry);
+    });
   }
 
   /** Opens the context menu of a row. */
@@ -204,6 +209,10 @@ export class VscodePage extends VscodeQuestions {
 
   /** Clicks a button that stands in a tree row, by its tooltip. */
   async rowButton(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
+    await this.rowCommands.give(() => this.clickInRow(viewTitle, text, button));
+  }
+
+  private async clickInRow(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
     await this.rowsAtRest();
     const row = await this.treeRow(viewTitle, text);
     const found = row.getByRole('button', { name: button });
