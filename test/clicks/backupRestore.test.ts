@@ -70,6 +70,8 @@ for (const theme of ['dark', 'light'] as const) {
       await vscode.notification(/Read back and equal to the backup/);
       await vscode.screenshot(`restore-done-${theme}`);
       await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
+      // It would close the palette, and take what is typed into a terminal.
+      assert.equal(await vscode.page.locator('.monaco-editor.focused').count(), 0, 'the page has taken the focus');
       assert.deepEqual(await readStream(server.url, 'ORDERS'), before);
     });
 

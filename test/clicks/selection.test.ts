@@ -85,11 +85,6 @@ describe('rows of several backups by clicks', () => {
     assert.match(text, /backup of local of 2026-11-24 \d\d:00:00[^]*KV_CONF: 2 messages/);
     await vscode.answerDialog('Restore');
     await vscode.notification(/Read back and equal to the backup/);
-    // The page takes the focus when it opens, which closes the palette.
-    await vscode.page
-      .locator('.view-line')
-      .filter({ hasText: /^Restored\sinto\scontext/ })
-      .waitFor();
     assert.deepEqual([await messagesOf('CACHE'), await messagesOf('KV_CONF')], [2, 2]);
     for (const name of ['CACHE', 'KV_CONF']) await deleteStream(server.url, name);
     await vscode.runCommand('Notifications: Clear All Notifications');

@@ -1,5 +1,5 @@
 import { EventEmitter, languages, Uri, window, workspace, type Disposable, type Event } from 'vscode';
-import { compareNames, type RestoreResult, type StreamRestoreResult } from '../../../engine';
+import { compareNames, inParallel, type RestoreResult, type StreamRestoreResult } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
 import type { LiveStream } from '../../ui/informationText';
@@ -25,6 +25,8 @@ export type ReadRestored = (context: string, stream: string) => Promise<LiveStre
 
 /** Pages kept for this window, so that an editor that is opened again still shows its own. */
 const pagesKept = 20;
+/** Streams that are asked for together: a cluster drops all questions that wait, everybody's, once they are 10,000. */
+const readTogether = 32;
 
 /** The result pages of this window: what a restore brought, to be shown by the editor that knows how. */
 export class ResultPages implements Disposable {
@@ -38,15 +40,13 @@ export class ResultPages implements Disposable {
     return this.pages.get(uri.toString());
   }
 
-  /** Makes the page of a restore and shows it. */
+  /** Makes the page of a restore and shows it. The focus stays where it is: by now the person may be at something else. */
   async open(context: string, from: string, result: RestoreResult): Promise<ResultPage> {
     const restored = result.streams.filter(({ outcome, actual }) => outcome === 'restored' || actual !== undefined);
-    const streams = await Promise.all(
-      restored.map(async (stream): Promise<RestoredStream> => {
-        const live = await this.read(context, stream.restoredAs).catch(() => undefined);
-        return { result: stream, ...(live === undefined ? {} : { live }) };
-      }),
-    );
+    const streams = await inParallel(restored, readTogether, async (stream): Promise<RestoredStream> => {
+      const live = await this.read(context, stream.restoredAs).catch(() => undefined);
+      return { result: stream, ...(live === undefined ? {} : { live }) };
+    });
     streams.sort((a, b) => compareNames(a.result.name, b.result.name));
     const [first] = streams;
     const what =
@@ -58,14 +58,14 @@ export class ResultPages implements Disposable {
     const uri = Uri.from({ scheme: uriSchemes.result, path, query: String(at.getTime()) });
     const page = { uri, context, from, streams, at };
     this.keep(page);
-    await this.show(page);
+    await this.show(page, { preserveFocus: true });
     return page;
   }
 
-  async show(page: ResultPage): Promise<void> {
+  async show(page: ResultPage, { preserveFocus = false } = {}): Promise<void> {
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-result');
-    await window.showTextDocument(document, { preview: true });
+    await window.showTextDocument(document, { preview: true, preserveFocus });
   }
 
   dispose(): void {
