@@ -1,4 +1,4 @@
-import { visible, type StreamRestoreResult } from '../../engine';
+import { inTurns, visible, type StreamRestoreResult } from '../../engine';
 import type { ResultPage, RestoredStream } from '../services/documents/resultPages';
 import { countOf, describeTime } from '../ui/format';
 import { labelled, streamInformation, type LabelledLine } from '../ui/informationText';
@@ -8,14 +8,14 @@ import { t } from '../ui/l10n';
  * The text of a page, in the form of `nats stream info`: every stream with its configuration, state, consumers, and how it
  * compares with its backup.
  */
-export function resultPageText(page: ResultPage): string {
+export async function resultPageText(page: ResultPage): Promise<string> {
   const restored = t(
     'Restored into context {0}, {1}, from {2}.',
     page.context,
     describeTime(page.at.getTime()),
     page.from,
   );
-  return [visible(restored), ...page.streams.map(streamText)].join('\n\n');
+  return [visible(restored), ...(await inTurns(page.streams, streamText))].join('\n\n');
 }
 
 function streamText({ result, live }: RestoredStream): string {

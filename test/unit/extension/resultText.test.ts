@@ -11,14 +11,16 @@ describe('the text of a result page', () => {
       ...{ differences: [], explained: [], leftBehind: 'nothing', ...more },
     } as StreamRestoreResult,
   });
-  const page = (streams: ResultPage['streams']) =>
-    resultPageText({
-      ...{ context: 'prod', from: 'the backup of prod of yesterday', at: new Date(2026, 10, 23, 12) },
-      streams,
-    } as ResultPage).split('\n');
+  const page = async (streams: ResultPage['streams']) =>
+    (
+      await resultPageText({
+        ...{ context: 'prod', from: 'the backup of prod of yesterday', at: new Date(2026, 10, 23, 12) },
+        streams,
+      } as ResultPage)
+    ).split('\n');
 
-  it('says where all of it is from, and then tells of each stream', () => {
-    const lines = page([restored('A'), restored('B', { restoredAs: 'COPY' })]);
+  it('says where all of it is from, and then tells of each stream', async () => {
+    const lines = await page([restored('A'), restored('B', { restoredAs: 'COPY' })]);
     assert.equal(lines[0], 'Restored into context prod, 2026-11-23 12:00:00, from the backup of prod of yesterday.');
     assert.deepEqual(
       lines.filter((line) => line.startsWith('Information')),
@@ -26,9 +28,9 @@ describe('the text of a result page', () => {
     );
   });
 
-  it('counts one as one', () => {
+  it('counts one as one', async () => {
     const differences = [{ what: 'messages', expected: '2', actual: '1' }];
-    const lines = page([restored('A'), restored('B', { compared: 'differs', differences })]);
+    const lines = await page([restored('A'), restored('B', { compared: 'differs', differences })]);
     assert.ok(lines.includes('Equal to the backup: messages, bytes, sequences, 1 consumer and where they stand.'));
     assert.ok(lines.includes('Compared with the backup: 1 difference.'));
   });
