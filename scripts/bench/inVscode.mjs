@@ -14,6 +14,8 @@ import { startTarget } from './target.mjs';
  * @property {number} seconds
  * @property {number} longestBlock milliseconds
  * @property {number} memory the most bytes of the extension host's process, with VS Code's own
+ * @property {number} young what V8 had of these for new objects
+ * @property {number} slowness of the processor; 1 is a quiet one
  * @property {number} kept bytes of its heap afterwards, without garbage
  */
 
@@ -82,8 +84,9 @@ function print(version, streams, measured) {
   console.log(`\n${streams} streams in VS Code, nats-server ${version}`);
   const line = (/** @type {string} */ what, /** @type {string[]} */ cells) =>
     console.log(`${what.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
-  line('', ['s', 'longest block ms', 'most MB', 'MB kept']);
-  for (const { what, seconds, longestBlock, memory, kept } of measured) {
-    line(what, [seconds.toFixed(2), ...[longestBlock, memory / 1e6, kept / 1e6].map((each) => each.toFixed(0))]);
+  line('', ['s', 'longest block ms', 'most MB', 'of these young', 'MB kept', 'slowness']);
+  for (const { what, seconds, longestBlock, memory, young, kept, slowness } of measured) {
+    const megabytes = [memory, young, kept].map((bytes) => (bytes / 1e6).toFixed(0));
+    line(what, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);
   }
 }

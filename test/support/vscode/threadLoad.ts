@@ -66,7 +66,7 @@ const yardstickMs = 4;
  * How many times slower than a quiet one the processor is now, 1 or more. The same work costs two to four times as much
  * processor time while others use the other half of a core and its caches.
  */
-function slowness(): number {
+export function slowness(): number {
   const times = Array.from({ length: 9 }, () => {
     const begin = processorTime();
     JSON.parse(yardstick);
