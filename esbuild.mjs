@@ -87,7 +87,7 @@ const worker = {
  * @param {import('esbuild').Metafile} metafile
  */
 function assertClientIsReadLater({ outputs }) {
-  const atActivation = new Set(['dist/extension.js']);
+  const atActivation = new Set(outputs['dist/extension.js']?.imports.map(({ path }) => path));
   for (const path of atActivation) {
     const { imports = [], inputs = {} } = outputs[path] ?? {};
     for (const { kind, path: next } of imports) if (kind === 'import-statement') atActivation.add(next);

@@ -1,0 +1,54 @@
+import './ui/displayLanguage';
+import type { ExtensionContext } from 'vscode';
+import type { JetStreamBackupApi } from './api';
+import { registerTools } from './agents/registerTools';
+import { createCommands } from './commands';
+import { createVerbs, registerCommands } from './commands/register';
+import { createServices } from './createServices';
+import { registerDraftLenses } from './editors/draftLenses';
+import { registerConfigurationDocuments } from './editors/configurationDocuments';
+import { registerConfigurationHovers } from './editors/configurationHovers';
+import { registerConfigurationLenses } from './editors/configurationLenses';
+import { registerMessagePages } from './editors/messagesPage';
+import { registerPlanPages } from './editors/planPage';
+import { registerResultPages } from './editors/resultPage';
+import { registerRunbookPages } from './editors/runbookPage';
+import { keepSavedFiles } from './editors/savedFiles';
+import { registerTasks } from './tasks/registerTasks';
+import { createBackupsView } from './views/backups/backupsView';
+import { createRecoveryView } from './views/recovery/recoveryView';
+import { createContextsView } from './views/contexts/contextsView';
+
+/** The extension at work. */
+export interface Wired {
+  api: JetStreamBackupApi;
+  /** Ends the runs as a cancel does, and keeps the drafts. */
+  end: () => Promise<unknown>;
+}
+
+/** Builds and wires; everything that is built belongs to the context's subscriptions. */
+export function wire(context: ExtensionContext): Wired {
+  const services = createServices(context);
+  const { table, rows } = createCommands(services);
+  const verbs = createVerbs(table, services.log);
+  context.subscriptions.push(
+    registerCommands(table, rows, services),
+
+    createContextsView(services.contexts, services, services.requests),
+    createBackupsView(services.backupSets),
+    createRecoveryView(services),
+
+    registerConfigurationDocuments(services.liveDocuments, services.backupDocuments),
+    keepSavedFiles(services.fileContexts),
+    registerConfigurationLenses(services.fileContexts),
+    registerConfigurationHovers(),
+    registerDraftLenses(services.drafts),
+    registerPlanPages(services.plans),
+    registerResultPages(services.pages),
+    registerMessagePages(services.messages),
+    registerRunbookPages(services.runbooks),
+    registerTools(verbs, services),
+    registerTasks(verbs, services),
+  );
+  return { api: verbs, end: () => Promise.all([services.runner.end(), services.drafts.kept()]) };
+}
