@@ -1,5 +1,6 @@
 import { inTurns, visible, type StreamRestoreResult } from '../../engine';
-import type { ResultPage, RestoredStream } from '../services/documents/resultPages';
+import type { RestoredStream } from '../services/documents/restoredStreams';
+import type { ResultPage } from '../services/documents/resultPages';
 import { countOf, describeTime } from '../ui/format';
 import { labelled, streamInformation, type LabelledLine } from '../ui/informationText';
 import { t } from '../ui/l10n';

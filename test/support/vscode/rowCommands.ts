@@ -27,6 +27,6 @@ export class RowCommands {
     console.log('VS Code had forgotten a row at the moment of its command, which is given again');
     await asked.hover();
     await asked.getByRole('button', { name: 'Clear Notification' }).click();
-    await act();
+    if (number === this.given) await act();
   }
 }

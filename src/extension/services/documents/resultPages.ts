@@ -1,15 +1,10 @@
 import { EventEmitter, languages, Uri, window, workspace, type Disposable, type Event } from 'vscode';
-import { compareNames, inParallel, type RestoreResult, type StreamRestoreResult } from '../../../engine';
+import type { RestoreResult } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
 import type { LiveStream } from '../../ui/informationText';
 import { t } from '../../ui/l10n';
-
-/** One restored stream, with what the server says of it; without where it does not answer. */
-export interface RestoredStream {
-  result: StreamRestoreResult;
-  live?: LiveStream;
-}
+import { restoredStreams, type RestoredStream } from './restoredStreams';
 
 export interface ResultPage {
   uri: Uri;
@@ -25,8 +20,6 @@ export type ReadRestored = (context: string, stream: string) => Promise<LiveStre
 
 /** Pages kept for this window, so that an editor that is opened again still shows its own. */
 const pagesKept = 20;
-/** Streams that are asked for together: a cluster drops all questions that wait, everybody's, once they are 10,000. */
-const readTogether = 32;
 
 /** The result pages of this window: what a restore brought, to be shown by the editor that knows how. */
 export class ResultPages implements Disposable {
@@ -42,12 +35,7 @@ export class ResultPages implements Disposable {
 
   /** Makes the page of a restore and shows it. The focus stays where it is: by now the person may be at something else. */
   async open(context: string, from: string, result: RestoreResult): Promise<ResultPage> {
-    const restored = result.streams.filter(({ outcome, actual }) => outcome === 'restored' || actual !== undefined);
-    const streams = await inParallel(restored, readTogether, async (stream): Promise<RestoredStream> => {
-      const live = await this.read(context, stream.restoredAs).catch(() => undefined);
-      return { result: stream, ...(live === undefined ? {} : { live }) };
-    });
-    streams.sort((a, b) => compareNames(a.result.name, b.result.name));
+    const streams = await restoredStreams(result.streams, (stream) => this.read(context, stream));
     const [first] = streams;
     const what =
       streams.length === 1 && first !== undefined

@@ -1,0 +1,31 @@
+import { compareNames, inParallel, toBackupError, type ErrorCode, type StreamRestoreResult } from '../../../engine';
+import type { LiveStream } from '../../ui/informationText';
+
+/** One restored stream, with what the server says of it; without where it does not answer. */
+export interface RestoredStream {
+  result: StreamRestoreResult;
+  live?: LiveStream;
+}
+
+/** Streams that are asked for together: a cluster drops all questions that wait, everybody's, once they are 10,000. */
+const readTogether = 32;
+
+const silence: ReadonlySet<ErrorCode> = new Set(['timeout', 'connectionLost', 'connectionRefused']);
+
+/** What a restore has put on the server, by name. A server that falls silent is asked no more: the waits would add up. */
+export async function restoredStreams(
+  results: readonly StreamRestoreResult[],
+  read: (stream: string) => Promise<LiveStream>,
+): Promise<RestoredStream[]> {
+  const restored = results.filter(({ outcome, actual }) => outcome === 'restored' || actual !== undefined);
+  restored.sort((a, b) => compareNames(a.name, b.name));
+  let isSilent = false;
+  return await inParallel(restored, readTogether, async (result): Promise<RestoredStream> => {
+    try {
+      return isSilent ? { result } : { result, live: await read(result.restoredAs) };
+    } catch (error) {
+      isSilent ||= silence.has(toBackupError(error).code);
+      return { result };
+    }
+  });
+}

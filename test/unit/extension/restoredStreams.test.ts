@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { BackupError, type ErrorCode, type StreamRestoreResult } from '../../../src/engine';
+import { restoredStreams } from '../../../src/extension/services/documents/restoredStreams';
+
+describe('the streams of a result page', () => {
+  const names = Array.from({ length: 1000 }, (_, index) => `S${index}`);
+  const results = names.map((name) => ({ name, restoredAs: name, outcome: 'restored' }) as StreamRestoreResult);
+
+  async function withFailures(code: ErrorCode) {
+    let asked = 0;
+    const streams = await restoredStreams(results, () => {
+      asked += 1;
+      return Promise.reject(new BackupError(code, 'It cannot be read.'));
+    });
+    return { asked, told: streams.length };
+  }
+
+  it('are asked for a few at a time, and no more of a silent server', async () => {
+    assert.deepEqual(await withFailures('timeout'), { asked: 32, told: 1000 });
+  });
+
+  it('are asked for although others are gone', async () => {
+    assert.deepEqual(await withFailures('streamNotFound'), { asked: 1000, told: 1000 });
+  });
+});
