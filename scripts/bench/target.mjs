@@ -1,9 +1,12 @@
 import { mkdirSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { connect } from 'nats';
 import { startNatsServer } from '../demo/natsServer.mjs';
 
 const members = 3;
+const electionMs = 60_000;
 
 /**
  * Starts one server, or a cluster of three.
@@ -26,7 +29,27 @@ export async function startTarget(program, folder, cluster) {
     }),
   );
   const stop = async () => void (await Promise.all(servers.map((server) => server.stop())));
-  return { url: servers[0]?.url ?? '', pids: servers.map(({ pid }) => pid), stop };
+  const url = servers[0]?.url ?? '';
+  if (await hasElected(url)) return { url, pids: servers.map(({ pid }) => pid), stop };
+  await stop();
+  throw new Error(`the cluster has elected no leader in ${electionMs / 1000} s`);
+}
+
+/**
+ * What is asked before the meta group has a leader is never answered.
+ * @param {string} url
+ */
+async function hasElected(url) {
+  const nc = await connect({ servers: url });
+  try {
+    for (const end = Date.now() + electionMs; Date.now() < end; await delay(100)) {
+      const [asked] = await Promise.allSettled([nc.jetstreamManager({ timeout: 1000 })]);
+      if (asked.status === 'fulfilled') return true;
+    }
+    return false;
+  } finally {
+    await nc.close();
+  }
 }
 
 /** @returns {Promise<number>} */
