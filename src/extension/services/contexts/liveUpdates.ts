@@ -4,7 +4,6 @@ import {
   messageOf,
   toBackupError,
   type BackupError,
-  type ErrorCode,
   type JetStreamApi,
   type ServerConnection,
 } from '../../../engine';
@@ -14,6 +13,7 @@ import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
 import type { Connections } from './connections';
 import type { Contexts } from './contexts';
+import { isServerAway } from './isServerAway';
 import { largestShare } from './pace';
 import type { ConnectionState } from './sharedConnection';
 
@@ -108,13 +108,10 @@ export class LiveUpdates implements Disposable {
   private async mayConnect(context: string, state: ConnectionState): Promise<boolean> {
     if (state.kind === 'connected') return true;
     if (state.kind === 'connecting' || state.kind === 'disconnected') return false;
-    if (state.kind === 'failed' && !comesBack.has(state.error.code)) return false;
+    if (state.kind === 'failed' && !isServerAway(state.error)) return false;
     return await this.contexts.mayConnectUnasked(context);
   }
 }
-
-/** Why a connection fails that may work a moment later, without anybody changing the context. */
-const comesBack: ReadonlySet<ErrorCode> = new Set(['connectionRefused', 'connectionLost', 'timeout']);
 
 interface FollowedOptions {
   context: string;

@@ -15,6 +15,7 @@ import {
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { ConnectionChange, Connections } from '../contexts/connections';
+import { isServerAway } from '../contexts/isServerAway';
 import type { ConnectionState } from '../contexts/sharedConnection';
 import { cannotBeRead, informationOf, liveOf } from './liveAnswers';
 import { readLiveUri, type LiveConfiguration } from './uris';
@@ -265,7 +266,7 @@ export class LiveDocuments implements Disposable {
  */
 function mayAnswer(state: ConnectionState): boolean {
   if (state.kind !== 'failed') return state.kind === 'closed' || state.kind === 'connected';
-  return ['connectionRefused', 'connectionLost', 'timeout'].includes(state.error.code);
+  return isServerAway(state.error);
 }
 
 /** With what is not saved yet; empty where it cannot be read. */

@@ -1,5 +1,6 @@
-import { compareNames, inParallel, toBackupError, type ErrorCode, type StreamRestoreResult } from '../../../engine';
+import { compareNames, inParallel, toBackupError, type StreamRestoreResult } from '../../../engine';
 import type { LiveStream } from '../../ui/informationText';
+import { isServerAway } from '../contexts/isServerAway';
 
 /** One restored stream, with what the server says of it; without where it does not answer. */
 export interface RestoredStream {
@@ -9,8 +10,6 @@ export interface RestoredStream {
 
 /** Streams that are asked for together: a cluster drops all questions that wait, everybody's, once they are 10,000. */
 const readTogether = 32;
-
-const silence: ReadonlySet<ErrorCode> = new Set(['timeout', 'connectionLost', 'connectionRefused']);
 
 /** What a restore has put on the server, by name. A server that falls silent is asked no more: the waits would add up. */
 export async function restoredStreams(
@@ -24,7 +23,7 @@ export async function restoredStreams(
     try {
       return isSilent ? { result } : { result, live: await read(result.restoredAs) };
     } catch (error) {
-      isSilent ||= silence.has(toBackupError(error).code);
+      isSilent ||= isServerAway(toBackupError(error));
       return { result };
     }
   });
