@@ -87,7 +87,9 @@ const worker = {
  * @param {import('esbuild').Metafile} metafile
  */
 function assertClientIsReadLater({ outputs }) {
-  const atActivation = new Set(outputs['dist/extension.js']?.imports.map(({ path }) => path));
+  const entry = 'dist/extension.js';
+  // What the entry names with `import()` is read at activation too.
+  const atActivation = new Set([entry, ...(outputs[entry]?.imports.map(({ path }) => path) ?? [])]);
   for (const path of atActivation) {
     const { imports = [], inputs = {} } = outputs[path] ?? {};
     for (const { kind, path: next } of imports) if (kind === 'import-statement') atActivation.add(next);
