@@ -145,6 +145,18 @@ describe('how streams stand to their files, in the Contexts tree', () => {
     await connection.close();
   });
 
+  it('has no row drawn again that differs as it did: its tooltip would go at every reading', async () => {
+    await backUp();
+    edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
+    await eventually(async () => assert.equal(await tree.files(), '1 differs'));
+    const told: string[] = [];
+    tree.drift.onDidChange(({ names }) => told.push(...names.map(({ stream, consumer }) => consumer ?? stream)));
+    // Asked for alone, a stream has more of the server's own metadata than in a listing.
+    await tree.marks('ORDERS');
+    await eventually(() => assert.ok(told.length > 0));
+    assert.deepEqual(told, ['DISPATCH', 'NEW']);
+  });
+
   it('is found again when the server is listed again', async () => {
     await backUp();
     await eventually(async () => assert.equal(await tree.files(), 'as on the server'));

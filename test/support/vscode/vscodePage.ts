@@ -155,7 +155,7 @@ export class VscodePage extends VscodeQuestions {
     // A row that is drawn anew under the pointer shows none until the pointer comes again.
     await untilTaken(
       async () => {
-        await this.clearTooltips();
+        await this.leaveRows();
         await (await this.treeRow(viewTitle, text)).locator('.label-name').hover({ timeout: inputTimeout });
         await hover.waitFor({ timeout: inputTimeout });
       },
@@ -171,17 +171,18 @@ export class VscodePage extends VscodeQuestions {
     return this.page.locator('.workbench-hover-container:visible');
   }
 
-  /**
-   * The tooltip of a row that was drawn anew no longer notices that the pointer has gone; a key ends it.
-   */
+  /** Does nothing where there is none: the pointer then stays where it is. */
   private async clearTooltips(): Promise<void> {
     await untilTaken(
-      async () => {
-        await this.page.mouse.move(900, 400);
-        await this.page.keyboard.press('Pause');
-      },
+      () => this.leaveRows(),
       async () => (await this.hover.count()) === 0,
     );
+  }
+
+  /** The tooltip of a row that was drawn anew no longer notices that the pointer has gone; a key ends it. */
+  private async leaveRows(): Promise<void> {
+    await this.page.mouse.move(900, 400);
+    await this.page.keyboard.press('Pause');
   }
 
   /** The letters at a row's right edge that a decoration put there; empty without one. */

@@ -1,4 +1,5 @@
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   configurationFolderOf,
@@ -246,8 +247,7 @@ function changedNames(before: DriftReport | undefined, after: DriftReport | unde
   return [...names.values()];
 }
 
+/** By what a row would say: a comparison that was made anew mostly finds what the last one did. */
 function isSameState(a: DriftState | undefined, b: DriftState | undefined): boolean {
-  if (a?.kind !== b?.kind) return false;
-  if (a?.kind === 'differs' && b?.kind === 'differs') return a.changes === b.changes;
-  return true;
+  return a?.kind === b?.kind && (a?.kind === 'same' || isDeepStrictEqual(a, b));
 }
