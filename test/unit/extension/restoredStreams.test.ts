@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { BackupError, type ErrorCode, type StreamRestoreResult } from '../../../src/engine';
 import { restoredStreams } from '../../../src/extension/services/documents/restoredStreams';
+import type { LiveStream } from '../../../src/extension/ui/informationText';
 
 describe('the streams of a result page', () => {
   const names = Array.from({ length: 1000 }, (_, index) => `S${index}`);
@@ -17,6 +19,19 @@ describe('the streams of a result page', () => {
 
   it('are asked for a few at a time, and no more of a silent server', async () => {
     assert.deepEqual(await withFailures('timeout'), { asked: 32, told: 1000 });
+  });
+
+  it('are asked for although one of them is silent', async () => {
+    const streams = await restoredStreams(results, async (stream) => {
+      await setImmediate();
+      if (stream !== 'S0') return {} as LiveStream;
+      await setImmediate();
+      throw new BackupError('timeout', 'It cannot be read.');
+    });
+    assert.deepEqual(
+      streams.flatMap(({ result, live }) => (live === undefined ? [result.name] : [])),
+      ['S0'],
+    );
   });
 
   it('are asked for although others are gone', async () => {

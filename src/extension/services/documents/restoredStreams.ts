@@ -19,11 +19,17 @@ export async function restoredStreams(
   const restored = results.filter(({ outcome, actual }) => outcome === 'restored' || actual !== undefined);
   restored.sort((a, b) => compareNames(a.name, b.name));
   let isSilent = false;
+  let answers = 0;
   return await inParallel(restored, readTogether, async (result): Promise<RestoredStream> => {
+    if (isSilent) return { result };
+    const answersBefore = answers;
     try {
-      return isSilent ? { result } : { result, live: await read(result.restoredAs) };
+      const live = await read(result.restoredAs);
+      answers += 1;
+      return { result, live };
     } catch (error) {
-      isSilent ||= isServerAway(toBackupError(error));
+      // In a cluster one stream without a leader is silent while all others answer.
+      isSilent ||= answers === answersBefore && isServerAway(toBackupError(error));
       return { result };
     }
   });
