@@ -20,26 +20,27 @@ export interface AccountReading {
 /** Reads an account and its streams, and again: then the streams only where the small answer of the account has changed. */
 export class AccountReader {
   private readonly pace = new Pace();
-  private readonly account = unlessRefused((api) => api.accountInfo());
-  private readonly listing = unlessRefused((api) => api.listStreams(this.onFirst));
+  private readonly account = unlessRefused<AccountInfo>();
+  private readonly listing = unlessRefused<StreamListing>();
   private lastUse: string | undefined;
   /** Something changed that was not listed yet. */
   private isBehind = false;
   private failed: PromiseRejectedResult | undefined;
 
-  /** @param onFirst is told of the beginning of each long listing */
-  constructor(private readonly onFirst?: (first: FirstStreams) => void) {}
-
-  /** Everything; both are asked for side by side. */
-  async read(api: JetStreamApi): Promise<Required<AccountReading>> {
-    const [account, listing] = await Promise.all([this.account(api), this.list(api)]);
+  /**
+   * Everything; both are asked for side by side.
+   *
+   * @param onFirst is told of the beginning of a long listing
+   */
+  async read(api: JetStreamApi, onFirst?: (first: FirstStreams) => void): Promise<Required<AccountReading>> {
+    const [account, listing] = await Promise.all([this.account(() => api.accountInfo()), this.list(api, onFirst)]);
     this.lastUse = useOf(account);
     return { account, listing };
   }
 
   /** @param told whether the servers said that streams changed */
   async readAgain(api: JetStreamApi, told: boolean): Promise<AccountReading> {
-    const account = await this.account(api);
+    const account = await this.account(() => api.accountInfo());
     const use = useOf(account);
     this.isBehind ||= told || use === undefined || use !== this.lastUse;
     this.lastUse = use;
@@ -47,8 +48,8 @@ export class AccountReader {
     return this.failed === undefined ? { account } : { account, listing: this.failed };
   }
 
-  private async list(api: JetStreamApi): Promise<PromiseSettledResult<StreamListing>> {
-    const listing = await this.pace.spend(() => this.listing(api));
+  private async list(api: JetStreamApi, onFirst?: (first: FirstStreams) => void) {
+    const listing = await this.pace.spend(() => this.listing(() => api.listStreams(onFirst)));
     this.failed = listing.status === 'rejected' ? listing : undefined;
     this.isBehind = this.failed !== undefined;
     return listing;
@@ -56,13 +57,11 @@ export class AccountReader {
 }
 
 /** Asks again each time, but not for what the user may not see: the server would note each attempt. */
-function unlessRefused<T>(
-  ask: (api: JetStreamApi) => Promise<T>,
-): (api: JetStreamApi) => Promise<PromiseSettledResult<T>> {
+function unlessRefused<T>(): (ask: () => Promise<T>) => Promise<PromiseSettledResult<T>> {
   let refused: PromiseRejectedResult | undefined;
-  return async (api) => {
+  return async (ask) => {
     if (refused !== undefined) return refused;
-    const [result] = await Promise.allSettled([ask(api)]);
+    const [result] = await Promise.allSettled([ask()]);
     if (result.status === 'rejected' && isBackupError(result.reason) && result.reason.code === 'permissionDenied')
       refused = result;
     return result;

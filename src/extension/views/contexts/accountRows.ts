@@ -26,7 +26,9 @@ export class AccountRows {
   private showFirst: (rows: readonly Row[]) => void = () => undefined;
   /** What can be shown of a large account while the rest is listed. Of another one it never resolves. */
   readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.showFirst = resolve));
-  private readonly reader = new AccountReader((first) => this.learnFirst(first));
+  /** Whether it has resolved. */
+  hasFirstRows = false;
+  private readonly reader = new AccountReader();
   private account: Row | undefined;
   /** By name, in order. */
   private streams: ReadonlyMap<string, StreamRow> = new Map();
@@ -66,7 +68,7 @@ export class AccountRows {
   async read(api: JetStreamApi): Promise<void> {
     const { context } = this.parent;
     this.services.lastBackups.follow(context);
-    const { account, listing } = await this.reader.read(api);
+    const { account, listing } = await this.reader.read(api, (first) => this.learnFirst(first));
     if (listing.status === 'rejected' && account.status === 'rejected') throw account.reason;
     if (this.ended) return;
     if (listing.status === 'fulfilled') await this.learnStreams(listing.value, account, api);
@@ -92,7 +94,8 @@ export class AccountRows {
 
   /** The note stands where the account will. */
   private learnFirst({ streams, total }: FirstStreams): void {
-    if (this.ended || total <= listedSoon || this.account !== undefined || this.streams.size > 0) return;
+    if (this.ended || total <= listedSoon) return;
+    this.hasFirstRows = true;
     const { parent, services } = this;
     const rows = streams.map((info) => new StreamRow(parent, services, parent.context, info.config.name, info));
     this.streams = new Map(rows.map((row) => [row.stream, row]));

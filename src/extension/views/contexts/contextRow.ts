@@ -96,6 +96,11 @@ export class ContextRow extends Row {
     return this.files.isThere ? [first, this.files, ...others] : [first, ...others];
   }
 
+  /** Resolves when all of its streams are listed, or cannot be: {@link children} may give the first ones before. */
+  async listed(): Promise<void> {
+    await super.children();
+  }
+
   /** The row of one of its streams, if they were listed. */
   streamRow(stream: string): StreamRow | undefined {
     return this.account?.streamRow(stream);
@@ -132,8 +137,10 @@ export class ContextRow extends Row {
     if (this.entry.error !== undefined) throw this.entry.error;
     const account = (this.account = new AccountRows(this, this.services));
     const read = this.connections.useUnasked(this.context, (api) => account.read(api));
-    if (!this.wasListed) void Promise.allSettled([account.firstRows, read]).then(() => this.services.redraw(this));
-    await read;
+    await read.finally(() => {
+      // VS Code has no more than the first rows until it is told to ask again.
+      if (!this.wasListed && account.hasFirstRows) this.services.redraw(this);
+    });
     this.wasListed ||= account.rows.length > 0;
     return [];
   }

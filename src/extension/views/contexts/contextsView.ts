@@ -134,7 +134,8 @@ export class ContextsTree extends RowTree {
 
   /** What a stream's row itself shows comes from the same question as what is below it. */
   private async refreshStream(parent: ContextRow, stream: string): Promise<void> {
-    const row = (await parent.children()).find((each) => each.stream === stream);
+    await parent.listed();
+    const row = parent.streamRow(stream);
     if (row === undefined) return;
     row.forget();
     await row.children();
