@@ -157,7 +157,7 @@ export class UploadWindow {
     this.forget(token);
   }
 
-  /** Answers come in order: probes before one that has an answer were dropped. */
+  /** What the restoring server takes it answers in order: probes before one that has an answer were dropped. */
   private forgetBefore(token: string): void {
     for (const each of this.waiting.keys()) if (Number(each) < Number(token)) this.forget(each);
   }
