@@ -34,7 +34,11 @@ const noHiddenNats = {
     ':matches(ImportExpression[source.value=/^nats(\\u002F|$)/], CallExpression[callee.name="require"][arguments.0.value=/^nats(\\u002F|$)/])',
   message: 'The nats package is imported only in src/engine/nats/connection, and there by name.',
 };
-const syntax = [noDefaultExport, noEnum, noCastToSubject, noHiddenNats];
+const noLocale = {
+  selector: 'CallExpression[callee.property.name="toLocaleString"]',
+  message: 'Its first call holds up the thread for 20 to 70 ms: use groupDigits.',
+};
+const syntax = [noDefaultExport, noEnum, noCastToSubject, noHiddenNats, noLocale];
 /** What VS Code is given to show passes through src/extension/ui, which takes secrets out of it. */
 const shownElsewhere = [
   "CallExpression[callee.object.name='window'][callee.property.name=/^(show(?!TextDocument$)|create|set|with)/]",

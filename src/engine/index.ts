@@ -154,6 +154,7 @@ export { stoppedWord, whoUses } from './serverStore/assertStopped';
 export { prepareThread } from './transfer/threads/spareThread';
 export { onAbort } from './util/abort';
 export { countOf } from './util/countOf';
+export { groupDigits } from './util/groupDigits';
 export { formatBytes } from './util/formatBytes';
 export { formatDuration } from './util/formatDuration';
 export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';

@@ -1,4 +1,4 @@
-/** A whole number as `12,345`: what `toLocaleString` gives, whose first call holds up its thread for 20 to 70 ms. */
-export function groupDigits(whole: number | bigint): string {
-  return String(whole).replace(/\B(?=(\d{3})+$)/g, ',');
+/** A number as `12,345` or `1,234.5`. The first call of `toLocaleString` would hold up its thread for 20 to 70 ms. */
+export function groupDigits(value: number | bigint): string {
+  return String(value).replace(/\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ','));
 }

@@ -1,4 +1,10 @@
-import { describeKnownServer, visible, type PlannedChange, type RestoreConfigurationResult } from '../../engine';
+import {
+  describeKnownServer,
+  groupDigits,
+  visible,
+  type PlannedChange,
+  type RestoreConfigurationResult,
+} from '../../engine';
 import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/describeSource';
 import { countOf } from '../ui/format';
@@ -122,7 +128,7 @@ function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): 
 function summary(entries: readonly PlanEntry[]): string {
   const counts = inSentence.flatMap((part) => {
     const count = entries.filter((entry) => entry.part === part).length;
-    return count === 0 ? [] : [`${count.toLocaleString('en')} ${words[part].counted}`];
+    return count === 0 ? [] : [`${groupDigits(count)} ${words[part].counted}`];
   });
   return counts.length === 0 ? t('nothing') : counts.join(', ');
 }
@@ -172,7 +178,7 @@ function section(part: PlanPart, entries: readonly PlanEntry[]): string[] {
   if (inPart.length === 0) return [];
   // What deletes messages is not looked for among three hundred others.
   const sorted = [...inPart].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
-  return [`${words[part].title} (${inPart.length.toLocaleString('en')})`, ...entryLines(sorted), ''];
+  return [`${words[part].title} (${groupDigits(inPart.length)})`, ...entryLines(sorted), ''];
 }
 
 function isDeleting({ change }: PlanEntry): boolean {

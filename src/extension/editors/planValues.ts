@@ -1,4 +1,4 @@
-import { describeChange, type ConfigurationKind, type FieldChange, type PlainValue } from '../../engine';
+import { describeChange, groupDigits, type ConfigurationKind, type FieldChange, type PlainValue } from '../../engine';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 
@@ -42,7 +42,7 @@ function shownLists(from: PlainValue[], to: PlainValue[]): string {
   const added = [...after].filter((text) => !before.has(text));
   const removed = [...before].filter((text) => !after.has(text));
   const parts = [
-    `${from.length.toLocaleString('en')} → ${countOf(to.length, 'value')}`,
+    `${groupDigits(from.length)} → ${countOf(to.length, 'value')}`,
     ...(removed.length === 0 ? [] : [t('without {0}', shownList(removed))]),
     ...(added.length === 0 ? [] : [t('with {0}', shownList(added))]),
     ...(added.length + removed.length === 0 ? [t('in another order')] : []),

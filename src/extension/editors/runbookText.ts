@@ -1,4 +1,5 @@
 import {
+  groupDigits,
   visible,
   type RecoveryReport,
   type RecoveryVerdict,
@@ -127,7 +128,7 @@ function stepLines(step: RunbookStep, number: number): string[] {
 /** `A, B and C`, and how many more there are. */
 function listed(names: readonly string[]): string {
   const more = names.length - mostListed;
-  return joinNames(more > 0 ? [...names.slice(0, mostListed), t('{0} others', more.toLocaleString('en'))] : names);
+  return joinNames(more > 0 ? [...names.slice(0, mostListed), t('{0} others', groupDigits(more))] : names);
 }
 
 /** What a command above a step says that it does. */

@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import {
   formatBytes,
+  groupDigits,
   type AccountInfo,
   type ConsumerInfo,
   type Integer,
@@ -45,9 +46,9 @@ export function describeConsumer(consumer: ConsumerInfo): string {
 /** `5 pending · 2 unacknowledged · ephemeral` */
 export function describeBacklog({ config, position }: ConsumerInfo): string {
   return phrase(
-    t('{0} pending', (position.pending ?? 0).toLocaleString('en')),
-    position.ackPending > 0 ? t('{0} unacknowledged', position.ackPending.toLocaleString('en')) : '',
-    position.redelivered > 0 ? t('{0} redelivered', position.redelivered.toLocaleString('en')) : '',
+    t('{0} pending', groupDigits(position.pending ?? 0)),
+    position.ackPending > 0 ? t('{0} unacknowledged', groupDigits(position.ackPending)) : '',
+    position.redelivered > 0 ? t('{0} redelivered', groupDigits(position.redelivered)) : '',
     config.durable_name === undefined ? t('ephemeral') : '',
   );
 }
@@ -81,7 +82,7 @@ export function bytesOfLimit(used: number, limit: Integer): string {
 
 function countOfLimit(used: number, limit: Integer, counted: (count: number) => string): string {
   if (!limited(limit)) return counted(used);
-  return t('{0} of {1}', used.toLocaleString('en'), counted(Number(limit)));
+  return t('{0} of {1}', groupDigits(used), counted(Number(limit)));
 }
 
 /** The server says -1 for no limit; 0 comes from servers that have none set. */

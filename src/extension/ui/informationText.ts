@@ -1,6 +1,7 @@
 import {
   formatBytes,
   formatDuration,
+  groupDigits,
   type ClusterInfo,
   type ConsumerInfo,
   type JsonObject,
@@ -59,7 +60,7 @@ export function consumerInformation(consumer: ConsumerInfo): string[] {
     '',
     t('State:'),
     '',
-    ...labelled([...positionOf(consumer), [t('Redelivered'), position.redelivered.toLocaleString('en')]]),
+    ...labelled([...positionOf(consumer), [t('Redelivered'), groupDigits(position.redelivered)]]),
     ...replicaLines(cluster),
   ];
 }
@@ -92,11 +93,11 @@ function configuration({ config, created, cluster }: StreamInfo): LabelledLine[]
 
 function state({ state: { messages, bytes, firstSeq, firstTime, lastSeq, lastTime, numDeleted } }: StreamInfo) {
   return [
-    [t('Messages'), messages.toLocaleString('en')],
+    [t('Messages'), groupDigits(messages)],
     [t('Bytes'), formatBytes(bytes)],
     [t('First sequence'), messages > 0 ? t('{0} at {1}', firstSeq, firstTime) : String(firstSeq)],
     [t('Last sequence'), messages > 0 ? t('{0} at {1}', lastSeq, lastTime) : String(lastSeq)],
-    [t('Deleted messages'), numDeleted.toLocaleString('en')],
+    [t('Deleted messages'), groupDigits(numDeleted)],
   ] as const;
 }
 
@@ -106,8 +107,8 @@ function positionOf({ name, position, config }: ConsumerInfo): LabelledLine[] {
     [t('Consumer'), config.durable_name === undefined ? t('{0} (ephemeral)', name) : name],
     [t('Delivered'), t('consumer sequence {0}, stream sequence {1}', delivered.consumer, delivered.stream)],
     [t('Ack floor'), t('consumer sequence {0}, stream sequence {1}', ackFloor.consumer, ackFloor.stream)],
-    [t('Ack pending'), ackPending.toLocaleString('en')],
-    [t('Unprocessed'), (pending ?? 0).toLocaleString('en')],
+    [t('Ack pending'), groupDigits(ackPending)],
+    [t('Unprocessed'), groupDigits(pending ?? 0)],
   ];
 }
 
@@ -120,7 +121,7 @@ function replicaLines(cluster: ClusterInfo | undefined): string[] {
 
 function describeReplica({ offline, current, lag }: ReplicaInfo): string {
   if (offline) return t('offline');
-  return phrase(current ? t('current') : t('not current'), lag > 0 ? t('{0} behind', lag.toLocaleString('en')) : '');
+  return phrase(current ? t('current') : t('not current'), lag > 0 ? t('{0} behind', groupDigits(lag)) : '');
 }
 
 function told(label: string, value: unknown): LabelledLine[] {
@@ -141,7 +142,7 @@ function textOr(value: unknown, otherwise: string): string {
 }
 
 function limit(value: unknown): string {
-  return isPositive(value) ? value.toLocaleString('en') : t('unlimited');
+  return isPositive(value) ? groupDigits(value) : t('unlimited');
 }
 
 /** Nanoseconds in words. */

@@ -10,6 +10,7 @@ describe('a count with its noun', () => {
     [2, 'entry', '2 entries'],
     [1, 'entry', '1 entry'],
     [7, 'day', '7 days'],
+    [1234.0417, 'day', '1,234.0417 days'],
     [3, 'more stream', '3 more streams'],
   ];
   for (const [count, noun, expected] of cases) {

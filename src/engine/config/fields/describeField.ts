@@ -2,6 +2,7 @@ import type { ConfigurationKind, ComparedField, PlainValue } from '../../configu
 import type { Integer } from '../../model';
 import { formatBytes } from '../../util/formatBytes';
 import { formatDuration } from '../../util/formatDuration';
+import { groupDigits } from '../../util/groupDigits';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 
@@ -44,7 +45,7 @@ function meaningOf(kind: ConfigurationKind, path: string): Meaning | undefined {
 }
 
 function quantity(value: bigint, unit: FieldUnit): string | undefined {
-  const grouped = value.toLocaleString('en');
+  const grouped = groupDigits(value);
   switch (unit) {
     case 'nanoseconds':
       return formatDuration(value);
@@ -63,7 +64,7 @@ function quantity(value: bigint, unit: FieldUnit): string | undefined {
 function inWords(value: bigint, { unit, special }: Meaning): string {
   const said = special[value.toString()];
   if (said !== undefined) return said;
-  const grouped = value.toLocaleString('en');
+  const grouped = groupDigits(value);
   switch (unit) {
     case 'nanoseconds':
       return formatDuration(value);

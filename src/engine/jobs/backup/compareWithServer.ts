@@ -16,6 +16,7 @@ import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { forgetsSequences, removedOnesIn } from '../run/announced';
 import type { ServerWatch } from '../run/serverWatch';
 import { checkCompleteness, whyFewer } from './completeness';
+import { groupDigits } from '../../util/groupDigits';
 
 /** What the server says of a stream after its snapshot. */
 interface Comparison {
@@ -79,8 +80,8 @@ function whyDifferent(config: StreamConfig, summary: ArchiveSummary, announced: 
   }
   const back = removedOnesIn(summary, announced);
   const causes = [
-    ...(more > back ? [`${(more - back).toLocaleString('en')} more were published while it was read`] : []),
-    ...(back > 0 ? [`${back.toLocaleString('en')} had been removed, and the server did not save which ones`] : []),
+    ...(more > back ? [`${groupDigits(more - back)} more were published while it was read`] : []),
+    ...(back > 0 ? [`${groupDigits(back)} had been removed, and the server did not save which ones`] : []),
   ];
   return causes.length === 0 ? undefined : causes.join(', and ');
 }

@@ -1,6 +1,7 @@
 import { BackupError } from '../../errors';
 import type { ArchiveFormat, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../model';
 import { countOf } from '../../util/countOf';
+import { groupDigits } from '../../util/groupDigits';
 
 /**
  * Whether an archive that is sound in itself holds what the server announced. A stream that nobody touches must agree to
@@ -58,7 +59,7 @@ export function whyFewer(config: StreamConfig, fewer: number): string {
     ...(config['allow_msg_ttl'] === true ? ['the TTLs of messages'] : []),
     'a purge or deletes',
   ];
-  return `${fewer.toLocaleString('en')} were removed while it was read, by ${causes.join(', ').replace(/, ([^,]*)$/, ' or $1')}`;
+  return `${groupDigits(fewer)} were removed while it was read, by ${causes.join(', ').replace(/, ([^,]*)$/, ' or $1')}`;
 }
 
 /**

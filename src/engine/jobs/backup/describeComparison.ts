@@ -1,5 +1,6 @@
 import type { StreamBackupResult } from '../../results';
 import { countOf } from '../../util/countOf';
+import { groupDigits } from '../../util/groupDigits';
 
 type Told = Pick<
   StreamBackupResult,
@@ -14,6 +15,6 @@ export function describeComparison(stream: Told): string | undefined {
   }
   // What was published meanwhile is no loss.
   if (messages >= announced) return undefined;
-  const held = `${messages.toLocaleString('en')} of ${countOf(announced, 'message')}`;
+  const held = `${groupDigits(messages)} of ${countOf(announced, 'message')}`;
   return `Stream ${name}: the backup holds ${held} that were there when it began: ${differsBecause}.`;
 }

@@ -3,6 +3,7 @@ import type { JsonObject } from '../../model';
 import { serverRules } from '../../nats/api/serverRules';
 import type { SeenMirror } from '../../recoveryResults';
 import type { PlannedStream, RestoreRequest } from '../restore/restorePlan';
+import { groupDigits } from '../../util/groupDigits';
 
 /** What somebody wants of a mirror. */
 export interface WantedPromotion {
@@ -96,7 +97,7 @@ function assertNeeded({ name, origin, originIs, hearsOrigin, lag }: SeenMirror):
     throw new BackupError('streamExists', text, { option: 'stream' });
   }
   if (hearsOrigin !== true || lag === 0) return;
-  const text = `${name} still reads ${origin}, and lacks ${lag.toLocaleString('en')} of its messages. Wait until it has them.`;
+  const text = `${name} still reads ${origin}, and lacks ${groupDigits(lag)} of its messages. Wait until it has them.`;
   throw new BackupError('changedMeanwhile', text);
 }
 

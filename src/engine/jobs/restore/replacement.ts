@@ -1,6 +1,7 @@
 import type { AccountInfo, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { PlannedStream, RestoreRequest } from './restorePlan';
+import { groupDigits } from '../../util/groupDigits';
 
 /** The streams of a listing that are to give way to those of a backup, and the others. */
 export function givingWay(
@@ -52,7 +53,7 @@ function lossOf({ state }: StreamInfo, backedUp: bigint): string {
   const newer = Number(state.lastSeq - backedUp);
   if (state.messages === 0 || newer <= 0) return 'What is there has no message that is newer than the backup.';
   const most = Math.min(newer, state.messages);
-  const messages = most === 1 ? '1 message that is' : `up to ${most.toLocaleString('en')} messages that are`;
+  const messages = most === 1 ? '1 message that is' : `up to ${groupDigits(most)} messages that are`;
   return `What is there goes, with ${messages} newer than the backup, the last of ${state.lastTime}.`;
 }
 

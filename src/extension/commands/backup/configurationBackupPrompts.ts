@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
-import { visible, type BackupConfigurationResult, type GoneFile } from '../../../engine';
+import { groupDigits, visible, type BackupConfigurationResult, type GoneFile } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
 import { inTurn } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
@@ -78,7 +78,7 @@ export function summarizeConfigurationBackup(context: string, result: BackupConf
           'Configuration of {0}: {1} written, {2} unchanged, in {3}.',
           context,
           countOf(written.length, 'file'),
-          unchanged.length.toLocaleString('en'),
+          groupDigits(unchanged.length),
           folder,
         ),
     removed.length === 0 ? '' : t('Removed {0} of what is gone.', countOf(removed.length, 'file')),

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
-import { formatBytes, type BackupError } from '../../../engine';
+import { formatBytes, groupDigits, type BackupError } from '../../../engine';
 import type { BackupFolder, BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -144,7 +144,7 @@ class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
     if (backup.kind === 'flatFolder') {
       // `nats backup --data` left the data of the last stream only.
       const { archives, configurations } = backup;
-      const more = configurations > archives ? t('configuration of {0}', configurations.toLocaleString('en')) : '';
+      const more = configurations > archives ? t('configuration of {0}', groupDigits(configurations)) : '';
       return more === '' ? countOf(archives, 'stream') : t('data of {0}, {1}', countOf(archives, 'stream'), more);
     }
     if (backup.kind !== 'streamFolder' || backup.stream === undefined) return '';

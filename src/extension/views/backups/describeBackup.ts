@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { formatBytes, isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
+import { formatBytes, groupDigits, isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -9,7 +9,7 @@ export function describeStreams({ outcomes }: SetSummary): string {
   const { backedUp, configurationOnly, failed, cancelled } = outcomes;
   const held = backedUp + configurationOnly;
   const asked = countOf(held + failed + cancelled, 'stream');
-  return failed + cancelled > 0 ? t('{0} of {1}', held.toLocaleString('en'), asked) : asked;
+  return failed + cancelled > 0 ? t('{0} of {1}', groupDigits(held), asked) : asked;
 }
 
 /** `3 streams · 560 messages · 1.2 MiB`; of a set without data `configuration of 3 streams`. */
@@ -61,7 +61,7 @@ export function describeFigures(stream: SourceStream): string {
   // What was published while it was read is no loss.
   const messages =
     announced > figures.messages
-      ? t('{0} of {1}', figures.messages.toLocaleString('en'), countOf(announced, 'message'))
+      ? t('{0} of {1}', groupDigits(figures.messages), countOf(announced, 'message'))
       : countOf(figures.messages, 'message');
   const notCompared = compared === 'notCompared' ? t('not compared with the server') : '';
   return phrase(messages, formatBytes(figures.bytes), notCompared);

@@ -1,6 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
-import type { ConfigurationProblem, SourceConfiguration } from '../../../engine';
+import { groupDigits, type ConfigurationProblem, type SourceConfiguration } from '../../../engine';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { nameOfKey } from '../../services/configuration/contextDrift';
@@ -194,9 +194,9 @@ function summaryOf(report: DriftReport): string {
   const gone = onlyStreams(report).length;
   const unusable = report.problems.length;
   const text = phrase(
-    differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', differing.toLocaleString('en')) : '',
-    without > 0 ? t('{0} without a file', without.toLocaleString('en')) : '',
-    gone > 0 ? t('{0} not on the server', gone.toLocaleString('en')) : '',
+    differing === 1 ? t('1 differs') : differing > 1 ? t('{0} differ', groupDigits(differing)) : '',
+    without > 0 ? t('{0} without a file', groupDigits(without)) : '',
+    gone > 0 ? t('{0} not on the server', groupDigits(gone)) : '',
     unusable > 0 ? t('{0} unusable', countOf(unusable, 'file')) : '',
   );
   return text === '' ? t('as on the server') : text;

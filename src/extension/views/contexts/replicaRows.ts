@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { troubleOfGroup, type ClusterInfo, type ReplicaInfo, type ReplicaTrouble } from '../../../engine';
+import { groupDigits, troubleOfGroup, type ClusterInfo, type ReplicaInfo, type ReplicaTrouble } from '../../../engine';
 import { countOf, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
@@ -79,8 +79,7 @@ class ReplicaRow extends Row {
     } else if (replica.current) {
       item.description = t('current');
     } else {
-      item.description =
-        replica.lag > 0 ? t('lagging, {0} behind', replica.lag.toLocaleString('en')) : t('not current');
+      item.description = replica.lag > 0 ? t('lagging, {0} behind', groupDigits(replica.lag)) : t('not current');
       item.iconPath = new ThemeIcon('server', new ThemeColor('list.warningForeground'));
     }
     return item;

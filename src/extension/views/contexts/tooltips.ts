@@ -1,6 +1,7 @@
 import type { MarkdownString } from 'vscode';
 import {
   formatBytes,
+  groupDigits,
   type AccountInfo,
   type ConsumerInfo,
   type ReplicaInfo,
@@ -50,12 +51,12 @@ export function streamTooltip(
       [t('Subjects'), config.subjects?.join(', ')],
       [t('Mirror of'), typeof mirror === 'string' ? mirror : ''],
       [t('Sources'), sources?.join(', ')],
-      [t('Messages'), state.messages.toLocaleString('en')],
+      [t('Messages'), groupDigits(state.messages)],
       [t('Bytes'), formatBytes(state.bytes)],
       [t('Sequences'), state.lastSeq === 0n ? '' : t('{0} to {1}', state.firstSeq, state.lastSeq)],
-      [t('Deleted inside'), state.numDeleted > 0 ? state.numDeleted.toLocaleString('en') : ''],
+      [t('Deleted inside'), state.numDeleted > 0 ? groupDigits(state.numDeleted) : ''],
       [t('Last message'), state.messages > 0 ? timeOf(state.lastTime) : ''],
-      [t('Consumers'), state.consumerCount.toLocaleString('en')],
+      [t('Consumers'), groupDigits(state.consumerCount)],
       [t('Storage'), config.storage],
       [t('Retention'), config.retention],
       [t('Replicas'), String(config.num_replicas ?? 1)],
@@ -107,7 +108,7 @@ export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
   const seconds = Number(replica.active) / 1e9;
   return linesOf(replica.name, [
     [t('State'), replica.offline ? t('offline') : replica.current ? t('current') : t('not current')],
-    [t('Behind the leader'), replica.lag > 0 ? t('{0} operations', replica.lag.toLocaleString('en')) : ''],
+    [t('Behind the leader'), replica.lag > 0 ? t('{0} operations', groupDigits(replica.lag)) : ''],
     [t('Last heard'), replica.active === 0 ? '' : t('{0} s before this was read', seconds.toFixed(1))],
   ]);
 }

@@ -1,11 +1,12 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import type {
-  RecoveryCondition,
-  RecoveryConditions,
-  RecoveryPeer,
-  RecoveryReport,
-  RecoveryServer,
-  StreamRecovery,
+import {
+  groupDigits,
+  type RecoveryCondition,
+  type RecoveryConditions,
+  type RecoveryPeer,
+  type RecoveryReport,
+  type RecoveryServer,
+  type StreamRecovery,
 } from '../../../engine';
 import type { ShownRecovery } from '../../services/recovery/recoveries';
 import { backupAge } from '../../ui/backupAge';
@@ -49,7 +50,7 @@ class AccountRow extends Row {
       error === undefined ? '' : t('not up to date'),
       condition,
       countVerdicts(this.report.streams) || t('no streams'),
-      onlyInBackups.length === 0 ? '' : t('{0} only in backups', onlyInBackups.length.toLocaleString('en')),
+      onlyInBackups.length === 0 ? '' : t('{0} only in backups', groupDigits(onlyInBackups.length)),
     );
     item.iconPath = new ThemeIcon(supposed.length === 0 ? 'pulse' : 'question');
     item.contextValue = `recovery${supposed.length === 0 ? '' : ' supposed'}`;

@@ -15,6 +15,7 @@ import { Turns } from '../../../util/turns';
 import { InterestOfStream, lossOf } from './interestOfStream';
 import type { PlannedConfiguration } from './plan';
 import { countOf } from '../../../util/countOf';
+import { groupDigits } from '../../../util/groupDigits';
 
 /** Streams asked for details at once. */
 const streamsAtOnce = 4;
@@ -190,7 +191,7 @@ function byCount(change: Change): Removed | undefined {
   const limit = integer(change.after, 'max_msgs');
   const { messages } = change.info.state;
   if (limit <= 0n || BigInt(messages) <= limit || !enforcesAtOnce(change)) return undefined;
-  const reason = `max_msgs ${limit.toLocaleString('en')} is below the ${countOf(messages, 'message')} of the stream`;
+  const reason = `max_msgs ${groupDigits(limit)} is below the ${countOf(messages, 'message')} of the stream`;
   return { messages: messages - Number(limit), exact: true, reason };
 }
 
@@ -256,7 +257,7 @@ async function bySubject({ api, info, before, after, goOn }: Change): Promise<Re
   if (messages === 0) return undefined;
   const subjects = [...totals.values()].filter((total) => total > Number(limit)).length;
   const when = later ? 'later, with the next messages of each subject or when the server starts again: ' : '';
-  const reason = `${when}max_msgs_per_subject ${limit.toLocaleString('en')} is below what ${subjects.toLocaleString('en')} subjects hold`;
+  const reason = `${when}max_msgs_per_subject ${groupDigits(limit)} is below what ${groupDigits(subjects)} subjects hold`;
   return { messages, exact: true, reason };
 }
 

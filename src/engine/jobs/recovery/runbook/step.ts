@@ -1,6 +1,7 @@
 import type { ServerRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryVerdict, StreamRecovery } from '../../../recoveryResults';
 import { joinNames } from '../../../util/joinNames';
+import { groupDigits } from '../../../util/groupDigits';
 
 /** What a step does. */
 export type RunbookStepKind =
@@ -115,7 +116,7 @@ const mostNamed = 3;
 
 /** `A`, `A and B`, `12 streams`. */
 export function named(names: readonly string[], what = 'streams'): string {
-  if (names.length > mostNamed) return `${names.length.toLocaleString('en')} ${what}`;
+  if (names.length > mostNamed) return `${groupDigits(names.length)} ${what}`;
   return joinNames(names);
 }
 

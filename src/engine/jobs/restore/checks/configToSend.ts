@@ -5,6 +5,7 @@ import type { ArchiveSummary, StreamConfig } from '../../../model';
 import { withholdRepublish } from '../../configuration/plan/commandChecks';
 import { withOverrides, type RestoreOverrides } from '../../configuration/plan/overrides';
 import type { TargetServer } from './targetServer';
+import { groupDigits } from '../../../util/groupDigits';
 
 /** A limit that no stream reaches. */
 const asManyConsumersAsWanted = 1_000_000;
@@ -44,8 +45,8 @@ function makeRoomForConsumers(
   if (server.clustered || usualConsumersReached(judged, 0, consumers.length - 1) === undefined) return [];
   known['max_consumers'] = asManyConsumersAsWanted;
   return [
-    `The stream is restored with max_consumers ${asManyConsumersAsWanted.toLocaleString('en')}: of a stream without ` +
+    `The stream is restored with max_consumers ${groupDigits(asManyConsumersAsWanted)}: of a stream without ` +
       `that limit the server takes 1,000 consumers, unless it is told otherwise, and this one has ` +
-      `${consumers.length.toLocaleString('en')}.`,
+      `${groupDigits(consumers.length)}.`,
   ];
 }

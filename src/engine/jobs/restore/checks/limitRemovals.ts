@@ -2,6 +2,7 @@ import type { ArchiveSummary, Integer, MessagePart, StreamConfig } from '../../.
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { formatDuration } from '../../../util/formatDuration';
 import { countOf } from '../../../util/countOf';
+import { groupDigits } from '../../../util/groupDigits';
 
 type Limit = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
 
@@ -37,7 +38,7 @@ export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive):
   const add = (field: Limit, count: (limit: number) => number, exact: boolean) => {
     const limit = limitOf(sent[field]);
     if (limit === Infinity) return;
-    const text = field === 'max_age' ? formatDuration(sent[field] ?? 0) : limit.toLocaleString('en');
+    const text = field === 'max_age' ? formatDuration(sent[field] ?? 0) : groupDigits(limit);
     const removed = Math.min(messages, count(limit));
     removals.push({ field, cause: `${field} is ${text}`, messages: removed, exact: exact || removed === 0 });
   };
@@ -63,7 +64,7 @@ export function removalWarnings(archive: LimitedArchive): string[] {
     if (messages === 0) return [];
     const happens = field === 'max_age' ? 'are older by now, and removed at once' : 'are removed';
     const before = archive.summary.exact ? '' : ' Some of them may have been gone before the backup.';
-    return [`${cause}: ${exact ? '' : 'up to '}${messages.toLocaleString('en')} of ${all} ${happens}.${before}`];
+    return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${all} ${happens}.${before}`];
   });
 }
 
