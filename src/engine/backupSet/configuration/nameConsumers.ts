@@ -24,11 +24,12 @@ export async function nameConsumers(
   const problems = read.flatMap((each) => ('problem' in each ? [each.problem] : []));
   const parsed = read.filter((each): each is Parsed => 'parsed' in each);
   const streams = new Map<string, string | undefined>();
+  const turns = new Turns();
   for (const each of [...beside, ...read]) {
+    await turns.next();
     if ('problem' in each) streams.set(stem(each.file), undefined);
     else if (each.parsed.kind === 'stream') streams.set(stem(each.file), each.parsed.name);
   }
-  const turns = new Turns();
   const found: FoundConfiguration[] = [];
   for (const each of parsed) {
     await turns.next();

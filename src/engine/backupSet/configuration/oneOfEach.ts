@@ -22,7 +22,9 @@ export async function oneOfEach(
   problems: ConfigurationProblem[];
 }> {
   const groups = new Map<string, FoundConfiguration[]>();
+  const turns = new Turns();
   for (const each of found) {
+    await turns.next();
     const key = entityKey(each);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [each]);
@@ -30,7 +32,6 @@ export async function oneOfEach(
   }
   const configurations: SourceConfiguration[] = [];
   const problems: ConfigurationProblem[] = [];
-  const turns = new Turns();
   for (const key of [...groups.keys()].sort()) {
     await turns.next();
     const all = groups.get(key) ?? [];

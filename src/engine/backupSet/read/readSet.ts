@@ -1,6 +1,7 @@
 import { basename, join } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
+import { inTurns } from '../../util/turns';
 import { backupJsonName, dataFolder } from '../layout/layout';
 import { lookInto } from '../layout/lookInto';
 import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
@@ -46,7 +47,9 @@ export async function readListedStreams(
   manifest: Manifest,
   entries: readonly ManifestStream[],
 ): Promise<SourceStream[]> {
-  const files = new Map(manifest.files.map((file) => [file.path, file]));
+  if (entries.length === 0) return [];
+  const files = new Map<string, ManifestFile>();
+  await inTurns(manifest.files, (file) => void files.set(file.path, file));
   return await inParallel(entries, foldersAtOnce, (entry) => readListed(path, entry, files));
 }
 

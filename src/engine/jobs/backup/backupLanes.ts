@@ -80,13 +80,14 @@ export class BackupLanes {
 
   /** Every stream given is in what is returned, in the same order; one that failed before is passed on. */
   async run(backups: StreamBackup[]): Promise<StreamBackup[]> {
-    const done = new Map(backups.map((backup) => [backup.result.name, backup]));
+    const done = new Map<string, StreamBackup>();
     const readable = backups.filter((backup): backup is Readable => backup.info !== undefined && !backup.result.error);
     this.meter = new RunMeter(
       'backup',
       readable.map(({ info }) => [info.config.name, info.state.bytes]),
     );
     this.imported = await isImported(this.api.connection);
+    await this.thread.next();
     const bigFirst = readable.toSorted((a, b) => b.info.state.bytes - a.info.state.bytes);
     const configOf = ({ info }: Readable) => info.config;
     await readersFirst(bigFirst, configOf, async (backup) => {

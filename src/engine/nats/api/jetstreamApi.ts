@@ -242,9 +242,11 @@ export class JetStreamApi {
     names: () => ReturnType<typeof readNames>,
     find: (name: string) => Promise<T | undefined>,
   ): Promise<{ entries: T[]; offline: T[]; missing: string[]; unsure?: true }> {
+    const turns = new Turns();
     const missing = new Set(pages.flatMap((page) => listOf(page['missing']).map(textOf)));
     const entries = new Map(listed.map((entry) => [nameOf(entry), entry]));
     const all = pages.length === 1 ? { names: [], settled: true } : await names().catch(unlessForbidden);
+    await turns.next();
     const lost = [...all.names].filter((name) => !entries.has(name) && !missing.has(name));
     await inParallel(lost, requestsAtOnce, async (name) => {
       try {
@@ -255,9 +257,9 @@ export class JetStreamApi {
         missing.add(name);
       }
     });
-    const sorted = [...entries].sort(([a], [b]) => compareNames(a, b));
-    const inListing = (isMissing: boolean) =>
-      sorted.flatMap(([name, entry]) => (missing.has(name) === isMissing ? [entry] : []));
+    await turns.next();
+    const sorted = [...entries.values()].sort((a, b) => compareNames(nameOf(a), nameOf(b)));
+    const inListing = (isMissing: boolean) => sorted.filter((entry) => missing.has(nameOf(entry)) === isMissing);
     const unsure = all.settled ? {} : { unsure: true as const };
     return {
       entries: inListing(false),

@@ -75,14 +75,15 @@ export async function compareDrift(
   folders: readonly FolderContent[],
   cache: ComparisonCache,
 ): Promise<DriftReport> {
+  const turns = new Turns();
   const files = new Map<string, SourceConfiguration[]>();
   for (const each of folders.flatMap(({ configurations }) => configurations)) {
+    await turns.next();
     const known = files.get(keyOf(each));
     if (known === undefined) files.set(keyOf(each), [each]);
     else known.push(each);
   }
   const states = new Map<string, DriftState>();
-  const turns = new Turns();
   for (const { name, config } of namesOf(live)) {
     states.set(keyOf(name), stateOf(name, config, files.get(keyOf(name)) ?? [], { live, folders, cache }));
     await turns.next();

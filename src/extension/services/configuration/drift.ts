@@ -4,6 +4,7 @@ import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   configurationFolderOf,
   ConfigurationReader,
+  inTurns,
   OneAtATime,
   type AccountInfo,
   type ConsumerInfo,
@@ -201,10 +202,10 @@ export class Drift implements Disposable {
     }
     const { contents, live, cache, report: before } = watched;
     const report = contents.length === 0 ? undefined : await compareDrift(live, contents, cache);
+    const names = await changedNames(before, report);
     if (this.contexts.get(context) !== watched) return;
     if (report === undefined) delete watched.report;
     else watched.report = report;
-    const names = changedNames(before, report);
     const folder = (before === undefined) !== (report === undefined);
     if (names.length > 0 || folder) this.emitter.fire({ context, names, folder });
   }
@@ -236,15 +237,17 @@ function newlyWatched(live: Watched['live']): Watched {
   return { live, cache, readers: new Map(), contents: [], stale: true, updates: new OneAtATime() };
 }
 
-function changedNames(before: DriftReport | undefined, after: DriftReport | undefined): DriftName[] {
-  const names = new Map<string, DriftName>();
-  const add = (key: string) => names.set(key, nameOfKey(key));
-  const keys = new Set([...(before?.states.keys() ?? []), ...(after?.states.keys() ?? [])]);
-  for (const key of keys) if (!isSameState(before?.states.get(key), after?.states.get(key))) add(key);
+async function changedNames(before: DriftReport | undefined, after: DriftReport | undefined): Promise<DriftName[]> {
   const [gone, present] = [before, after].map((report) => new Set(report?.onlyInFiles.map(keyOf)));
-  for (const key of gone ?? []) if (present?.has(key) !== true) add(key);
-  for (const key of present ?? []) if (gone?.has(key) !== true) add(key);
-  return [...names.values()];
+  const keys = new Set<string>();
+  for (const some of [before?.states.keys(), after?.states.keys(), gone, present]) {
+    await inTurns(some ?? [], (key) => {
+      const isSame =
+        isSameState(before?.states.get(key), after?.states.get(key)) && gone?.has(key) === present?.has(key);
+      if (!isSame) keys.add(key);
+    });
+  }
+  return await inTurns(keys, nameOfKey);
 }
 
 /** By what a row would say: a comparison that was made anew mostly finds what the last one did. */

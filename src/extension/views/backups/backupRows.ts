@@ -17,7 +17,7 @@ import { streamRows } from './backupStreamRows';
 export async function backupRows(sets: BackupSets, folder: BackupFolder, parent?: Row): Promise<Row[]> {
   const listed = await sets.list(folder.path);
   const undos = new Map(listed.flatMap((each) => (each.kind === 'undoFolder' ? [[dirname(each.path), each]] : [])));
-  const ages = agesOf(listed);
+  const ages = await agesOf(listed);
   const nested = new Set<ListedBackup>();
   const rows = listed.map((backup) => {
     if (backup.kind === 'partial') return new PartialRow(parent, backup);

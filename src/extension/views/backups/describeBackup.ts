@@ -1,5 +1,12 @@
 import { basename } from 'node:path';
-import { formatBytes, groupDigits, isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
+import {
+  formatBytes,
+  groupDigits,
+  inTurns,
+  isSetFolderName,
+  type SetSummary,
+  type SourceStream,
+} from '../../../engine';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -25,9 +32,9 @@ export function nameOfSet({ path, summary }: Extract<ListedBackup, { kind: 'set'
 }
 
 /** How old each backup is. Where two would be told alike, with the time of day: `3 days ago, 14:05`. */
-export function agesOf(listed: readonly ListedBackup[]): ReadonlyMap<ListedBackup, string> {
+export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
   const now = Date.now();
-  const told = listed.map((backup) => {
+  const told = await inTurns(listed, (backup) => {
     const age = describeAge(backup.time, now);
     const [, time = ''] = describeTime(backup.time).split(' ');
     const name = backup.kind === 'set' ? nameOfSet(backup) : backup.path;
