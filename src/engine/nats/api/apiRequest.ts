@@ -16,6 +16,7 @@ export const serverCodes = {
   consumerNotFound: 10014,
   noMessage: 10037,
   notClustered: 10010,
+  restoreFailed: 10062,
   snapshotFailed: 10064,
   noMetaLeader: 10008,
   peerRemapFailed: 10075,
@@ -129,6 +130,7 @@ function notJson(what: string, cause: unknown): BackupError {
 function toServerError(error: JsonObject, what: string): BackupError {
   const serverCode = numberOf(error['err_code']);
   const text = textOf(error['description']) || `error ${numberOf(error['code'])}`;
+  if (serverCode === serverCodes.restoreFailed) return failedRestore(text, what);
   const details = { serverCode };
   switch (serverCode) {
     case serverCodes.streamNotFound:
@@ -146,4 +148,12 @@ function toServerError(error: JsonObject, what: string): BackupError {
     default:
       return new BackupError('serverError', `${what}: ${text} (${serverCode}).`, details);
   }
+}
+
+/** Under this code a server tells what it met on the way, with the true code at the end of its words: also that the name was taken. */
+function failedRestore(text: string, what: string): BackupError {
+  const serverCode = Number(/\((\d{5})\)[^()]*$/.exec(text)?.[1] ?? serverCodes.restoreFailed);
+  const isTaken = serverCode === serverCodes.streamExists || serverCode === serverCodes.streamNameInUse;
+  const message = `${what}: ${text} (${serverCodes.restoreFailed}).`;
+  return new BackupError(isTaken ? 'streamExists' : 'serverError', message, { serverCode });
 }

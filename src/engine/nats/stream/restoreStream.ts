@@ -325,12 +325,11 @@ class Failure {
 /** Words for what a server says of an archive or of a configuration only while it restores. */
 function explainRestoreError(error: BackupError, stream: string): BackupError {
   if (error.code !== 'serverError') return error;
-  const inner = /\((\d{5})\)[^()]*$/.exec(error.message.replace(/\(10062\)\.?$/, ''))?.[1];
-  const code = error.serverCode === 10062 && inner !== undefined ? Number(inner) : error.serverCode;
-  const advice = adviceFor(code, error.message);
+  const { serverCode, message, cause } = error;
+  const advice = adviceFor(serverCode, message);
   if (advice === undefined) return error;
-  const details = { cause: error.cause, ...(code === undefined ? {} : { serverCode: code }) };
-  return new BackupError(error.code, `${error.message} ${advice.replaceAll('{stream}', stream)}`, details);
+  const details = { cause, ...(serverCode === undefined ? {} : { serverCode }) };
+  return new BackupError(error.code, `${message} ${advice.replaceAll('{stream}', stream)}`, details);
 }
 
 function adviceFor(code: number | undefined, text: string): string | undefined {

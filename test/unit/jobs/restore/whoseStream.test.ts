@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import type { PlainError } from '../../../../src/engine/errors';
+import { toPlainError, type PlainError } from '../../../../src/engine/errors';
 import { whatIsLeft } from '../../../../src/engine/jobs/restore/whoseStream';
+import { readReply } from '../../../../src/engine/nats/api/apiRequest';
 import type { RestoreStep } from '../../../../src/engine/nats/stream/restoreStream';
 
 describe('what a failed restore can have left', () => {
@@ -40,5 +41,20 @@ describe('what a failed restore can have left', () => {
     const nothing = steps.map(() => 'nothing nothing nothing');
     assert.deepEqual(table({ error: taken }), nothing);
     assert.deepEqual(table({ error: lost, refusal: taken }), nothing);
+  });
+
+  it('is nothing where the server lost the name between its look for the stream and making it', () => {
+    // As 2.15.2 answered 4 of 200 restores beside a client that made streams of their names.
+    const description = 'restore failed: error adding stream: stream name already in use, cannot restore (10130)';
+    const reply = Buffer.from(JSON.stringify({ error: { code: 500, err_code: 10062, description } }));
+    assert.throws(
+      () => readReply(reply, 'Restoring stream ORDERS'),
+      (thrown) => {
+        const nothing = steps.map(() => 'nothing nothing nothing');
+        assert.deepEqual(table({ error: toPlainError(thrown) }), nothing);
+        assert.deepEqual(table({ error: lost, refusal: toPlainError(thrown) }), nothing);
+        return true;
+      },
+    );
   });
 });
