@@ -4,6 +4,8 @@ export type Phase =
   | 'wait'
   /** Bytes come from the server and are checked on the way to disk. */
   | 'backup'
+  /** All streams are through, and their files go to the disk for good. */
+  | 'flush'
   /** An archive on disk is read and checked. */
   | 'verify'
   /** Bytes go to the server. */

@@ -3,7 +3,7 @@ export class AtMost {
   private readonly waiting: { share: number; begin: () => void }[] = [];
   private free: number;
 
-  constructor(private readonly most: number) {
+  constructor(private most: number) {
     this.free = most;
   }
 
@@ -34,6 +34,13 @@ export class AtMost {
       this.free += taken;
       this.beginNext();
     };
+  }
+
+  /** Work under way goes on. @param most no less than any share */
+  resize(most: number): void {
+    this.free += most - this.most;
+    this.most = most;
+    this.beginNext();
   }
 
   private beginNext(): void {

@@ -1,4 +1,4 @@
-import { formatBytes, type Phase, type RunProgress } from '../../engine';
+import { formatBytes, groupDigits, type Phase, type RunProgress } from '../../engine';
 import { t } from './l10n';
 import { shown } from './shown';
 import { countOf } from './format';
@@ -9,9 +9,13 @@ export const quietAfter = 3;
 /** About as many are transferred in the time that a stream takes without any. */
 const bytesPerStream = 256 * 1024;
 
+/** Of these nobody says how far they are. */
+const withoutNews: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
+
 const phaseTexts: Record<Phase, (streams: string) => string> = {
   wait: (streams) => t('Another run has its turn before {0}', streams),
   backup: (streams) => t('Backing up {0}', streams),
+  flush: () => t('Writing to the disk'),
   verify: (streams) => t('Verifying {0}', streams),
   upload: (streams) => t('Uploading {0}', streams),
   recover: (streams) => t('The server recovers {0}', streams),
@@ -31,7 +35,7 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
  */
 export function describeProgress(progress: RunProgress, quiet = 0): string {
   const { phase, bytes, total, streamsDone, streamsTotal, active } = progress;
-  const isMoving = phase !== 'recover' && phase !== 'wait' && quiet < quietAfter;
+  const isMoving = !withoutNews.has(phase) && quiet < quietAfter;
   const { bytesPerSecond, secondsLeft } = isMoving ? progress : { bytesPerSecond: 0, secondsLeft: undefined };
   const percent = percentOf(progress);
   const names = active.length > 2 ? countOf(active.length, 'stream') : active.join(', ');
@@ -40,8 +44,8 @@ export function describeProgress(progress: RunProgress, quiet = 0): string {
     total > 0 ? t('{0} of {1}', formatBytes(bytes), formatBytes(total)) : '',
     bytesPerSecond > 0 ? `${formatBytes(bytesPerSecond)}/s` : '',
     secondsLeft === undefined ? '' : t('{0} left', describeSeconds(secondsLeft)),
-    streamsTotal > 1 ? t('{0} of {1}', streamsDone, countOf(streamsTotal, 'stream')) : '',
-    names === '' ? '' : describePhase(phase, names, quiet),
+    streamsTotal > 1 ? t('{0} of {1}', groupDigits(streamsDone), countOf(streamsTotal, 'stream')) : '',
+    names === '' && phase !== 'flush' ? '' : describePhase(phase, names, quiet),
   ];
   return shown(parts.filter((part) => part !== '').join(' · '));
 }
@@ -60,7 +64,7 @@ export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgre
 function describePhase(phase: Phase, streams: string, quiet: number): string {
   const doing = phaseTexts[phase](streams);
   if (quiet < quietAfter) return doing;
-  return phase === 'recover' || phase === 'wait'
+  return withoutNews.has(phase)
     ? t('{0} for {1}', doing, describeSeconds(quiet))
     : t('{0}, nothing new for {1}', doing, describeSeconds(quiet));
 }

@@ -22,6 +22,11 @@ describe('the text of a run under way', () => {
     assert.equal(describeProgress(run('recover'), 600), `${known} · The server recovers ORDERS for 10 min`);
   });
 
+  it('says what is left to do when all streams are through', () => {
+    const through = { ...run('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
+    assert.equal(describeProgress(through, 5), '100 % · 10,000 of 10,000 streams · Writing to the disk for 5 s');
+  });
+
   it('is half done with half of many small streams, whatever bytes these have', () => {
     assert.match(describeProgress({ ...run('backup'), streamsDone: 150, streamsTotal: 300 }), /^50 % · /);
     const large = { bytes: 50 * 2 ** 30, total: 100 * 2 ** 30 };

@@ -21,6 +21,7 @@ import { describeComparison } from './describeComparison';
 import { tellNotRestorable } from '../run/notRestorable';
 import { RunMeter } from '../run/runMeter';
 import type { ServerWatch } from '../run/serverWatch';
+import { SharedLink, smallBytes } from '../run/sharedLink';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { smallAtOnce, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { BackupRequest } from './backupRequest';
@@ -35,7 +36,9 @@ const defaultChunkSize = 128 * 1024;
  * What a small stream has at most: bytes of messages, and consumers, which may be large. Of these streams many are under
  * way at once, else most of the time is spent waiting.
  */
-const small = { bytes: 256 * 1024, consumers: 50 };
+const small = { bytes: smallBytes, consumers: 50 };
+/** What these have on their way together at most; they wait in memory for the disk. */
+const onTheWayBytes = 4 * 1024 * 1024;
 
 /** What a snapshot may end with when its stream is deleted. */
 const mayBeDeleted = new Set<ErrorCode>([
@@ -60,7 +63,7 @@ export class BackupLanes {
   private readonly big: AtMost;
   /** Twice as many as are received at once: others are compared meanwhile. */
   private readonly small = new AtMost(2 * smallAtOnce);
-  private readonly received = new AtMost(smallAtOnce);
+  private readonly link = new SharedLink({ streams: smallAtOnce, bytes: onTheWayBytes });
   /** Streams whose files are written, and not flushed yet. */
   private readonly unflushed = new Map<string, Readable>();
   /** After a cancel thousands end one after the other, and none waits for anything. */
@@ -96,6 +99,7 @@ export class BackupLanes {
       done.set(name, await lanes.run(() => this.backUp(backup)));
       this.emit({ kind: 'progress', progress: this.meter.end(name) });
     });
+    this.emit({ kind: 'progress', progress: { ...this.meter.current(), phase: 'flush' } });
     await inParallel([...this.unflushed.values()], flushesAtOnce, async (backup) => {
       const failed = await this.flush(backup);
       if (failed !== undefined) done.set(backup.info.config.name, failed);
@@ -220,7 +224,7 @@ export class BackupLanes {
       this.emit({ kind: 'progress', progress: this.meter.report(value) });
     };
     const receive = () => this.pool.run(task, progress, this.signal);
-    const result = await (isSmall(info) ? this.received.run(receive) : receive());
+    const result = await (isSmall(info) ? this.link.carry(info.state.bytes, receive) : receive());
     const { chunks, summary } = result;
     const { archiveBytes, uncompressedBytes: bytes } = summary;
     // A small one tells nothing between its beginning and its end.

@@ -1,29 +1,31 @@
 import { originsOf } from '../../config/names/feeds';
+import { smallAtOnce } from '../../transfer/threads/workerPool';
 import { AtMost } from '../../util/atMost';
 import { eachInOrder } from '../run/eachInOrder';
+import { SharedLink, smallBytes } from '../run/sharedLink';
 import type { PlannedStream } from './restorePlan';
 
-/** What a small stream has at most, in bytes of its archive. Many of these are under way at once, else most of the time is spent waiting. */
-const smallBytes = 256 * 1024;
-/** What small streams may have on their way together. The server gives up each that it has nothing of for 5 s, however slow the link. */
+/** What small streams have on their way together at most: whatever shares a route with them waits behind. */
 const onTheWayBytes = 1024 * 1024;
-/** How many small streams that is at most; and where they are sent one after the other, how many are ready or compared meanwhile. */
-const [smallAtOnce, readyAtOnce] = [64, 16];
+/** Where they are sent one after the other: so many are ready or compared meanwhile, and fewer of the larger ones. */
+const readyAtOnce = 16;
 
-/** Which streams of a run are restored side by side. */
+/** Which streams of a run are restored side by side. Of small ones many are, else most of the time is spent waiting. */
 export class RestoreLanes {
   private readonly big: AtMost;
-  private readonly small = new AtMost(onTheWayBytes);
-  private readonly leastShare: number;
+  private readonly ready = new AtMost(onTheWayBytes);
+  private readonly link = new SharedLink({ streams: smallAtOnce, bytes: onTheWayBytes });
 
   /**
    * @param parallel big streams at once
    * @param inTurns only one is sent at a time
    */
-  constructor(parallel: number, inTurns: boolean) {
+  constructor(
+    parallel: number,
+    private readonly inTurns: boolean,
+  ) {
     // One is sent and the next one is ready: what that has read ahead takes memory.
     this.big = new AtMost(inTurns ? Math.min(parallel, 2) : parallel);
-    this.leastShare = onTheWayBytes / (inTurns ? readyAtOnce : smallAtOnce);
   }
 
   /** Calls `body` for every stream, for one that reads others of them when these are done. */
@@ -38,7 +40,8 @@ export class RestoreLanes {
 
   private async inLane(planned: PlannedStream, work: () => Promise<void>): Promise<void> {
     if (!isSmall(planned)) return await this.big.run(work);
-    await this.small.run(work, Math.max(this.leastShare, bytesOf(planned)));
+    if (!this.inTurns) return await this.link.carry(bytesOf(planned), work);
+    await this.ready.run(work, Math.max(onTheWayBytes / readyAtOnce, bytesOf(planned)));
   }
 }
 

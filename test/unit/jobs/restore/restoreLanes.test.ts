@@ -36,10 +36,10 @@ describe('the streams of a restore', () => {
   it('have no more on their way than a slow link brings in time', async () => {
     const { names } = start(
       new RestoreLanes(2, false),
-      Array.from({ length: 9 }, (_, index) => planned(`s${index}`, megabyte / 4)),
+      Array.from({ length: 9 }, (_, index) => planned(`s${index}`, megabyte / 8)),
     );
     await settled();
-    assert.equal(names(), 's0,s1,s2,s3');
+    assert.equal(names(), 's0,s1');
   });
 
   it('come after those that they read, but for a circle', async () => {
