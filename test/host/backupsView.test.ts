@@ -1,5 +1,15 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { TreeItemCollapsibleState, workspace } from 'vscode';
@@ -170,10 +180,52 @@ describe('the rows of the Backups view', () => {
     });
   });
 
-  it('say why a set cannot be looked through, though its manifest seems to be as it was', async () => {
+  async function setOfOrders(): Promise<string> {
     const set = await newSet(backupFolder, ['ORDERS']);
     await writeData(set, 'ORDERS');
-    const path = await set.finish(content(['ORDERS']));
+    return await set.finish(content(['ORDERS']));
+  }
+
+  /** Of the same size, and so soon after the backup that only reading it tells. */
+  function alterBackupJson(set: string): void {
+    const file = join(set, 'data', 'ORDERS', 'backup.json');
+    const { mtime } = statSync(file);
+    writeFileSync(file, readFileSync(file, 'utf8').replace('3', '4'));
+    utimesSync(file, mtime, mtime);
+  }
+
+  it('read a set again only when a file of it was written to: thousands of streams take seconds', async () => {
+    const path = await setOfOrders();
+    const again = async () => {
+      sets.refresh();
+      await sets.listAll();
+      return (await sets.open(path)).source;
+    };
+    await eventually(async () => assert.ok((await again()) === (await again())));
+    alterBackupJson(path);
+    await eventually(async () => assert.match((await again()).streams[0]?.problem?.message ?? '', /SHA-256 differs/));
+  });
+
+  it('read nothing below a set that was closed, and go on telling what was found in it', async () => {
+    alterBackupJson(await setOfOrders());
+    await eventually(async () => {
+      await read(tree, /local/);
+      assert.match(spoken(row(await tree.getChildren(), /local/)), /^local, damaged/);
+    });
+    const closed = row(await tree.getChildren(), /local/);
+    await closed.children();
+    closed.isClosed = true;
+    await setOfOrders();
+    await eventually(async () => {
+      await tree.renew();
+      const rows = await tree.getChildren();
+      assert.ok(!rows.some(({ isLoaded }) => isLoaded));
+      assert.deepEqual(rows.map((each) => spoken(each).split(', ')[1]).sort(), ['damaged', 'verified']);
+    });
+  });
+
+  it('say why a set cannot be looked through, though its manifest seems to be as it was', async () => {
+    const path = await setOfOrders();
     const manifest = join(path, 'manifest.json');
     const time = new Date('2026-11-23T12:00:00Z');
     utimesSync(manifest, time, time);
@@ -188,9 +240,7 @@ describe('the rows of the Backups view', () => {
   });
 
   it('tell a file that was added to a set', async () => {
-    const set = await newSet(backupFolder, ['ORDERS']);
-    await writeData(set, 'ORDERS');
-    const path = await set.finish(content(['ORDERS']));
+    const path = await setOfOrders();
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
     await eventually(async () => assert.match((await read(tree)).join(), / · 1 file added$/));
     assert.deepEqual(await read(tree, /local/), ['ORDERS | 3 messages · 120 B', 'notes.txt | added since the backup']);
@@ -204,9 +254,7 @@ describe('the rows of the Backups view', () => {
   });
 
   it('have ids of their own where a folder in the list holds another one', async () => {
-    const set = await newSet(backupFolder, ['ORDERS']);
-    await writeData(set, 'ORDERS');
-    const path = await set.finish(content(['ORDERS']));
+    const path = await setOfOrders();
     // A stream twice in one folder: both rows have the file of its configuration below them.
     const flat = join(backupFolder, 'flat');
     mkdirSync(flat);

@@ -25,6 +25,8 @@ export abstract class Row implements CommandTarget {
   private told: { text: string; at: number } | undefined;
   /** Whether that is not so any more though nothing has changed: time went on. */
   isOutdated = false;
+  /** Whether a person has closed it since it was opened. */
+  isClosed = false;
 
   constructor(readonly parent: Row | undefined) {}
 

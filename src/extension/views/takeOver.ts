@@ -2,7 +2,7 @@ import { Turns } from '../../engine';
 import type { Row } from './row';
 
 /**
- * Reads below rows what was read below the earlier rows of the same things.
+ * Reads below rows what was read below the earlier rows of the same things, unless these were closed since.
  *
  * @returns whether all of it is as it was, in the same order and with the same words
  */
@@ -14,7 +14,7 @@ export async function takeOver(rows: readonly Row[], earlier: readonly Row[]): P
     await turns.next();
     const before = byId.get(idOf(row));
     isSame &&= before !== undefined && before === earlier[index] && row.words() === before.words();
-    if (before?.isLoaded !== true) continue;
+    if (before?.isLoaded !== true || before.isClosed) continue;
     const isSameBelow = await takeOver(await row.children(), await before.children());
     isSame &&= isSameBelow;
   }

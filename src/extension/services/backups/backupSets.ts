@@ -3,6 +3,7 @@ import { basename, isAbsolute, resolve, sep } from 'node:path';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   findBackups,
+  inParallel,
   inspectSource,
   KnownSummaries,
   type BackupSource,
@@ -16,8 +17,9 @@ import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import { Conditions, placeOf } from './conditions';
+import { mayConcern } from './isWithin';
 import { SetChecks } from './setChecks';
-import { Verifications, type Condition } from './verifications';
+import { filesAtOnce, Verifications, type Condition } from './verifications';
 import { VerifiedBackups } from './verifiedBackups';
 
 /** A folder in which backups are looked for. */
@@ -68,7 +70,10 @@ export class BackupSets implements Disposable {
   private readonly watch = this.owned.add(new FolderWatch());
   private readonly checks = this.owned.add(new SetChecks(this.watch));
   private readonly conditions = new Conditions(this.verifications, this.checks);
-  private readonly troubles = new Map<string, string>();
+  /** What showed when a backup was looked into. Of a set it holds while its files are found as they were then. */
+  private readonly troubles = new Map<string, { reason: string; stamp: string | undefined }>();
+  /** Of sets that were looked into, for as long as their files are found as they were. */
+  private readonly contents = new WeakMap<SetChanges, BackupSource>();
   private lists = new Map<string, Promise<ListedBackup[]>>();
 
   constructor(
@@ -79,17 +84,14 @@ export class BackupSets implements Disposable {
     const refresh = () => this.refresh();
     this.owned.add(
       this.watch.onDidChange((paths) => {
-        this.troubles.clear();
+        for (const [backup, { stamp }] of this.troubles) {
+          if (stamp === undefined && mayConcern(paths, backup)) this.troubles.delete(backup);
+        }
         this.checks.forget(paths);
         this.refresh();
       }),
     );
-    this.owned.add(
-      this.checks.onDidChange(() => {
-        this.troubles.clear();
-        this.refresh();
-      }),
-    );
+    this.owned.add(this.checks.onDidChange(refresh));
     this.owned.add(opened.onDidChange(refresh));
     this.owned.add(
       requests.onDidRequest(({ context }) => {
@@ -140,7 +142,7 @@ export class BackupSets implements Disposable {
    */
   async open(path: string): Promise<OpenedBackup> {
     const opened = await this.inspect(path);
-    this.learn(opened.source.path, opened.whole ?? firstTrouble(opened.conditions));
+    this.learn(opened);
     return opened;
   }
 
@@ -197,16 +199,31 @@ export class BackupSets implements Disposable {
   }
 
   private async inspect(path: string): Promise<OpenedBackup> {
-    const source = await inspectSource(path);
-    const isSet = source.kind === 'set' && source.manifest !== undefined;
-    const changes = isSet ? await this.checks.look(source.path) : undefined;
-    const conditions = new Map<string, Condition>();
-    if (!isSet) for (const { folder } of source.streams) this.watch.visit(folder);
-    for (const stream of source.streams) {
-      conditions.set(placeOf(stream), await this.conditions.ofStream(source, stream));
-    }
+    const { source, changes } = await this.contentOf(path);
+    if (changes === undefined) for (const { folder } of source.streams) this.watch.visit(folder);
+    const conditions = new Map(
+      await inParallel(source.streams, filesAtOnce, async (stream) => {
+        return [placeOf(stream), await this.conditions.ofStream(source, stream)] as const;
+      }),
+    );
     const whole = await this.conditions.outside(source);
     return { source, conditions, ...(whole === undefined ? {} : { whole }), ...(changes && { changes }) };
+  }
+
+  /**
+   * A set of thousands of streams takes seconds to read, and every new row of the view would wait for that. So it is read once,
+   * and again when its checks have found that a file was written to.
+   */
+  private async contentOf(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
+    const before = this.checks.of(path);
+    const known = before && this.contents.get(before);
+    if (before !== undefined && known !== undefined) return { source: known, changes: before };
+    const source = await inspectSource(path);
+    if (source.kind !== 'set' || source.manifest === undefined) return { source };
+    const changes = await this.checks.look(source.path);
+    // Else a file may have changed between reading it and the look.
+    if (changes.stamp === before?.stamp) this.contents.set(changes, source);
+    return { source, changes };
   }
 
   private async search(folder: string): Promise<ListedBackup[]> {
@@ -235,17 +252,23 @@ export class BackupSets implements Disposable {
   }
 
   private async conditionOfWhole(found: FoundBackup): Promise<Condition> {
-    const trouble = this.troubles.get(found.path);
+    const trouble = this.troubleOf(found.path);
     if (trouble !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: trouble };
     return await this.conditions.ofWhole(found);
   }
 
   /** What shows only when a set is looked into is then said of the set too. */
-  private learn(path: string, trouble: string | undefined): void {
-    if (this.troubles.get(path) === trouble) return;
-    if (trouble === undefined) this.troubles.delete(path);
-    else this.troubles.set(path, trouble);
-    this.refresh();
+  private learn({ source: { path }, whole, conditions, changes }: OpenedBackup): void {
+    const before = this.troubleOf(path);
+    const reason = whole ?? firstTrouble(conditions);
+    if (reason === undefined) this.troubles.delete(path);
+    else this.troubles.set(path, { reason, stamp: changes?.stamp });
+    if (this.troubleOf(path) !== before) this.refresh();
+  }
+
+  private troubleOf(path: string): string | undefined {
+    const trouble = this.troubles.get(path);
+    return trouble?.stamp === this.checks.of(path)?.stamp ? trouble?.reason : undefined;
   }
 }
 

@@ -1,7 +1,7 @@
-import { sep } from 'node:path';
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import { changesOfSet, OneAtATime, toBackupError, type BackupError, type SetChanges } from '../../../engine';
 import type { FolderWatch } from '../folderWatch';
+import { mayConcern } from './isWithin';
 
 /** What nobody said changed is looked at again after this, or later where the look takes long. */
 const againMs = 10_000;
@@ -12,7 +12,7 @@ const mostPaths = 200;
 
 interface Looked {
   changes: SetChanges;
-  /** Milliseconds since 1970. */
+  /** When the look began, as `performance.now()` tells it: what changed later it may have missed. */
   at: number;
 }
 
@@ -26,6 +26,8 @@ export class SetChecks implements Disposable {
   private readonly looked = new Map<string, Looked>();
   /** The sets of each folder, the newest first. */
   private readonly sets = new Map<string, readonly string[]>();
+  /** When a change was last told of, by the set. */
+  private readonly changed = new Map<string, number>();
   private readonly looks = new OneAtATime();
   private roundMs = 0;
   private ended = false;
@@ -39,11 +41,11 @@ export class SetChecks implements Disposable {
 
   /** Looks at one set now. @throws BackupError where it cannot be read */
   async look(set: string): Promise<SetChanges> {
-    const before = told(this.of(set));
+    const before = this.of(set);
     try {
       return await this.read(set);
     } finally {
-      if (told(this.of(set)) !== before) this.emitter.fire();
+      if (differ(before, this.of(set))) this.emitter.fire();
     }
   }
 
@@ -63,8 +65,8 @@ export class SetChecks implements Disposable {
   /** Something changed at these places; without any perhaps everywhere. */
   forget(paths?: readonly string[]): void {
     const all = paths === undefined || paths.length > mostPaths;
-    for (const [set, looked] of this.looked) {
-      if (all || paths.some((path) => isWithin(path, set) || isWithin(set, path))) looked.at = -Infinity;
+    for (const set of [...this.sets.values()].flat()) {
+      if (all || mayConcern(paths, set)) this.changed.set(set, performance.now());
     }
   }
 
@@ -76,34 +78,41 @@ export class SetChecks implements Disposable {
   private async lookAtAll(): Promise<void> {
     const sets = new Set([...this.sets.values()].flat());
     for (const set of this.looked.keys()) if (!sets.has(set)) this.drop(set);
-    const began = Date.now();
+    const began = performance.now();
     let isOther = false;
     for (const set of sets) {
       if (this.ended) return;
       const known = this.looked.get(set);
-      if (known !== undefined && began - known.at < Math.max(againMs, this.roundMs / share)) continue;
+      const since = Math.max(this.changed.get(set) ?? -Infinity, began - Math.max(againMs, this.roundMs / share));
+      if (known !== undefined && known.at > since) continue;
       // Why it could not be looked through is kept as what is wrong with it.
       await this.read(set).catch(() => undefined);
-      isOther ||= told(known?.changes) !== told(this.of(set));
+      isOther ||= differ(known?.changes, this.of(set));
     }
-    this.roundMs = Math.max(Date.now() - began, this.roundMs / 2);
+    this.roundMs = Math.max(performance.now() - began, this.roundMs / 2);
     if (isOther && !this.ended) this.emitter.fire();
   }
 
   private async read(set: string): Promise<SetChanges> {
+    const at = performance.now();
+    const keep = (changes: SetChanges) => {
+      // A look that began later may have ended first.
+      if (at >= (this.looked.get(set)?.at ?? at)) this.looked.set(set, { changes, at });
+    };
     this.watch.forgetVisits(set);
     try {
       const changes = await changesOfSet(set, this.of(set), (folder) => this.watch.visit(folder, set));
-      this.looked.set(set, { changes, at: Date.now() });
+      keep(changes);
       return changes;
     } catch (error) {
-      this.looked.set(set, { changes: unreadable(set, toBackupError(error)), at: Date.now() });
+      keep(unreadable(set, toBackupError(error)));
       throw error;
     }
   }
 
   private drop(set: string): void {
     this.looked.delete(set);
+    this.changed.delete(set);
     this.watch.forgetVisits(set);
   }
 }
@@ -113,12 +122,13 @@ function unreadable(path: string, problem: BackupError): SetChanges {
   return { stamp: '', problems: [{ path, problem }], byStream: new Map(), added: [], unproved: new Map() };
 }
 
-/** All that a row would say. */
+/** Where a file was written to, the rows of the set's streams may be other ones too. */
+function differ(before: SetChanges | undefined, now: SetChanges | undefined): boolean {
+  return (before !== undefined && before.stamp !== now?.stamp) || told(before) !== told(now);
+}
+
+/** All that the row of the set would say. */
 function told(changes: SetChanges | undefined): string {
   const { problems = [], added = [], unproved = [] } = changes ?? {};
   return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unproved]]);
-}
-
-function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(folder + sep);
 }

@@ -1,5 +1,9 @@
 import { sep } from 'node:path';
-import { fileStamp } from '../../../engine';
+import { fileStamp, inParallel } from '../../../engine';
+import { isWithin } from './isWithin';
+
+/** Of so many the disk is asked together whether they are the same: a backup may have tens of thousands. */
+export const filesAtOnce = 16;
 
 /** What is known of a backup, or of one stream's data in it. */
 export interface Condition {
@@ -54,13 +58,12 @@ export class Verifications {
 
   /** What was found of archives in a folder and below, by their paths. */
   async below(folder: string): Promise<Map<string, Condition>> {
-    const found = new Map<string, Condition>();
-    for (const what of [...this.remembered.keys()]) {
-      if (!what.startsWith(folder + sep)) continue;
+    const paths = [...this.remembered.keys()].filter((what) => what.startsWith(folder + sep));
+    const found = await inParallel(paths, filesAtOnce, async (what) => {
       const condition = await this.find(what);
-      if (condition !== undefined) found.set(what, condition);
-    }
-    return found;
+      return condition === undefined ? [] : [[what, condition] as const];
+    });
+    return new Map(found.flat());
   }
 
   /** What was found wrong with a backup beyond its streams' own files. */
@@ -69,10 +72,6 @@ export class Verifications {
   }
 }
 
-function isWithin(path: string, folder: string): boolean {
-  return path === folder || path.startsWith(folder + sep);
-}
-
 async function stampsOf(files: readonly string[]): Promise<Map<string, string>> {
-  return new Map(await Promise.all(files.map(async (file) => [file, await fileStamp(file)] as const)));
+  return new Map(await inParallel(files, filesAtOnce, async (file) => [file, await fileStamp(file)] as const));
 }

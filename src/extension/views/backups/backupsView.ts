@@ -25,6 +25,15 @@ export function createBackupsView(sets: BackupSets): Disposable {
   const view = owned.add(createRowView(viewIds.backups, tree));
   owned.add(sets.onDidChange(() => (view.visible ? void tree.renew() : tree.redraw())));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
+  owned.add(view.onDidCollapseElement(({ element }) => (element.isClosed = true)));
+  owned.add(
+    view.onDidExpandElement(({ element }) => {
+      if (!element.isClosed) return;
+      // VS Code shows what it had of it, which nobody has read since.
+      element.isClosed = false;
+      void tree.renew();
+    }),
+  );
   // Rows that are all read again are no longer selected: nobody who selects several is disturbed for an age.
   const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), readAgainMs);
   owned.add({ dispose: () => clearInterval(timer) });
