@@ -1,7 +1,7 @@
 import { inTurns, visible, type StreamRestoreResult } from '../../engine';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
-import { countOf, describeTime } from '../ui/format';
+import { countOf, describeTime, streamsOf } from '../ui/format';
 import { labelled, streamInformation, type LabelledLine } from '../ui/informationText';
 import { t } from '../ui/l10n';
 
@@ -16,7 +16,27 @@ export async function resultPageText(page: ResultPage): Promise<string> {
     describeTime(page.at.getTime()),
     page.from,
   );
-  return [visible(restored), ...(await inTurns(page.streams, streamText))].join('\n\n');
+  return [visible(restored), ...(await overview(page)), ...(await inTurns(page.streams, streamText))].join('\n\n');
+}
+
+/** What nobody would find among hundreds of streams: how many are as they should be, and which are not. */
+async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
+  const restored = streams.map(({ result }) => result).filter(({ outcome }) => outcome === 'restored');
+  const all = restored.length + lacking.length;
+  if (all < 2) return [];
+  const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
+  const others = restored.filter(({ compared }) => compared !== 'equal');
+  const lacks = await inTurns(lacking, ({ restoredAs, outcome, error }) =>
+    visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('cancelled') : (error?.message ?? '')}`),
+  );
+  const equal = streamsOf(restored.length - others.length, all);
+  return [
+    others.length + lacking.length === 0
+      ? t('Equal to the backup: {0}.', equal)
+      : t('Only {0} restored and equal to the backup.', equal),
+    ...(others.length === 0 ? [] : [visible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
+    ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...lacks].join('\n')]),
+  ];
 }
 
 function streamText({ result, live }: RestoredStream): string {

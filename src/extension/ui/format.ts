@@ -1,4 +1,4 @@
-import { countOf as englishCountOf } from '../../engine';
+import { countOf as englishCountOf, groupDigits } from '../../engine';
 import { t } from './l10n';
 
 /**
@@ -35,6 +35,11 @@ export function firstNames(names: readonly string[], most: number): string {
 /** The only stream by its name, else how many they are: `3 streams`. */
 export function nameOrCount(streams: readonly string[]): string {
   return streams.length === 1 ? streams.join('') : countOf(streams.length, 'stream');
+}
+
+/** `3 streams`, or of how many they are: `498 of 500 streams`. */
+export function streamsOf(some: number, all: number): string {
+  return some === all ? countOf(all, 'stream') : t('{0} of {1}', groupDigits(some), countOf(all, 'stream'));
 }
 
 /** Joins what there is to say: `12 messages · 3.1 KiB`. Empty parts and undefined are left out. */

@@ -3,6 +3,7 @@ import { isBackupError, isCancelled, messageOf } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
 import { t } from './l10n';
 import type { Log } from './log';
+import { shortened } from './shortened';
 import { shown } from './shown';
 
 /** A button of a message, and what it does. */
@@ -50,7 +51,7 @@ export class Notifier {
   }
 
   private offer(show: typeof window.showErrorMessage, message: string, actions: readonly Action[]): void {
-    void show(shown(message), ...actions.map(({ title }) => title)).then(async (title) => {
+    void show(shortened(shown(message)), ...actions.map(({ title }) => title)).then(async (title) => {
       try {
         await actions.find((action) => action.title === title)?.run();
       } catch (error) {

@@ -11,11 +11,12 @@ describe('the text of a result page', () => {
       ...{ differences: [], explained: [], leftBehind: 'nothing', ...more },
     } as StreamRestoreResult,
   });
-  const page = async (streams: ResultPage['streams']) =>
+  const page = async (streams: ResultPage['streams'], lacking: StreamRestoreResult[] = []) =>
     (
       await resultPageText({
         ...{ context: 'prod', from: 'the backup of prod of yesterday', at: new Date(2026, 10, 23, 12) },
         streams,
+        lacking,
       } as ResultPage)
     ).split('\n');
 
@@ -26,6 +27,22 @@ describe('the text of a result page', () => {
       lines.filter((line) => line.startsWith('Information')),
       ['Information for Stream A', 'Information for Stream COPY, in the backup B'],
     );
+  });
+
+  it('begins with how many are equal, and with those that are not or were not restored', async () => {
+    assert.equal((await page([restored('A'), restored('B')]))[2], 'Equal to the backup: 2 streams.');
+    const lacking = [
+      restored('C', { outcome: 'cancelled' }).result,
+      restored('D', { outcome: 'failed', error: { code: 'stalled', message: 'It stalled.' } }).result,
+    ];
+    const lines = await page([restored('A'), restored('B', { compared: 'notCompared' })], lacking);
+    assert.deepEqual(lines.slice(1, lines.indexOf('Information for Stream A')).filter(Boolean), [
+      'Only 1 of 4 streams restored and equal to the backup.',
+      'Restored, but different or not compared: B.',
+      'Not restored:',
+      '  C: cancelled',
+      '  D: It stalled.',
+    ]);
   });
 
   it('counts one as one', async () => {

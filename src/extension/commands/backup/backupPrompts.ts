@@ -1,11 +1,5 @@
 import { commands, Uri, workspace } from 'vscode';
-import {
-  describeComparison,
-  formatBytes,
-  type BackupRequest,
-  type BackupResult,
-  type StreamBackupResult,
-} from '../../../engine';
+import type { BackupRequest, BackupResult } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Transfers } from '../../services/runs/transfers';
 import { pickOne } from '../../ui/questions/ask';
@@ -15,7 +9,8 @@ import type { Notifier } from '../../ui/notify';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { SelectedContext, Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
-import { countOf, joinNames, joinWithAnd, nameOrCount } from '../../ui/format';
+import { joinWithAnd, nameOrCount } from '../../ui/format';
+import { isFlawless, summarizeBackup } from './summarizeBackup';
 
 /** What a person chooses of a backup. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
@@ -143,76 +138,15 @@ export class BackupPrompts {
   }
 
   private tell(result: BackupResult): void {
-    const { directory, accounts = [], streams } = result;
+    const { directory } = result;
     const open = directory === undefined ? [] : [{ title: t('Open Folder'), run: () => this.reveal(directory) }];
     const actions = [...open, this.notifier.showLog()];
-    const summary = summarize(result);
-    if (
-      accounts.every(({ error }) => error === undefined) &&
-      streams.every((stream) => stream.error === undefined && stream.missingConsumers.length === 0) &&
-      !streams.some((stream) => stream.notRestorable ?? describeComparison(stream))
-    ) {
-      this.notifier.info(summary, ...actions);
-    } else {
-      this.notifier.warn(summary, ...actions);
-    }
+    const summary = summarizeBackup(result, (path) => workspace.asRelativePath(path));
+    if (isFlawless(result)) this.notifier.info(summary, ...actions);
+    else this.notifier.warn(summary, ...actions);
   }
 }
 
 function requestOf(backupFolder: string, choice: BackupChoice): ContextRequest<BackupRequest> {
   return { ...choice, backupFolder, consumers: true, checkMessages: false, keepPartial: true };
-}
-
-/** One sentence of what was kept, then each stream that is not whole by name and cause. */
-export function summarize({ directory, accounts, streams, seconds }: BackupResult): string {
-  const whole = streams.filter((stream) => stream.outcome === 'backedUp');
-  const configured = streams.filter((stream) => stream.outcome === 'configurationOnly');
-  const bytes = whole.reduce((sum, stream) => sum + stream.bytes, 0);
-  const messages = whole.reduce((sum, stream) => sum + stream.messages, 0);
-  const parts = [
-    whole.length > 0
-      ? t(
-          'Backed up and verified {0}: {1}, {2}, in {3} s.',
-          countOf(whole.length, 'stream'),
-          countOf(messages, 'message'),
-          formatBytes(bytes),
-          seconds.toFixed(1),
-        )
-      : '',
-    configured.length > 0 ? t('Saved the configuration of {0}.', countOf(configured.length, 'stream')) : '',
-    keptNothing(directory, accounts),
-    writtenTo(directory, accounts),
-    ...(accounts ?? []).flatMap(({ error }) => error?.message ?? []),
-    ...streams.flatMap((stream) => {
-      const told = troubleOf(stream).filter((text) => text !== '');
-      return stream.context === undefined || told.length === 0 ? told : [t('In {0}:', stream.context), ...told];
-    }),
-  ];
-  return parts.filter((part) => part !== '').join(' ');
-}
-
-function troubleOf(stream: StreamBackupResult): string[] {
-  const { name, error, outcome, missingConsumers, notRestorable } = stream;
-  const failure = error === undefined ? '' : outcome === 'cancelled' ? t('{0} was cancelled.', name) : error.message;
-  const missing = t('{0} without its consumers {1}: they are in the manifest.', name, missingConsumers.join(', '));
-  return [
-    describeComparison(stream) ?? '',
-    notRestorable ?? '',
-    failure,
-    ...(missingConsumers.length === 0 ? [] : [missing]),
-  ];
-}
-
-function keptNothing(directory: string | undefined, accounts: BackupResult['accounts']): string {
-  if (accounts === undefined) return directory === undefined ? t('Nothing was kept.') : '';
-  const without = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
-  return without.length === 0 ? '' : t('Nothing was kept of {0}.', joinWithAnd(without));
-}
-
-/** As a person of this workspace reads the paths. */
-function writtenTo(directory: string | undefined, accounts: BackupResult['accounts'] = []): string {
-  const folders = [directory, ...accounts.map((account) => account.directory)].filter((each) => each !== undefined);
-  return folders.length === 0
-    ? ''
-    : t('Written to {0}.', joinNames(folders.map((each) => workspace.asRelativePath(each))));
 }

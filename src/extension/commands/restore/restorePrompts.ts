@@ -170,7 +170,7 @@ export class RestorePrompts {
     ];
     const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
     const show = page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
-    const summary = summarizeRestore(context, result);
+    const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
     if (trouble.length === 0) this.notifier.info(summary, ...show, this.notifier.showLog());
     else this.notifier.warn(summary, ...show, this.notifier.showLog());
     // What came of the restore is said by now, whether or not there is a page of it.

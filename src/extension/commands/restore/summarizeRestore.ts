@@ -1,54 +1,77 @@
-import { workspace } from 'vscode';
-import { describeLeft, type ReplacedStream, type RestoreResult } from '../../../engine';
-import { countOf, nameOrCount } from '../../ui/format';
+import { describeLeft, type ReplacedStream, type RestoreResult, type StreamRestoreResult } from '../../../engine';
+import { countOf, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** What came back, and each stream that did not or that differs, by name and cause. */
-export function summarizeRestore(context: string, { streams, seconds }: RestoreResult): string {
-  const restored = streams.filter((stream) => stream.outcome === 'restored');
-  const same = restored.filter((stream) => stream.compared === 'equal');
-  const messages = restored.reduce((sum, stream) => sum + (stream.actual?.messages ?? 0), 0);
+/** A path as a person of this workspace reads it. */
+type AsRead = (path: string) => string;
+
+/** What came back, of how much, and each stream that did not or that differs, by name and cause: the gravest first. */
+export function summarizeRestore(context: string, result: RestoreResult, asRead: AsRead): string {
+  const { streams } = result;
+  const cancelled = streams.filter(({ outcome }) => outcome === 'cancelled');
+  // Of many that were cancelled their number tells.
+  const hasCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
   const parts = [
-    restored.length === 0
-      ? t('Nothing was restored into {0}.', context)
-      : t(
-          'Restored {0} into {1}: {2} in {3} s.',
-          nameOrCount(restored.map(({ restoredAs }) => restoredAs)),
-          context,
-          countOf(messages, 'message'),
-          seconds.toFixed(1),
-        ),
-    restored.length > 0 && same.length === restored.length ? t('Read back and equal to the backup.') : '',
-    ...restored
-      .filter((stream) => stream.differences.length > 0)
-      .map(({ restoredAs: name, differences }) =>
-        t('{0} differs from its backup: {1}.', name, differences.map((each) => each.what).join(', ')),
-      ),
-    ...restored.flatMap(({ restoredAs: name, explained }) => {
-      const causes = [...new Set(explained.map(({ because }) => because))].join('; ');
-      const what = explained.map((each) => each.what).join(', ');
-      return causes === '' ? [] : [t('{0} differs from its backup for a known reason ({1}): {2}.', name, what, causes)];
-    }),
-    ...restored
-      .filter((stream) => stream.compared === 'notCompared')
-      .map(({ restoredAs: name, notComparedBecause = '' }) =>
-        t('{0} was not compared with its backup. {1}', name, notComparedBecause),
-      ),
-    ...streams.flatMap(({ error }) => (error === undefined ? [] : [error.message])),
-    ...streams.flatMap(({ restoredAs: name, replaced }) =>
-      replaced === undefined ? [] : [describeReplaced(name, replaced)],
-    ),
-    // Of a stream that the server said yes to nobody is told to delete it.
-    ...streams.flatMap(({ restoredAs: name, leftBehind, actual }) =>
-      leftBehind === 'nothing' || actual !== undefined ? [] : [describeLeft(name, leftBehind)],
-    ),
+    ...outcomeOf(context, result),
+    cancelled.length > 1 ? t('{0} were cancelled.', countOf(cancelled.length, 'stream')) : '',
+    ...streams
+      .toSorted((a, b) => gravityOf(b) - gravityOf(a))
+      .flatMap((stream) => [
+        ...(stream.outcome === 'restored' ? comparisonOf(stream) : []),
+        hasCause(stream) ? (stream.error?.message ?? '') : '',
+        stream.replaced === undefined ? '' : describeReplaced(stream.restoredAs, stream.replaced, asRead),
+        isLeftBehind(stream) ? describeLeft(stream.restoredAs, stream.leftBehind) : '',
+      ]),
   ];
   return parts.filter((part) => part !== '').join(' ');
 }
 
-function describeReplaced(stream: string, replaced: ReplacedStream): string {
+function outcomeOf(context: string, { streams, seconds }: RestoreResult): string[] {
+  const restored = streams.filter(({ outcome }) => outcome === 'restored');
+  if (restored.length === 0) return [t('Nothing was restored into {0}.', context)];
+  const lacking = streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
+  const isCancelled = lacking.some(({ outcome }) => outcome === 'cancelled');
+  const messages = restored.reduce((sum, stream) => sum + (stream.actual?.messages ?? 0), 0);
+  const what =
+    lacking.length === 0
+      ? nameOrCount(restored.map(({ restoredAs }) => restoredAs))
+      : streamsOf(restored.length, restored.length + lacking.length);
+  return [
+    isCancelled ? t('The restore was cancelled.') : lacking.length > 0 ? t('The restore is incomplete.') : '',
+    t('Restored {0} into {1}: {2} in {3} s.', what, context, countOf(messages, 'message'), seconds.toFixed(1)),
+    restored.every(({ compared }) => compared === 'equal') ? t('Read back and equal to the backup.') : '',
+  ];
+}
+
+/** What a person has to see to, lest something is lost, comes before what went wrong, and that before notes. */
+function gravityOf(stream: StreamRestoreResult): number {
+  const { replaced, outcome, differences } = stream;
+  if (replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown') return 3;
+  if (isLeftBehind(stream)) return 2;
+  return outcome === 'failed' || differences.length > 0 ? 1 : 0;
+}
+
+/** Of a stream that the server said yes to nobody is told to delete it. */
+function isLeftBehind({ leftBehind, actual }: StreamRestoreResult): boolean {
+  return leftBehind !== 'nothing' && actual === undefined;
+}
+
+function comparisonOf(stream: StreamRestoreResult): string[] {
+  const { restoredAs: name, differences, explained, compared, notComparedBecause = '' } = stream;
+  const whatOf = (some: readonly { what: string }[]) => some.map(({ what }) => what).join(', ');
+  const causes = [...new Set(explained.map(({ because }) => because))].join('; ');
+  return [
+    differences.length === 0 ? '' : t('{0} differs from its backup: {1}.', name, whatOf(differences)),
+    causes === ''
+      ? ''
+      : t('{0} differs from its backup for a known reason ({1}): {2}.', name, whatOf(explained), causes),
+    compared === 'notCompared' ? t('{0} was not compared with its backup. {1}', name, notComparedBecause) : '',
+  ];
+}
+
+function describeReplaced(stream: string, replaced: ReplacedStream, asRead: AsRead): string {
   const { now } = replaced;
-  const savedIn = replaced.savedIn === undefined ? '' : workspace.asRelativePath(replaced.savedIn);
+  const savedIn = replaced.savedIn === undefined ? '' : asRead(replaced.savedIn);
   switch (now) {
     case 'asItWas':
       return t('{0} is as it was.', stream);

@@ -1,5 +1,5 @@
 import { EventEmitter, languages, Uri, window, workspace, type Disposable, type Event } from 'vscode';
-import type { RestoreResult } from '../../../engine';
+import type { RestoreResult, StreamRestoreResult } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { countOf } from '../../ui/format';
 import type { LiveStream } from '../../ui/informationText';
@@ -12,6 +12,8 @@ export interface ResultPage {
   /** What people call the backups that it was restored from. */
   from: string;
   streams: RestoredStream[];
+  /** Those that were to be restored, and are not. */
+  lacking: StreamRestoreResult[];
   at: Date;
 }
 
@@ -44,7 +46,8 @@ export class ResultPages implements Disposable {
     const at = new Date();
     const path = `/${t('Information for {0}', what).replaceAll('/', '∕')}`;
     const uri = Uri.from({ scheme: uriSchemes.result, path, query: String(at.getTime()) });
-    const page = { uri, context, from, streams, at };
+    const lacking = result.streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
+    const page = { uri, context, from, streams, lacking, at };
     this.keep(page);
     await this.show(page, { preserveFocus: true });
     return page;

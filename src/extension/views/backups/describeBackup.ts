@@ -8,15 +8,14 @@ import {
   type SourceStream,
 } from '../../../engine';
 import type { ListedBackup } from '../../services/backups/backupSets';
-import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
+import { countOf, describeAge, describeTime, phrase, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** `3 streams`, or of how many it has them: `498 of 500 streams`. */
 export function describeStreams({ outcomes }: SetSummary): string {
   const { backedUp, configurationOnly, failed, cancelled } = outcomes;
   const held = backedUp + configurationOnly;
-  const asked = countOf(held + failed + cancelled, 'stream');
-  return failed + cancelled > 0 ? t('{0} of {1}', groupDigits(held), asked) : asked;
+  return streamsOf(held, held + failed + cancelled);
 }
 
 /** `3 streams · 560 messages · 1.2 MiB`; of a set without data `configuration of 3 streams`. */

@@ -1,0 +1,85 @@
+import { describeComparison, formatBytes, type BackupResult, type StreamBackupResult } from '../../../engine';
+import { countOf, joinNames, joinWithAnd, nameOrCount, streamsOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
+
+/** Whether there is nothing to tell of it but what was kept. */
+export function isFlawless({ accounts = [], streams, mayLackStreams }: BackupResult): boolean {
+  return (
+    mayLackStreams === undefined &&
+    accounts.every(({ error }) => error === undefined) &&
+    streams.every((stream) => stream.outcome !== 'cancelled' && troubleOf(stream).length === 0)
+  );
+}
+
+/**
+ * What was kept, of how much, then each stream that is not whole by name and cause.
+ *
+ * @param asRead a path as a person of this workspace reads it
+ */
+export function summarizeBackup(result: BackupResult, asRead: (path: string) => string): string {
+  const { directory, accounts, streams, mayLackStreams = '' } = result;
+  const configured = streams.filter(({ outcome }) => outcome === 'configurationOnly');
+  const folders = [directory, ...(accounts ?? []).map((account) => account.directory)].flatMap((path) => path ?? []);
+  const parts = [
+    folders.length === 0 ? '' : whyIncomplete(result),
+    backedUp(result),
+    configured.length > 0 ? t('Saved the configuration of {0}.', countOf(configured.length, 'stream')) : '',
+    keptNothing(result),
+    cancelled(streams),
+    folders.length === 0 ? '' : t('Written to {0}.', joinNames(folders.map(asRead))),
+    mayLackStreams,
+    ...(accounts ?? []).flatMap(({ error }) => error?.message ?? []),
+    ...streams.flatMap((stream) => {
+      const told = troubleOf(stream);
+      return stream.context === undefined || told.length === 0 ? told : [t('In {0}:', stream.context), ...told];
+    }),
+  ];
+  return parts.filter((part) => part !== '').join(' ');
+}
+
+function whyIncomplete({ streams, accounts = [] }: BackupResult): string {
+  if (streams.some(({ outcome }) => outcome === 'cancelled')) return t('The backup was cancelled.');
+  const lacks =
+    streams.some(({ outcome }) => outcome === 'failed') || accounts.some(({ error }) => error !== undefined);
+  return lacks ? t('The backup is incomplete.') : '';
+}
+
+function backedUp({ streams, seconds }: BackupResult): string {
+  const whole = streams.filter(({ outcome }) => outcome === 'backedUp');
+  if (whole.length === 0) return '';
+  const asked = streams.filter(({ outcome }) => outcome !== 'configurationOnly');
+  const sumOf = (figure: 'messages' | 'bytes') => whole.reduce((sum, stream) => sum + stream[figure], 0);
+  return t(
+    'Backed up and verified {0}: {1}, {2}, in {3} s.',
+    streamsOf(whole.length, asked.length),
+    countOf(sumOf('messages'), 'message'),
+    formatBytes(sumOf('bytes')),
+    seconds.toFixed(1),
+  );
+}
+
+function keptNothing({ directory, accounts }: BackupResult): string {
+  if (accounts === undefined) return directory === undefined ? t('Nothing was kept.') : '';
+  const without = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
+  return without.length === 0 ? '' : t('Nothing was kept of {0}.', joinWithAnd(without));
+}
+
+function cancelled(streams: readonly StreamBackupResult[]): string {
+  const names = streams.filter(({ outcome }) => outcome === 'cancelled').map(({ name }) => name);
+  if (names.length === 0) return '';
+  return names.length === 1
+    ? t('{0} was cancelled.', nameOrCount(names))
+    : t('{0} were cancelled.', nameOrCount(names));
+}
+
+function troubleOf(stream: StreamBackupResult): string[] {
+  const { name, error, outcome, missingConsumers: missing, notRestorable } = stream;
+  return [
+    describeComparison(stream),
+    notRestorable,
+    outcome === 'cancelled' ? undefined : error?.message,
+    missing.length === 0
+      ? undefined
+      : t('{0} without its consumers {1}: they are in the manifest.', name, missing.join(', ')),
+  ].filter((text) => text !== undefined);
+}

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../../../src/engine';
+import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
+import { isFlawless, summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
+import { summarizeRestore } from '../../../src/extension/commands/restore/summarizeRestore';
+import { shortened } from '../../../src/extension/ui/shortened';
+
+const asRead = (path: string) => path;
+const many = <T>(count: number, make: (name: string) => T) => Array.from({ length: count }, (_, id) => make(`S${id}`));
+const cancel = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was cancelled.` }) as const;
+const loss = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
+
+describe('the notification after a backup', () => {
+  const whole = (name: string): StreamBackupResult => ({ ...emptyResult(name), outcome: 'backedUp', messages: 1 });
+  const resultOf = (streams: StreamBackupResult[]): BackupResult => ({ directory: 'set', seconds: 2, streams });
+  const told = (streams: StreamBackupResult[]) => shortened(summarizeBackup(resultOf(streams), asRead));
+
+  it('tells a whole one by its figures', () => {
+    assert.equal(told(many(3, whole)), 'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.');
+    assert.ok(isFlawless(resultOf(many(3, whole))));
+  });
+
+  it('says first that it was cancelled, and counts what it lacks', () => {
+    const cancelled = many(7620, (name) => ({
+      ...emptyResult(name),
+      outcome: 'cancelled' as const,
+      error: cancel(name),
+    }));
+    assert.equal(
+      told([...many(2380, whole), ...cancelled]),
+      'The backup was cancelled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
+        '7,620 streams were cancelled. Written to set.',
+    );
+  });
+
+  it('says first that it is incomplete, and leaves most causes to the log', () => {
+    const failed = many(200, (name) => ({ ...emptyResult(name), outcome: 'failed' as const, error: loss(name) }));
+    const text = told([...many(100, whole), ...failed]);
+    assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
+    assert.match(text, /its server\. The rest is in the log\.$/);
+    assert.ok(text.length < 500, text);
+  });
+
+  it('warns where the listing may have missed a stream', () => {
+    const result = { ...resultOf(many(3, whole)), mayLackStreams: 'It may lack one.' };
+    assert.ok(!isFlawless(result));
+    assert.match(summarizeBackup(result, asRead), /It may lack one\.$/);
+  });
+});
+
+describe('the notification after a restore', () => {
+  const stream = (name: string, more: Partial<StreamRestoreResult>) =>
+    ({ name, restoredAs: name, differences: [], explained: [], leftBehind: 'nothing', ...more }) as StreamRestoreResult;
+  const restored = many(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
+  const told = (streams: StreamRestoreResult[]) => shortened(summarizeRestore('prod', { streams, seconds: 2 }, asRead));
+
+  it('says first that it was cancelled, and counts what is not there', () => {
+    assert.equal(
+      told([...restored, ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancel(name) }))]),
+      'The restore was cancelled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
+        'Read back and equal to the backup. 229 streams were cancelled.',
+    );
+  });
+
+  it('has what a person must see to in sight, however many others failed', () => {
+    const text = told([
+      ...restored,
+      ...many(200, (name) => stream(name, { outcome: 'failed', error: loss(name) })),
+      stream('HALF', { outcome: 'failed', error: loss('HALF'), leftBehind: 'partial' }),
+      stream('GONE', {
+        outcome: 'failed',
+        error: loss('GONE'),
+        replaced: { now: 'onlyInBackup', savedIn: 'safe', steps: [] },
+      }),
+    ]);
+    assert.match(
+      text,
+      /^The restore is incomplete\..* GONE that was there is only in safe now.* a part of stream HALF/,
+    );
+  });
+});
+
+describe('a notification that is too long', () => {
+  it('is cut within its sentence where that has no end', () => {
+    assert.equal(shortened('a'.repeat(1001)), `${'a'.repeat(450)}… The rest is in the log.`);
+    assert.equal(shortened('a'.repeat(1000)), 'a'.repeat(1000));
+  });
+});
