@@ -22,7 +22,9 @@ describe('many small streams over a thin link', () => {
         await nc.flush();
         const { result } = await runBackup(backupRequest(plainSettings(relay.url), folder('backups')));
         assert.equal(result.streams.filter(({ outcome }) => outcome === 'backedUp').length, count);
+        await nc.flush();
       }).finally(() => relay.cut());
+      assert.ok(waiting.length >= count);
       assert.ok(Math.max(...waiting) < 3_000_000, `${Math.max(...waiting)} bytes were asked for and not there`);
     });
   });

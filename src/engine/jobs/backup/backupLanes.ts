@@ -224,7 +224,8 @@ export class BackupLanes {
       this.emit({ kind: 'progress', progress: this.meter.report(value) });
     };
     const receive = () => this.pool.run(task, progress, this.signal);
-    const result = await (isSmall(info) ? this.link.carry(info.state.bytes, receive) : receive());
+    const carried = ({ summary }: BackupTaskResult) => summary.archiveBytes;
+    const result = await (isSmall(info) ? this.link.carry(info.state.bytes, receive, carried) : receive());
     const { chunks, summary } = result;
     const { archiveBytes, uncompressedBytes: bytes } = summary;
     // A small one tells nothing between its beginning and its end.

@@ -92,8 +92,10 @@ async function restoreAll(
       const onWait = () => emit({ kind: 'progress', progress: waits() });
       const turn = turns.turnOf(`The restore of stream ${stream}`, onWait);
       const restoreIt = () => goOnReading(api, planned, (continued) => restorer.restore(continued, turn));
-      tell(await unlessNotBegun(planned, server, emit, restoreIt).finally(() => turn.end()));
+      const result = await unlessNotBegun(planned, server, emit, restoreIt).finally(() => turn.end());
+      tell(result);
       emit({ kind: 'progress', progress: meter.end(stream) });
+      return result.outcome === 'restored';
     };
     await assertSameServer(plan, api);
     // Any server of a cluster may get the stream: the oldest tells how much may be on its way.

@@ -28,8 +28,12 @@ export class RestoreLanes {
     this.big = new AtMost(inTurns ? Math.min(parallel, 2) : parallel);
   }
 
-  /** Calls `body` for every stream, for one that reads others of them when these are done. */
-  async each(streams: readonly PlannedStream[], body: (planned: PlannedStream) => Promise<void>): Promise<void> {
+  /**
+   * Calls `body` for every stream, for one that reads others of them when these are done.
+   *
+   * @param body tells whether all of the stream has reached the server
+   */
+  async each(streams: readonly PlannedStream[], body: (planned: PlannedStream) => Promise<boolean>): Promise<void> {
     await eachInOrder(
       streams,
       ({ name }) => name,
@@ -38,10 +42,11 @@ export class RestoreLanes {
     );
   }
 
-  private async inLane(planned: PlannedStream, work: () => Promise<void>): Promise<void> {
-    if (!isSmall(planned)) return await this.big.run(work);
-    if (!this.inTurns) return await this.link.carry(bytesOf(planned), work);
-    await this.ready.run(work, Math.max(onTheWayBytes / readyAtOnce, bytesOf(planned)));
+  private async inLane(planned: PlannedStream, work: () => Promise<boolean>): Promise<void> {
+    const bytes = bytesOf(planned);
+    if (!isSmall(planned)) await this.big.run(work);
+    else if (this.inTurns) await this.ready.run(work, Math.max(onTheWayBytes / readyAtOnce, bytes));
+    else await this.link.carry(bytes, work, (hasArrived) => (hasArrived ? bytes : 0));
   }
 }
 

@@ -24,17 +24,20 @@ export class SharedLink {
     this.streams = new AtMost(most.streams);
   }
 
-  /** @param size of the stream, up to {@link smallBytes} */
-  async carry<T>(size: number, transfer: () => Promise<T>): Promise<T> {
-    return await this.streams.run(() => this.bytes.run(() => this.measured(size, transfer), size));
-  }
-
-  private async measured<T>(size: number, transfer: () => Promise<T>): Promise<T> {
-    const [begin, arrivedBefore] = [this.now(), this.arrived];
-    const result = await transfer();
-    this.arrived += size;
-    const inTime = ((this.arrived - arrivedBefore) * arrivesWithinMs) / Math.max(1, this.now() - begin);
-    this.bytes.resize(Math.max(smallBytes, Math.min(this.most.bytes, Math.floor(inTime))));
-    return result;
+  /**
+   * @param size what the stream may take at most, up to {@link smallBytes}
+   * @param carried the bytes that have passed for sure; none tell nothing of the link
+   */
+  async carry<T>(size: number, transfer: () => Promise<T>, carried: (result: T) => number): Promise<T> {
+    const measured = async () => {
+      const [begin, arrivedBefore] = [this.now(), this.arrived];
+      const result = await transfer();
+      const bytes = carried(result);
+      this.arrived += bytes;
+      const inTime = ((this.arrived - arrivedBefore) * arrivesWithinMs) / Math.max(1, this.now() - begin);
+      if (bytes > 0) this.bytes.resize(Math.max(smallBytes, Math.min(this.most.bytes, Math.floor(inTime))));
+      return result;
+    };
+    return await this.streams.run(() => this.bytes.run(measured, size));
   }
 }

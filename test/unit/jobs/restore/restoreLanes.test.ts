@@ -12,10 +12,10 @@ describe('the streams of a restore', () => {
 
   /** Lets each end when told; tells who is under way. */
   function start(lanes: RestoreLanes, streams: PlannedStream[]) {
-    const underWay = new Map<string, () => void>();
+    const underWay = new Map<string, (hasArrived: boolean) => void>();
     const run = lanes.each(streams, ({ name }) => new Promise((resolve) => underWay.set(name, resolve)));
-    const end = async (name: string) => {
-      underWay.get(name)?.();
+    const end = async (name: string, hasArrived = true) => {
+      underWay.get(name)?.(hasArrived);
       underWay.delete(name);
       await settled();
     };
@@ -34,12 +34,14 @@ describe('the streams of a restore', () => {
   });
 
   it('have no more on their way than a slow link brings in time', async () => {
-    const { names } = start(
+    const { names, end } = start(
       new RestoreLanes(2, false),
       Array.from({ length: 9 }, (_, index) => planned(`s${index}`, megabyte / 8)),
     );
     await settled();
     assert.equal(names(), 's0,s1');
+    await end('s0', false);
+    assert.equal(names(), 's1,s2', 'a refusal that came at once was taken for a quick link');
   });
 
   it('come after those that they read, but for a circle', async () => {

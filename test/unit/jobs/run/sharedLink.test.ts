@@ -11,7 +11,11 @@ describe('small streams that share a link', () => {
     const link = new SharedLink(most, () => now);
     const onTheWay: { size: number; since: number; arrive: () => void }[] = [];
     const all = sizes.map((size) =>
-      link.carry(size, () => new Promise<void>((arrive) => onTheWay.push({ size, since: now, arrive }))),
+      link.carry(
+        size,
+        () => new Promise<void>((arrive) => onTheWay.push({ size, since: now, arrive })),
+        () => size,
+      ),
     );
     const seen = { streams: 0, bytes: 0, longestMs: 0 };
     for (await setImmediate(); onTheWay[0] !== undefined; await setImmediate()) {
