@@ -207,21 +207,29 @@ describe('the rows of the Backups view', () => {
   });
 
   it('read nothing below a set that was closed, and go on telling what was found in it', async () => {
-    alterBackupJson(await setOfOrders());
+    const path = await setOfOrders();
+    const file = join(path, 'data', 'ORDERS', 'backup.json');
+    const asItWas = readFileSync(file);
+    alterBackupJson(path);
+    const said = async () => (await tree.getChildren()).map((each) => withoutAge(spoken(each))).sort();
     await eventually(async () => {
       await read(tree, /local/);
-      assert.match(spoken(row(await tree.getChildren(), /local/)), /^local, damaged/);
+      assert.deepEqual(await said(), ['local, damaged, 1 stream · 120 B']);
     });
     const closed = row(await tree.getChildren(), /local/);
     await closed.children();
     closed.isClosed = true;
     await setOfOrders();
-    await eventually(async () => {
-      await tree.renew();
-      const rows = await tree.getChildren();
-      assert.ok(!rows.some(({ isLoaded }) => isLoaded));
-      assert.deepEqual(rows.map((each) => spoken(each).split(', ')[1]).sort(), ['damaged', 'verified']);
-    });
+    await eventually(async () => assert.equal((await sets.listAll()).filter(({ kind }) => kind === 'set').length, 2));
+    await tree.renew();
+    assert.ok(!(await tree.getChildren()).some(({ isLoaded }) => isLoaded));
+
+    writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
+    await eventually(async () =>
+      assert.match((await said()).join(), /local, damaged, [^·]*· 1 stream · 120 B · 1 file added/),
+    );
+    writeFileSync(file, asItWas);
+    await eventually(async () => assert.doesNotMatch((await said()).join(), /damaged/));
   });
 
   it('say why a set cannot be looked through, though its manifest seems to be as it was', async () => {

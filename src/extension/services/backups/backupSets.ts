@@ -6,6 +6,7 @@ import {
   inParallel,
   inspectSource,
   KnownSummaries,
+  OneAtATime,
   type BackupSource,
   type FoundBackup,
   type SetChanges,
@@ -70,9 +71,12 @@ export class BackupSets implements Disposable {
   private readonly watch = this.owned.add(new FolderWatch());
   private readonly checks = this.owned.add(new SetChecks(this.watch));
   private readonly conditions = new Conditions(this.verifications, this.checks);
-  /** What showed when a backup was looked into. Of a set it holds while its files are found as they were then. */
-  private readonly troubles = new Map<string, { reason: string; stamp: string | undefined }>();
-  /** Of sets that were looked into, for as long as their files are found as they were. */
+  /** What showed when a backup was looked into. It is said until it is looked into again, also of a row that is closed. */
+  private readonly troubles = new Map<string, string>();
+  /** Those of them that may be mended now. */
+  private readonly doubted = new Set<string>();
+  private readonly secondLooks = new OneAtATime();
+  /** Of sound sets that were looked into, for as long as their files are found as they were. */
   private readonly contents = new WeakMap<SetChanges, BackupSource>();
   private lists = new Map<string, Promise<ListedBackup[]>>();
 
@@ -84,14 +88,17 @@ export class BackupSets implements Disposable {
     const refresh = () => this.refresh();
     this.owned.add(
       this.watch.onDidChange((paths) => {
-        for (const [backup, { stamp }] of this.troubles) {
-          if (stamp === undefined && mayConcern(paths, backup)) this.troubles.delete(backup);
-        }
         this.checks.forget(paths);
         this.refresh();
+        this.lookAgain(paths);
       }),
     );
-    this.owned.add(this.checks.onDidChange(refresh));
+    this.owned.add(
+      this.checks.onDidChange(() => {
+        this.refresh();
+        this.lookAgain();
+      }),
+    );
     this.owned.add(opened.onDidChange(refresh));
     this.owned.add(
       requests.onDidRequest(({ context }) => {
@@ -142,7 +149,7 @@ export class BackupSets implements Disposable {
    */
   async open(path: string): Promise<OpenedBackup> {
     const opened = await this.inspect(path);
-    this.learn(opened);
+    this.learn(opened.source.path, opened.whole ?? firstTrouble(opened.conditions));
     return opened;
   }
 
@@ -193,6 +200,7 @@ export class BackupSets implements Disposable {
   }
 
   dispose(): void {
+    this.doubted.clear();
     this.owned.dispose();
     this.emitter.dispose();
     this.shows.dispose();
@@ -215,15 +223,17 @@ export class BackupSets implements Disposable {
    * and again when its checks have found that a file was written to.
    */
   private async contentOf(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
-    const before = this.checks.of(path);
-    const known = before && this.contents.get(before);
-    if (before !== undefined && known !== undefined) return { source: known, changes: before };
+    const last = this.checks.of(path);
+    const known = last && this.contents.get(last);
+    if (last !== undefined && known !== undefined) return { source: known, changes: last };
+    // Before it is read, so that the next look finds what is written meanwhile. Why there can be none the reading tells.
+    const looked = this.checks.follows(path) ? await this.checks.look(path).catch(() => undefined) : undefined;
     const source = await inspectSource(path);
     if (source.kind !== 'set' || source.manifest === undefined) return { source };
-    const changes = await this.checks.look(source.path);
-    // Else a file may have changed between reading it and the look.
-    if (changes.stamp === before?.stamp) this.contents.set(changes, source);
-    return { source, changes };
+    // What is wrong may pass without a file being written to.
+    const isSound = source.streams.every(({ problem }) => problem === undefined);
+    if (looked !== undefined && isSound) this.contents.set(looked, source);
+    return { source, changes: looked ?? (await this.checks.look(source.path)) };
   }
 
   private async search(folder: string): Promise<ListedBackup[]> {
@@ -252,23 +262,31 @@ export class BackupSets implements Disposable {
   }
 
   private async conditionOfWhole(found: FoundBackup): Promise<Condition> {
-    const trouble = this.troubleOf(found.path);
+    const trouble = this.troubles.get(found.path);
     if (trouble !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: trouble };
     return await this.conditions.ofWhole(found);
   }
 
   /** What shows only when a set is looked into is then said of the set too. */
-  private learn({ source: { path }, whole, conditions, changes }: OpenedBackup): void {
-    const before = this.troubleOf(path);
-    const reason = whole ?? firstTrouble(conditions);
-    if (reason === undefined) this.troubles.delete(path);
-    else this.troubles.set(path, { reason, stamp: changes?.stamp });
-    if (this.troubleOf(path) !== before) this.refresh();
+  private learn(path: string, trouble: string | undefined): void {
+    if (this.troubles.get(path) === trouble) return;
+    if (trouble === undefined) this.troubles.delete(path);
+    else this.troubles.set(path, trouble);
+    this.refresh();
   }
 
-  private troubleOf(path: string): string | undefined {
-    const trouble = this.troubles.get(path);
-    return trouble?.stamp === this.checks.of(path)?.stamp ? trouble?.reason : undefined;
+  /** Into the backups that had trouble. @param paths where something changed; without any perhaps everywhere */
+  private lookAgain(paths?: readonly string[]): void {
+    for (const backup of this.troubles.keys()) {
+      if (paths === undefined || mayConcern(paths, backup)) this.doubted.add(backup);
+    }
+    void this.secondLooks.run(async () => {
+      for (const backup of this.doubted) {
+        this.doubted.delete(backup);
+        // Of one that is gone, or cannot be read at all, the listing tells.
+        await this.open(backup).catch(() => this.learn(backup, undefined));
+      }
+    });
   }
 }
 

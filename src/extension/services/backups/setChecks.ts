@@ -39,6 +39,11 @@ export class SetChecks implements Disposable {
     return this.looked.get(set)?.changes;
   }
 
+  /** Whether it is one of the sets that are looked at by themselves. */
+  follows(set: string): boolean {
+    return [...this.sets.values()].some((sets) => sets.includes(set));
+  }
+
   /** Looks at one set now. @throws BackupError where it cannot be read */
   async look(set: string): Promise<SetChanges> {
     const before = this.of(set);

@@ -25,7 +25,8 @@ export function createBackupsView(sets: BackupSets): Disposable {
   const view = owned.add(createRowView(viewIds.backups, tree));
   owned.add(sets.onDidChange(() => (view.visible ? void tree.renew() : tree.redraw())));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
-  owned.add(view.onDidCollapseElement(({ element }) => (element.isClosed = true)));
+  // What is in a folder is listed anyway, and VS Code reveals only what it was told of.
+  owned.add(view.onDidCollapseElement(({ element }) => (element.isClosed = !(element instanceof FolderRow))));
   owned.add(
     view.onDidExpandElement(({ element }) => {
       if (!element.isClosed) return;
