@@ -5,18 +5,13 @@ import { join } from 'node:path';
 import { commands, extensions, TreeItem, window, workspace } from 'vscode';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extension/api';
 import { viewIds } from '../../src/extension/ids';
-import { BackupSets } from '../../src/extension/services/backups/backupSets';
-import { OpenedFolders } from '../../src/extension/services/backups/openedFolders';
 import type { Drift } from '../../src/extension/services/configuration/drift';
 import { Disposables } from '../../src/extension/services/disposables';
-import { RefreshRequests } from '../../src/extension/services/refreshRequests';
-import { Settings } from '../../src/extension/services/settings';
-import { createBackupsTree } from '../../src/extension/views/backups/backupsView';
 import { createRowView } from '../../src/extension/views/rowTree';
 import { eventually } from '../support/eventually';
 import { deleteStream } from '../support/streams/sampleStreams';
+import { backupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
-import { newMemento } from '../support/vscode/extensionState';
 import { writeContext } from '../support/vscode/hostContext';
 import { printMarked } from '../support/vscode/printMarked';
 import { Steps, untilIdle } from './steps';
@@ -50,6 +45,7 @@ export async function run(): Promise<void> {
     await manySets(steps, folder);
     const drift = await listAccount(steps, owned);
     await copyAccount(steps, drift, join(folder, 'account'));
+    await largeSet(steps, join(folder, 'account'));
     await bareRows(steps, owned);
   } catch (error) {
     printMarked(error);
@@ -78,15 +74,27 @@ async function manySets(steps: Steps, folder: string): Promise<void> {
     cpSync(set, join(many, 'bench', `set-${id}`), { recursive: true, preserveTimestamps: true });
   }
   const owned = new Disposables();
-  const opened = owned.add(new OpenedFolders(newMemento()));
-  await opened.add(many);
-  const sets = owned.add(new BackupSets(new Settings(), opened, owned.add(new RefreshRequests())));
-  const tree = owned.add(createBackupsTree(sets));
+  const { sets, tree } = await backupsTree(owned, many);
   await steps.measure(`folder of ${setsInFolder} backups`, async () => {
     const rows = await tree.getChildren((await tree.getChildren()).find((row) => row.path === many));
     assert.equal((await Promise.all(rows.map((row) => tree.getTreeItem(row)))).length, setsInFolder);
   });
   assert.ok((await sets.list(many)).every(({ condition }) => condition.state !== 'damaged'));
+  owned.dispose();
+}
+
+/** Every change on the disk has the view renewed, with all that is open in it. */
+async function largeSet(steps: Steps, folder: string): Promise<void> {
+  const owned = new Disposables();
+  const { sets, tree } = await backupsTree(owned, folder);
+  const [set] = await tree.getChildren((await tree.getChildren()).find((row) => row.path === folder));
+  assert.ok(set);
+  await untilIdle();
+  await steps.measure('its backup: opened', () => tree.getChildren(set));
+  await steps.measure('its backup: renewed', () => {
+    sets.refresh();
+    return tree.renew();
+  });
   owned.dispose();
 }
 

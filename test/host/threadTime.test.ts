@@ -8,17 +8,11 @@ import { commands } from 'vscode';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extension/api';
 import { writeManifest } from '../../src/engine/backupSet/manifest/manifestFile';
 import { inParallel } from '../../src/engine/util/inParallel';
-import { BackupSets } from '../../src/extension/services/backups/backupSets';
 import { Disposables } from '../../src/extension/services/disposables';
-import { OpenedFolders } from '../../src/extension/services/backups/openedFolders';
-import { RefreshRequests } from '../../src/extension/services/refreshRequests';
-import { Settings } from '../../src/extension/services/settings';
-import { createBackupsTree } from '../../src/extension/views/backups/backupsView';
 import type { Row } from '../../src/extension/views/row';
-import type { RowTree } from '../../src/extension/views/rowTree';
 import { makeBigStream } from '../support/streams/bigStream';
+import { backupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
-import { newMemento } from '../support/vscode/extensionState';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { eventually } from '../support/eventually';
@@ -132,15 +126,6 @@ async function makeStreams(url: string, names: readonly string[]): Promise<void>
 
 async function deleteStreams(url: string, names: readonly string[]): Promise<void> {
   await withClient(url, async (_, jsm) => void (await inParallel(names, 100, (name) => jsm.streams.delete(name))));
-}
-
-/** The rows of the Backups view over services of their own, with one folder opened. */
-async function backupsTree(owned: Disposables, folder: string): Promise<{ tree: RowTree; sets: BackupSets }> {
-  const requests = owned.add(new RefreshRequests());
-  const opened = owned.add(new OpenedFolders(newMemento()));
-  const sets = owned.add(new BackupSets(new Settings(), opened, requests));
-  await opened.add(folder);
-  return { tree: owned.add(createBackupsTree(sets)), sets };
 }
 
 /** What is looked at when a set is opened. Nothing is flushed, and the archives are no more than their beginning. */

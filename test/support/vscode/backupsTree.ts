@@ -1,0 +1,17 @@
+import { BackupSets } from '../../../src/extension/services/backups/backupSets';
+import { OpenedFolders } from '../../../src/extension/services/backups/openedFolders';
+import type { Disposables } from '../../../src/extension/services/disposables';
+import { RefreshRequests } from '../../../src/extension/services/refreshRequests';
+import { Settings } from '../../../src/extension/services/settings';
+import { createBackupsTree } from '../../../src/extension/views/backups/backupsView';
+import type { RowTree } from '../../../src/extension/views/rowTree';
+import { newMemento } from './extensionState';
+
+/** The rows of the Backups view over services of their own, with one folder opened. */
+export async function backupsTree(owned: Disposables, folder: string): Promise<{ tree: RowTree; sets: BackupSets }> {
+  const requests = owned.add(new RefreshRequests());
+  const opened = owned.add(new OpenedFolders(newMemento()));
+  const sets = owned.add(new BackupSets(new Settings(), opened, requests));
+  await opened.add(folder);
+  return { tree: owned.add(createBackupsTree(sets)), sets };
+}
