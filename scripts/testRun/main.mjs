@@ -13,8 +13,8 @@ import { getPrograms } from './programs.mjs';
 import { Tally } from './tally.mjs';
 import { runTestProcess } from './testProcess.mjs';
 
-/** Of the tests inside VS Code, on two quiet cores. */
-const hostSeconds = 250;
+/** Of the tests inside VS Code, beside others on two cores, as in `seconds.json`. */
+const hostSeconds = 500;
 
 const tally = new Tally();
 const lanes = new Lanes();
