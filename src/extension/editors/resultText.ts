@@ -21,11 +21,11 @@ export async function resultPageText(page: ResultPage): Promise<string> {
 
 /** What nobody would find among hundreds of streams: how many are as they should be, and which are not. */
 async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
-  const restored = streams.map(({ result }) => result).filter(({ outcome }) => outcome === 'restored');
+  const restored = streams.map(({ result }) => result);
   const all = restored.length + lacking.length;
   if (all < 2) return [];
   const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
-  const others = restored.filter(({ compared }) => compared !== 'equal');
+  const others = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
   const lacks = await inTurns(lacking, ({ restoredAs, outcome, error }) =>
     visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('cancelled') : (error?.message ?? '')}`),
   );

@@ -50,8 +50,11 @@ export class Notifier {
     return { title: t('Show Log'), run: () => this.log.show() };
   }
 
-  private offer(show: typeof window.showErrorMessage, message: string, actions: readonly Action[]): void {
-    void show(shortened(shown(message)), ...actions.map(({ title }) => title)).then(async (title) => {
+  private offer(show: typeof window.showErrorMessage, message: string, offered: readonly Action[]): void {
+    const [whole, log] = [shown(message), this.showLog()];
+    const text = shortened(whole);
+    const actions = text === whole ? offered : [...offered.filter(({ title }) => title !== log.title), log];
+    void show(text, ...actions.map(({ title }) => title)).then(async (title) => {
       try {
         await actions.find((action) => action.title === title)?.run();
       } catch (error) {

@@ -2,8 +2,8 @@ import { t } from './l10n';
 
 /** VS Code cuts a longer notification wherever that falls, and says nothing of the rest. */
 const longest = 1000;
-/** About eight lines of one. */
-const keptOfLonger = 450;
+/** About twelve lines of one. */
+const keptOfLonger = 600;
 
 /** A message as a notification can show it: of one that is too long the first sentences, so the gravest belongs in front. */
 export function shortened(message: string): string {

@@ -38,7 +38,12 @@ describe('the notification after a backup', () => {
     const text = told([...many(100, whole), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
     assert.match(text, /its server\. The rest is in the log\.$/);
-    assert.ok(text.length < 500, text);
+    assert.ok(text.length < 650, text);
+  });
+
+  it('has a stream that cannot be restored in sight, behind however many notes', () => {
+    const noted = many(200, (name) => ({ ...whole(name), missingConsumers: ['A'] }));
+    assert.match(told([...noted, { ...whole('ODD'), notRestorable: 'ODD cannot be restored.' }]), /ODD cannot be/);
   });
 
   it('warns where the listing may have missed a stream', () => {
@@ -69,7 +74,7 @@ describe('the notification after a restore', () => {
       stream('HALF', { outcome: 'failed', error: loss('HALF'), leftBehind: 'partial' }),
       stream('GONE', {
         outcome: 'failed',
-        error: loss('GONE'),
+        error: loss('A long cause. '.repeat(70)),
         replaced: { now: 'onlyInBackup', savedIn: 'safe', steps: [] },
       }),
     ]);
@@ -82,7 +87,7 @@ describe('the notification after a restore', () => {
 
 describe('a notification that is too long', () => {
   it('is cut within its sentence where that has no end', () => {
-    assert.equal(shortened('a'.repeat(1001)), `${'a'.repeat(450)}… The rest is in the log.`);
+    assert.equal(shortened('a'.repeat(1001)), `${'a'.repeat(600)}… The rest is in the log.`);
     assert.equal(shortened('a'.repeat(1000)), 'a'.repeat(1000));
   });
 });

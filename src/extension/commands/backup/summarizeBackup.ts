@@ -29,10 +29,12 @@ export function summarizeBackup(result: BackupResult, asRead: (path: string) => 
     folders.length === 0 ? '' : t('Written to {0}.', joinNames(folders.map(asRead))),
     mayLackStreams,
     ...(accounts ?? []).flatMap(({ error }) => error?.message ?? []),
-    ...streams.flatMap((stream) => {
-      const told = troubleOf(stream);
-      return stream.context === undefined || told.length === 0 ? told : [t('In {0}:', stream.context), ...told];
-    }),
+    ...streams
+      .toSorted((a, b) => gravityOf(b) - gravityOf(a))
+      .flatMap((stream) => {
+        const told = troubleOf(stream);
+        return stream.context === undefined || told.length === 0 ? told : [t('In {0}:', stream.context), ...told];
+      }),
   ];
   return parts.filter((part) => part !== '').join(' ');
 }
@@ -70,6 +72,11 @@ function cancelled(streams: readonly StreamBackupResult[]): string {
   return names.length === 1
     ? t('{0} was cancelled.', nameOrCount(names))
     : t('{0} were cancelled.', nameOrCount(names));
+}
+
+/** One that is counted as backed up and cannot be restored comes before one that failed, and that before notes. */
+function gravityOf({ notRestorable, error }: StreamBackupResult): number {
+  return notRestorable !== undefined ? 2 : error !== undefined ? 1 : 0;
 }
 
 function troubleOf(stream: StreamBackupResult): string[] {

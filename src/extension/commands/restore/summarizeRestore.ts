@@ -11,15 +11,18 @@ export function summarizeRestore(context: string, result: RestoreResult, asRead:
   const cancelled = streams.filter(({ outcome }) => outcome === 'cancelled');
   // Of many that were cancelled their number tells.
   const hasCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
+  const whatWasThere = ({ restoredAs, replaced }: StreamRestoreResult) =>
+    replaced === undefined ? '' : describeReplaced(restoredAs, replaced, asRead);
   const parts = [
     ...outcomeOf(context, result),
+    ...streams.filter(mayBeLost).map(whatWasThere),
     cancelled.length > 1 ? t('{0} were cancelled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
       .toSorted((a, b) => gravityOf(b) - gravityOf(a))
       .flatMap((stream) => [
         ...(stream.outcome === 'restored' ? comparisonOf(stream) : []),
         hasCause(stream) ? (stream.error?.message ?? '') : '',
-        stream.replaced === undefined ? '' : describeReplaced(stream.restoredAs, stream.replaced, asRead),
+        mayBeLost(stream) ? '' : whatWasThere(stream),
         isLeftBehind(stream) ? describeLeft(stream.restoredAs, stream.leftBehind) : '',
       ]),
   ];
@@ -43,12 +46,15 @@ function outcomeOf(context: string, { streams, seconds }: RestoreResult): string
   ];
 }
 
-/** What a person has to see to, lest something is lost, comes before what went wrong, and that before notes. */
+/** The stream that was there is not, unless a person brings it back: that is said before any cause, however long these are. */
+function mayBeLost({ replaced }: StreamRestoreResult): boolean {
+  return replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown';
+}
+
+/** What a person has to see to comes before what went wrong, and that before notes. */
 function gravityOf(stream: StreamRestoreResult): number {
-  const { replaced, outcome, differences } = stream;
-  if (replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown') return 3;
   if (isLeftBehind(stream)) return 2;
-  return outcome === 'failed' || differences.length > 0 ? 1 : 0;
+  return stream.outcome === 'failed' || stream.differences.length > 0 ? 1 : 0;
 }
 
 /** Of a stream that the server said yes to nobody is told to delete it. */

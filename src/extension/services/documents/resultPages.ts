@@ -12,7 +12,7 @@ export interface ResultPage {
   /** What people call the backups that it was restored from. */
   from: string;
   streams: RestoredStream[];
-  /** Those that were to be restored, and are not. */
+  /** Those that were to be restored, and that the server has not taken. */
   lacking: StreamRestoreResult[];
   at: Date;
 }
@@ -46,7 +46,9 @@ export class ResultPages implements Disposable {
     const at = new Date();
     const path = `/${t('Information for {0}', what).replaceAll('/', '∕')}`;
     const uri = Uri.from({ scheme: uriSchemes.result, path, query: String(at.getTime()) });
-    const lacking = result.streams.filter(({ outcome }) => outcome === 'failed' || outcome === 'cancelled');
+    const lacking = result.streams.filter(
+      ({ outcome, actual }) => (outcome === 'failed' || outcome === 'cancelled') && actual === undefined,
+    );
     const page = { uri, context, from, streams, lacking, at };
     this.keep(page);
     await this.show(page, { preserveFocus: true });
