@@ -104,7 +104,7 @@ describe("VS Code's thread", () => {
     await neverLong('drawing', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
   });
 
-  it('is free while a backup of 10,000 streams is found and opened', async () => {
+  it('is free while a backup of 10,000 streams is found, opened and renewed', async () => {
     const path = join(folder, 'large');
     await writeLargeSet(path);
     const { tree, sets } = await backupsTree(owned, path);
@@ -115,6 +115,10 @@ describe("VS Code's thread", () => {
       return await tree.getChildren(set);
     });
     assert.equal(rows.length, tenThousand.length);
+    await neverLong('renewing it', () => {
+      sets.refresh();
+      return tree.renew();
+    });
   });
 });
 

@@ -1,4 +1,4 @@
-import { Turns } from '../../engine';
+import { inTurns, Turns } from '../../engine';
 import type { Row } from './row';
 
 /**
@@ -8,7 +8,7 @@ import type { Row } from './row';
  */
 export async function takeOver(rows: readonly Row[], earlier: readonly Row[]): Promise<boolean> {
   const turns = new Turns();
-  const byId = new Map(earlier.map((row) => [idOf(row), row]));
+  const byId = new Map(await inTurns(earlier, (row) => [idOf(row), row] as const));
   let isSame = rows.length === earlier.length;
   for (const [index, row] of rows.entries()) {
     await turns.next();
