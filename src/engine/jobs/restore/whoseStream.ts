@@ -1,6 +1,5 @@
-import type { PlainError } from '../../errors';
 import type { ArchiveFormat, StreamState } from '../../model';
-import { serverCodes } from '../../nats/api/apiRequest';
+import { isNameTaken } from '../../nats/api/apiRequest';
 import { toStreamState } from '../../nats/api/replies';
 import type { RestoreTaskFailure } from '../../transfer/threads/transferTasks';
 import type { PlannedUpload } from './restorePlan';
@@ -24,7 +23,7 @@ export type Left = 'nothing' | 'part' | 'all' | 'unproved';
  */
 export function whatIsLeft(failure: RestoreTaskFailure, format: ArchiveFormat, clustered: boolean): Left {
   const { step, error, refusal } = failure;
-  if (step === undefined || isTaken(error) || isTaken(refusal)) return 'nothing';
+  if (step === undefined || isNameTaken(error.serverCode) || isNameTaken(refusal?.serverCode)) return 'nothing';
   const refused = refusal !== undefined || error.code === 'serverError';
   // Who may not publish has sent nothing.
   const reached = error.code === 'permissionDenied' && step !== 'asked' ? 'accepted' : step;
@@ -39,10 +38,6 @@ export function whatIsLeft(failure: RestoreTaskFailure, format: ArchiveFormat, c
       if (!refused) return 'all';
       return clustered || format === 'v2' ? 'part' : 'unproved';
   }
-}
-
-function isTaken(error: PlainError | undefined): boolean {
-  return error?.serverCode === serverCodes.streamNameInUse || error?.serverCode === serverCodes.streamExists;
 }
 
 /**

@@ -22,6 +22,11 @@ export const serverCodes = {
   peerRemapFailed: 10075,
 } as const;
 
+/** Whether an err_code says that another stream has the name. */
+export function isNameTaken(serverCode: number | undefined): boolean {
+  return serverCode === serverCodes.streamExists || serverCode === serverCodes.streamNameInUse;
+}
+
 /**
  * Sends one request to the JetStream API and reads its reply without losing an integer. A long one, such as a page of a
  * listing, holds up no other work of the thread.
@@ -132,12 +137,10 @@ function toServerError(error: JsonObject, what: string): BackupError {
   const text = textOf(error['description']) || `error ${numberOf(error['code'])}`;
   if (serverCode === serverCodes.restoreFailed) return failedRestore(text, what);
   const details = { serverCode };
+  if (isNameTaken(serverCode)) return new BackupError('streamExists', `${what}: ${text} (${serverCode}).`, details);
   switch (serverCode) {
     case serverCodes.streamNotFound:
       return new BackupError('streamNotFound', `${what}: the server has no such stream.`, details);
-    case serverCodes.streamExists:
-    case serverCodes.streamNameInUse:
-      return new BackupError('streamExists', `${what}: ${text} (${serverCode}).`, details);
     case serverCodes.notEnabled:
     case serverCodes.notEnabledForAccount:
       return new BackupError(
@@ -153,7 +156,6 @@ function toServerError(error: JsonObject, what: string): BackupError {
 /** Under this code a server tells what it met on the way, with the true code at the end of its words: also that the name was taken. */
 function failedRestore(text: string, what: string): BackupError {
   const serverCode = Number(/\((\d{5})\)[^()]*$/.exec(text)?.[1] ?? serverCodes.restoreFailed);
-  const isTaken = serverCode === serverCodes.streamExists || serverCode === serverCodes.streamNameInUse;
   const message = `${what}: ${text} (${serverCodes.restoreFailed}).`;
-  return new BackupError(isTaken ? 'streamExists' : 'serverError', message, { serverCode });
+  return new BackupError(isNameTaken(serverCode) ? 'streamExists' : 'serverError', message, { serverCode });
 }
