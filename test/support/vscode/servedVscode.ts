@@ -79,7 +79,7 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     const folders = { userDataDir, extensionsDir, hasLogFiles };
     const vscode = new VscodePage(page, { url, emptyUrl, ...folders, close, serverLog: server.log });
     const forget = tellsOnFailure(`VS Code on ${options.workspace}`, async () => {
-      const picture = await vscode.screenshot(`failed-${process.pid}-${(pictures += 1)}`);
+      const picture = await vscode.saveScreenshot(`failed-${process.pid}-${(pictures += 1)}`);
       return [picture, extensionLog(folder), await describePage(page)].join('\n');
     });
     ends.push(() => Promise.resolve(forget()));

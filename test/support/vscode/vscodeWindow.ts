@@ -21,6 +21,8 @@ export interface VscodePageParts {
   serverLog: () => string;
 }
 
+const shouldTakeScreenshots = process.env['JETSTREAM_TEST_SCREENSHOTS'] === 'true';
+
 /** Milliseconds for one input, after which it is tried again. */
 export const inputTimeout = 10_000;
 
@@ -75,8 +77,13 @@ export class VscodeWindow {
     return this.parts.serverLog();
   }
 
+  /** Saves a screenshot if the tests run with `--screenshots`. */
+  async screenshot(name: string): Promise<void> {
+    if (shouldTakeScreenshots) await this.saveScreenshot(name);
+  }
+
   /** Saves `test-results/screenshots/<name>.png` and returns its path. */
-  async screenshot(name: string): Promise<string> {
+  async saveScreenshot(name: string): Promise<string> {
     const folder = join(repositoryRoot, 'test-results', 'screenshots');
     mkdirSync(folder, { recursive: true });
     const path = join(folder, `${name}.png`);
@@ -84,7 +91,7 @@ export class VscodeWindow {
     return path;
   }
 
-  /** Changes the colours of the open window. */
+  /** Switches the color theme of the open window. */
   async useTheme(theme: 'dark' | 'light'): Promise<void> {
     const wanted = this.page.locator(`.monaco-workbench.${theme === 'dark' ? 'vs-dark' : 'vs'}`);
     await untilTaken(
@@ -93,8 +100,9 @@ export class VscodeWindow {
     );
   }
 
-  /** Saves `<name>-dark.png` and `<name>-light.png` of what is shown; the window is dark then. */
+  /** Saves `<name>-dark.png` and `<name>-light.png` if the tests run with `--screenshots`. Ends in the dark theme. */
   async screenshotInBothThemes(name: string): Promise<void> {
+    if (!shouldTakeScreenshots) return;
     await this.screenshot(`${name}-dark`);
     await this.useTheme('light');
     await this.screenshot(`${name}-light`);
