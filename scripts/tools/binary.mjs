@@ -13,21 +13,20 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
-import { basename, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { alone } from './alone.mjs';
 import { cacheFolder, fillCacheFolder } from './cache.mjs';
-import { downloadChecked } from './download.mjs';
+import { downloadProgram } from './download.mjs';
 import { onPath } from './onPath.mjs';
 import { runProgram, runProgramOk } from './runProgram.mjs';
 import { messageOf, say, timed } from './say.mjs';
-import { fileInZip } from './unzip.mjs';
 
 /**
  * @typedef {object} Binary
  * @property {string} name the program's, and its folder's in the cache
  * @property {string} version
  * @property {string} variable the environment variable that may name a path
- * @property {{ url: string, sums: string }} release a zip archive and its list of SHA-256 sums
+ * @property {import('./download.mjs').Release} release
  * @property {string} goPackage
  * @property {string} [debianPackage]
  */
@@ -91,8 +90,7 @@ async function install(binary, folder) {
  * @param {string} folder
  */
 async function fromRelease(binary, folder) {
-  const zip = await downloadChecked(binary.release.url, binary.release.sums);
-  const content = fileInZip(zip, (name) => basename(name) === fileName(binary));
+  const content = await downloadProgram(binary.release, fileName(binary));
   writeFileSync(join(folder, fileName(binary)), content, { mode: 0o755 });
 }
 

@@ -1,4 +1,13 @@
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import { fileInTar } from './untar.mjs';
+import { fileInZip } from './unzip.mjs';
+
+/**
+ * @typedef {object} Release
+ * @property {string} url a `.zip` or `.tar.gz` archive
+ * @property {string} sums the list of SHA-256 sums that names the archive
+ */
 
 /** A host that cannot be reached must not hold anybody up: other ways of getting the thing come after this one. */
 const answerWithin = 6_000;
@@ -27,11 +36,23 @@ export async function download(url) {
 }
 
 /**
+ * Downloads a release, checks its SHA-256, and returns the content of one file in it.
+ * @param {Release} release
+ * @param {string} fileName
+ * @returns {Promise<Buffer>}
+ */
+export async function downloadProgram({ url, sums }, fileName) {
+  const archive = await downloadChecked(url, sums);
+  const readFile = url.endsWith('.zip') ? fileInZip : fileInTar;
+  return await readFile(archive, (name) => posix.basename(name) === fileName);
+}
+
+/**
  * Downloads a file that a list of SHA-256 sums (lines of `<hex>  <name>`) names, and checks it.
  * @param {string} url
  * @param {string} sumsUrl
  */
-export async function downloadChecked(url, sumsUrl) {
+async function downloadChecked(url, sumsUrl) {
   const name = url.slice(url.lastIndexOf('/') + 1);
   const sums = (await download(sumsUrl)).toString();
   const line = sums.split('\n').find((each) => each.trim().endsWith(name));

@@ -1,5 +1,6 @@
 import versions from '../versions.json' with { type: 'json' };
 import { getBinary } from './binary.mjs';
+import { natsCliRelease, natsServerRelease } from './natsReleases.mjs';
 
 /**
  * The environment variable that names a nats-server of this version, for these scripts and for the tests.
@@ -14,12 +15,11 @@ export function natsServerVariable(version) {
  * @param {string} version one of versions.json
  */
 export function getNatsServer(version) {
-  const release = `https://github.com/nats-io/nats-server/releases/download/v${version}`;
   return getBinary({
     name: 'nats-server',
     version,
     variable: natsServerVariable(version),
-    release: { url: `${release}/nats-server-v${version}-${platformName()}.zip`, sums: `${release}/SHA256SUMS` },
+    release: natsServerRelease(version),
     goPackage: 'github.com/nats-io/nats-server/v2',
     debianPackage: 'nats-server',
   });
@@ -40,18 +40,11 @@ export function getOldNatsCli() {
  * @param {string} variable
  */
 function natsCli(version, variable) {
-  const release = `https://github.com/nats-io/natscli/releases/download/v${version}`;
   return getBinary({
     name: 'nats',
     version,
     variable,
-    release: { url: `${release}/nats-${version}-${platformName()}.zip`, sums: `${release}/SHA256SUMS` },
+    release: natsCliRelease(version),
     goPackage: 'github.com/nats-io/natscli/nats',
   });
-}
-
-/** As the releases are named: linux-amd64, darwin-arm64, windows-amd64. */
-function platformName() {
-  const system = process.platform === 'win32' ? 'windows' : process.platform;
-  return `${system}-${process.arch === 'x64' ? 'amd64' : process.arch}`;
 }

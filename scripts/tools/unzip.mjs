@@ -1,8 +1,8 @@
 import { crc32, inflateRawSync } from 'node:zlib';
 
 /**
- * The content of one file in a zip archive: release downloads are zip on every platform, and no program that every
- * machine has opens them. Throws when the file is not there or its checksum is wrong.
+ * Returns the content of one file in a zip archive, without relying on an installed `unzip`. Throws if the file is
+ * missing or its checksum is wrong.
  * @param {Buffer} zip
  * @param {(name: string) => boolean} wanted
  * @returns {Buffer}

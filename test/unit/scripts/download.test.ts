@@ -3,16 +3,34 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { crc32, deflateRawSync } from 'node:zlib';
+import { crc32, deflateRawSync, gzipSync } from 'node:zlib';
+import { Header } from 'tar';
 import type * as Download from '../../../scripts/tools/download.mjs';
+import type * as Releases from '../../../scripts/tools/natsReleases.mjs';
 import type * as Unzip from '../../../scripts/tools/unzip.mjs';
 import { scriptModule } from '../../support/scriptModule';
 
 const program = Buffer.from('#!/bin/sh\necho nats-server: v1.2.3\n'.repeat(20));
 
+const serverFolder = '/nats-io/nats-server/releases/download/v1.2.3';
+const cliFolder = '/nats-io/natscli/releases/download/v1.2.3';
+
+/** The archives of a release, as each project's .goreleaser.yml names them, and the system that needs each one. */
+const archives = [
+  [serverFolder, 'nats-server-v1.2.3-linux-amd64.tar.gz', 'nats-server', 'linux', 'x64'],
+  [serverFolder, 'nats-server-v1.2.3-linux-arm64.tar.gz', 'nats-server', 'linux', 'arm64'],
+  [serverFolder, 'nats-server-v1.2.3-linux-arm7.tar.gz', 'nats-server', 'linux', 'arm'],
+  [serverFolder, 'nats-server-v1.2.3-darwin-arm64.tar.gz', 'nats-server', 'darwin', 'arm64'],
+  [serverFolder, 'nats-server-v1.2.3-windows-amd64.zip', 'nats-server.exe', 'win32', 'x64'],
+  [cliFolder, 'nats-1.2.3-linux-amd64.zip', 'nats', 'linux', 'x64'],
+  [cliFolder, 'nats-1.2.3-darwin-arm64.zip', 'nats', 'darwin', 'arm64'],
+  [cliFolder, 'nats-1.2.3-windows-amd64.zip', 'nats.exe', 'win32', 'x64'],
+] as const;
+
 describe('a release download', () => {
+  const linuxArchive = `${serverFolder}/${archives[0][1]}`;
   let server: Server;
-  let base: string;
+  let origin: string;
   let files: Record<string, Buffer>;
 
   before(async () => {
@@ -22,39 +40,57 @@ describe('a release download', () => {
       response.end(body);
     }).listen(0, '127.0.0.1');
     await once(server, 'listening');
-    base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   });
   after(() => server.close());
   beforeEach(() => {
-    const zip = zipOf({ 'program-v1/README.md': Buffer.from('read me'), 'program-v1/program': program });
-    const sum = createHash('sha256').update(zip).digest('hex');
-    files = { '/program.zip': zip, '/SHA256SUMS': Buffer.from(`${'0'.repeat(64)}  other.zip\n${sum}  program.zip\n`) };
+    files = {};
+    for (const [folder, name, fileName] of archives) {
+      const directory = name.replace(/\.(zip|tar\.gz)$/, '');
+      const archive = (name.endsWith('.zip') ? zipOf : tarOf)({
+        [`${directory}/LICENSE`]: Buffer.from('license'),
+        [`${directory}/${fileName}`]: programIn(name),
+        [`${directory}/README.md`]: Buffer.from('read me'),
+      });
+      const sum = createHash('sha256').update(archive).digest('hex');
+      const sums = `${folder}/SHA256SUMS`;
+      files[`${folder}/${name}`] = archive;
+      files[sums] = Buffer.from(`${files[sums]?.toString() ?? ''}${sum}  ${name}\n`);
+    }
   });
 
-  async function get(): Promise<Buffer> {
-    const { downloadChecked } = await scriptModule<typeof Download>('tools/download.mjs');
-    const { fileInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
-    const zip = await downloadChecked(`${base}/program.zip`, `${base}/SHA256SUMS`);
-    return fileInZip(zip, (name) => name.endsWith('/program'));
+  const programIn = (archive: string) => Buffer.concat([program, Buffer.from(archive)]);
+
+  async function get(fileName = 'nats-server', platform: NodeJS.Platform = 'linux', arch: NodeJS.Architecture = 'x64') {
+    const { downloadProgram } = await scriptModule<typeof Download>('tools/download.mjs');
+    const { natsCliRelease, natsServerRelease } = await scriptModule<typeof Releases>('tools/natsReleases.mjs');
+    const releaseOf = fileName.startsWith('nats-server') ? natsServerRelease : natsCliRelease;
+    return await downloadProgram(releaseOf('1.2.3', { origin, platform, arch }), fileName);
   }
 
-  it('gives the program that its checksum proves', async () => {
-    assert.deepEqual(await get(), program);
-  });
+  for (const [, name, fileName, platform, arch] of archives) {
+    it(`extracts ${fileName} from ${name} on ${platform} ${arch}`, async () => {
+      assert.deepEqual(await get(fileName, platform, arch), programIn(name));
+    });
+  }
 
-  it('is refused when one bit differs from its checksum', async () => {
-    files['/program.zip']![40]! ^= 1;
+  it('is rejected if one bit differs from its checksum', async () => {
+    files[linuxArchive]![40]! ^= 1;
     await assert.rejects(get(), /SHA-256/);
   });
 
-  it('is refused when the list of checksums does not name it', async () => {
-    files['/SHA256SUMS'] = Buffer.from(`${'0'.repeat(64)}  other.zip\n`);
-    await assert.rejects(get(), /does not name program\.zip/);
+  it('is rejected if the list of checksums does not name it', async () => {
+    files[`${serverFolder}/SHA256SUMS`] = Buffer.from(`${'0'.repeat(64)}  other.zip\n`);
+    await assert.rejects(get(), /does not name nats-server-v1\.2\.3-linux-amd64\.tar\.gz/);
   });
 
-  it('says which address cannot be had and why', async () => {
-    delete files['/program.zip'];
-    await assert.rejects(get(), /program\.zip cannot be had: status 404/);
+  it('is rejected if the archive lacks the program', async () => {
+    await assert.rejects(get('nats-server.exe', 'linux'), /not in the tar archive/);
+  });
+
+  it('reports the address and the status if the archive is missing', async () => {
+    delete files[linuxArchive];
+    await assert.rejects(get(), /amd64\.tar\.gz cannot be had: status 404/);
   });
 });
 
@@ -97,4 +133,13 @@ function zipOf(files: Record<string, Buffer>): Buffer {
   end.writeUInt32LE(directory.length, 12);
   end.writeUInt32LE(entries.length, 16);
   return Buffer.concat([entries, directory, end]);
+}
+
+function tarOf(files: Record<string, Buffer>): Buffer {
+  const entries = Object.entries(files).flatMap(([path, content]) => {
+    const header = Buffer.alloc(512);
+    new Header({ path, type: 'File', mode: 0o755, size: content.length }).encode(header);
+    return [header, content, Buffer.alloc(-content.length & 511)];
+  });
+  return gzipSync(Buffer.concat([...entries, Buffer.alloc(1024)]));
 }
