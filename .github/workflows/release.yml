@@ -18,7 +18,7 @@ concurrency: release
 jobs:
   build:
     runs-on: ubuntu-latest
-    timeout-minutes: 45
+    timeout-minutes: 75
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
@@ -37,6 +37,7 @@ jobs:
           fi
       # The channel is written into the VSIX, so the file that is tested is the file that is published.
       - run: xvfb-run --auto-servernum bash .ci/run ${{ inputs.channel == 'pre-release' && '--pre-release' || '' }}
+      - run: xvfb-run --auto-servernum npm run test:full -- --vsix jetstream-backup.vsix
       - uses: actions/upload-artifact@v4
         with:
           name: vsix

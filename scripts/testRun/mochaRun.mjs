@@ -21,11 +21,9 @@ import { runTestProcess } from './testProcess.mjs';
  */
 export async function runMocha(name, { lanes, grep, env }) {
   const folder = join('out', 'test', name);
-  const { jobs, timeout, bail = false } = JSON.parse(readFileSync(join(root, 'test', name, '.mocharc.json'), 'utf8'));
+  const { jobs, timeout } = JSON.parse(readFileSync(join(root, 'test', name, '.mocharc.json'), 'utf8'));
   const run = (/** @type {string} */ title, /** @type {string} */ files) =>
-    lanes.run(secondsOf(title), () =>
-      runTestProcess({ title, args: mochaArguments({ files, timeout, bail, grep }), env }),
-    );
+    lanes.run(secondsOf(title), () => runTestProcess({ title, args: mochaArguments({ files, timeout, grep }), env }));
   if (jobs === undefined) return await run(name, join(folder, '**', '*.test.js'));
   const files = (await testFiles(name, grep, env))
     .map((file) => ({ file, title: `${name}/${file.slice(0, -'.test.js'.length).replaceAll(sep, '/')}` }))
@@ -66,16 +64,14 @@ function secondsOf(title) {
 }
 
 /**
- * @param {{ files: string, timeout: number, bail: boolean, grep: string | undefined }} options `files` is a path or a
- *   pattern, `timeout` that of one test in milliseconds; with `bail` the first failure ends a file, where each test goes on
- *   from the one before
+ * @param {{ files: string, timeout: number, grep: string | undefined }} options `files` is a path or a pattern;
+ *   `timeout` is the limit for one test in milliseconds
  */
-function mochaArguments({ files, timeout, bail, grep }) {
+function mochaArguments({ files, timeout, grep }) {
   return [
     ...['--enable-source-maps', join(root, 'node_modules', 'mocha', 'bin', 'mocha.js'), '--no-config'],
     ...['--timeout', String(timeout), '--reporter', 'out/test/support/tallyReporter.js', '--forbid-only'],
     ...(grep === undefined ? [] : ['--grep', grep]),
-    ...(bail ? ['--bail'] : []),
     files,
   ];
 }

@@ -8,11 +8,15 @@ import { parseArgs } from 'node:util';
  * @property {boolean} server
  * @property {boolean} host inside VS Code, and clicks
  * @property {string | undefined} vsix an absolute path; tested instead of this folder
- * @property {string | undefined} grep runs only tests whose title holds this
+ * @property {string | undefined} grep a regular expression; only tests whose full title matches it are run
+ * @property {boolean} screenshots whether click tests save screenshots
  */
 
+/** Matches the titles of the quick tier: those without the tag `@full`. */
+const quickTier = '^(?!.*@full)';
+
 /**
- * Without --unit, --server and --host all three speeds run. Throws for what cannot be.
+ * Without --unit, --server and --host, all three levels run. --grep searches both tiers. Throws for invalid arguments.
  * @param {string[]} args
  * @returns {TestOptions}
  */
@@ -23,6 +27,8 @@ export function testOptions(args) {
       unit: { type: 'boolean', default: false },
       server: { type: 'boolean', default: false },
       host: { type: 'boolean', default: false },
+      full: { type: 'boolean', default: false },
+      screenshots: { type: 'boolean', default: false },
       vsix: { type: 'string' },
       grep: { type: 'string' },
     },
@@ -35,6 +41,7 @@ export function testOptions(args) {
     server: values.server || all,
     host: values.host || all,
     vsix,
-    grep: values.grep,
+    grep: values.grep ?? (values.full ? undefined : quickTier),
+    screenshots: values.screenshots,
   };
 }

@@ -17,6 +17,7 @@ import { describeFailures } from './failures.mjs';
 export class Tally {
   passed = 0;
   failed = 0;
+  skipped = 0;
   /** @type {string[]} */
   notRun = [];
   /** @type {import('./failures.mjs').Failure[]} */
@@ -42,6 +43,7 @@ export class Tally {
       for (const { passed, failed, skipped, failures } of tallies) {
         this.passed += passed;
         this.failed += failed;
+        this.skipped += skipped.length;
         this.notRun.push(...skipped.map((title) => `${topic}: ${title}`));
         this.failures.push(...failures);
       }
@@ -74,14 +76,14 @@ export class Tally {
   }
 
   /**
-   * Prints the closing lines, with all that is known of each failure; the last one is `N passed, N failed`.
+   * Prints the closing lines, with all that is known of each failure; the last one is `N passed, N failed, N skipped`.
    * @returns {number} the exit code
    */
   close() {
     for (const each of this.notRun) say('not run', each);
     for (const each of describeFailures(this.failures)) say('FAILED', each);
     for (const each of this.problems) say('FAILED', each);
-    console.log(`${this.passed} passed, ${this.failed} failed`);
+    console.log(`${this.passed} passed, ${this.failed} failed, ${this.skipped} skipped`);
     return this.failed === 0 && this.passed > 0 ? 0 : 1;
   }
 }

@@ -1,0 +1,33 @@
+name: Full tests
+
+on:
+  schedule:
+    - cron: '17 3 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  full:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 20
+          cache: npm
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/jetstream-backup-dev
+          key: tools-${{ runner.os }}-${{ hashFiles('scripts/versions.json') }}
+      - run: npm ci --no-audit --no-fund
+      - run: npm run package
+      # A display, so that the host tests run in the desktop VS Code.
+      - run: xvfb-run --auto-servernum npm run test:full -- --vsix jetstream-backup.vsix --screenshots
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: results
+          path: test-results
