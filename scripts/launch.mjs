@@ -95,9 +95,10 @@ function runToEnd(script, args) {
   const path = [dirname(node24), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
   const env = { ...process.env, PATH: path, ...proxySwitch() };
   const child = spawn(node24, ['--enable-source-maps', script, ...args], { cwd: root, env, stdio: 'inherit' });
-  // Ctrl-C reaches the child by itself; this process only has to outlive it.
-  process.on('SIGINT', () => {});
-  for (const signal of /** @type {const} */ (['SIGTERM', 'SIGHUP'])) process.on(signal, () => child.kill(signal));
+  for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
+    // On Windows the console sends Ctrl-C to the child too, and `kill` would end the child before it can clean up.
+    process.on(signal, () => (windows && signal === 'SIGINT') || child.kill(signal));
+  }
   return new Promise((resolve, reject) => {
     child.on('error', reject);
     child.on('exit', (code) => resolve(code ?? 1));

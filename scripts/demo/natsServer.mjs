@@ -2,7 +2,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { endWithThisProcess, killGroup } from '../tools/runProgram.mjs';
+import { killGroup } from '../tools/processTree.mjs';
+import { endWithThisProcess } from '../tools/runProgram.mjs';
 
 /**
  * Starts a nats-server with JetStream on 127.0.0.1; its port is the system's choice.

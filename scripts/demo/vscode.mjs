@@ -1,7 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { endWithThisProcess, killGroup } from '../tools/runProgram.mjs';
+import { killGroup } from '../tools/processTree.mjs';
+import { endWithThisProcess } from '../tools/runProgram.mjs';
 import { messageOf, say } from '../tools/say.mjs';
 import { getDesktopVscode } from '../tools/vscodeDesktop.mjs';
 import { getVscodeServer } from '../tools/vscodeServer.mjs';

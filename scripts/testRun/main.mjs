@@ -10,12 +10,14 @@ import { Lanes } from './lanes.mjs';
 import { runMocha } from './mochaRun.mjs';
 import { testOptions } from './options.mjs';
 import { getPrograms } from './programs.mjs';
+import { useScratchFolder } from './scratchFolder.mjs';
 import { Tally } from './tally.mjs';
 import { runTestProcess } from './testProcess.mjs';
 
 /** Of the tests inside VS Code, beside others on two cores, as in `seconds.json`. */
 const hostSeconds = 500;
 
+useScratchFolder();
 const tally = new Tally();
 const lanes = new Lanes();
 try {
@@ -41,11 +43,12 @@ async function runTests(options) {
     );
   const unit = options.unit ? plain('unit') : undefined;
   const [found, served] = await Promise.all([programs, vscode]);
+  const clickEnv = { JETSTREAM_TEST_VSIX: options.vsix, JETSTREAM_TEST_SCREENSHOTS: String(options.screenshots) };
   await Promise.all([
     unit,
     options.server ? plain('server', found) : undefined,
     options.host ? runInVscode(options, found, served) : undefined,
-    options.host && served ? plain('clicks', { ...found, JETSTREAM_TEST_VSIX: options.vsix }) : undefined,
+    options.host && served ? plain('clicks', { ...found, ...clickEnv }) : undefined,
   ]);
 }
 

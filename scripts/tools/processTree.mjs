@@ -1,38 +1,62 @@
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 
 /**
- * Ends a process and whatever it started, also in groups of their own, as browsers and VS Code are.
+ * Kills a process and all its descendants, including those in process groups of their own, such as browsers and VS Code.
  * @param {number | undefined} pid
  */
 export function killTree(pid) {
   if (pid === undefined) return;
   if (process.platform === 'win32') {
-    try {
-      execFileSync('taskkill', ['/pid', String(pid), '/T', '/F'], { stdio: 'ignore' });
-    } catch {
-      // Gone already.
-    }
+    spawnSync('taskkill', ['/pid', String(pid), '/T', '/F'], { stdio: 'ignore' });
     return;
   }
-  for (const each of [pid, ...descendantsOf(pid)]) {
-    try {
-      process.kill(each, 'SIGKILL');
-    } catch {
-      // Gone already.
+  // Stop every process first, so that none can start another between the listing and the kill.
+  const stopped = new Set([pid]);
+  for (let found = [pid]; found.length > 0; found = findChildren(stopped)) {
+    for (const each of found) {
+      sendSignal(each, 'SIGSTOP');
+      stopped.add(each);
     }
+  }
+  for (const each of stopped) {
+    // The group also holds orphans, which are no longer listed as descendants.
+    killGroup(each, 'SIGKILL');
+    sendSignal(each, 'SIGKILL');
   }
 }
 
 /**
- * The processes that a process started, and those that they started.
+ * Sends a signal to the process group that a process leads. Does nothing if there is no such group.
+ * @param {number | undefined} pid of a process that was started with `detached`
+ * @param {NodeJS.Signals} signal
+ */
+export function killGroup(pid, signal) {
+  if (pid !== undefined) sendSignal(process.platform === 'win32' ? pid : -pid, signal);
+}
+
+/**
  * @param {number} pid
+ * @param {NodeJS.Signals} signal
+ */
+function sendSignal(pid, signal) {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // The process has already exited.
+  }
+}
+
+/**
+ * Returns the children of the given processes that are not themselves among them.
+ * @param {Set<number>} parents
  * @returns {number[]}
  */
-function descendantsOf(pid) {
-  const lines = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' }).trim().split('\n');
-  const pairs = lines.map((line) => line.trim().split(/\s+/).map(Number));
-  const found = [pid];
-  // It grows while it is gone through.
-  for (const parent of found) for (const [child = 0, its] of pairs) if (its === parent) found.push(child);
-  return found.slice(1);
+function findChildren(parents) {
+  // In a group of its own, so that a second Ctrl-C does not cut the listing short.
+  const options = { encoding: /** @type {const} */ ('utf8'), detached: true };
+  const listing = spawnSync('ps', ['-A', '-o', 'pid=,ppid='], options).stdout ?? '';
+  return listing.split('\n').flatMap((line) => {
+    const [child = 0, parent = 0] = line.trim().split(/\s+/).map(Number);
+    return parents.has(parent) && !parents.has(child) ? [child] : [];
+  });
 }

@@ -1,5 +1,5 @@
 import { spawn } from 'node:child_process';
-import { killTree } from './processTree.mjs';
+import { killGroup, killTree } from './processTree.mjs';
 
 /**
  * Milliseconds after which a program hangs unless told. What takes a minute on a quiet machine has taken ten on one where
@@ -71,40 +71,29 @@ export async function runProgramOk(program, args, options = {}) {
   );
 }
 
-/**
- * Ends a process and everything in its group. Safe when it is gone already.
- * @param {number | undefined} pid of a process that was started with `detached`
- * @param {NodeJS.Signals} signal
- */
-export function killGroup(pid, signal) {
-  if (pid === undefined) return;
-  try {
-    process.kill(process.platform === 'win32' ? pid : -pid, signal);
-  } catch {
-    // Gone already.
-  }
-}
-
 /** @type {Set<number>} */
-const groups = new Set();
+const started = new Set();
 
 /**
- * A group of its own gets no Ctrl-C from the terminal: end it when this process ends.
+ * Kills a detached process and its descendants when this process exits or is interrupted. A detached process does not
+ * receive Ctrl-C from the terminal.
  * @param {number | undefined} pid
- * @returns {() => void} call when it has ended
+ * @returns {() => void} call it when the process has exited
  */
 export function endWithThisProcess(pid) {
   if (pid === undefined) return () => {};
-  if (groups.size === 0 && process.listenerCount('exit', endGroups) === 0) {
-    process.on('exit', endGroups);
+  if (process.listenerCount('exit', killStartedPrograms) === 0) {
+    process.on('exit', killStartedPrograms);
     for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
       if (process.listenerCount(signal) === 0) process.on(signal, () => process.exit(130));
     }
   }
-  groups.add(pid);
-  return () => groups.delete(pid);
+  started.add(pid);
+  return () => started.delete(pid);
 }
 
-function endGroups() {
-  for (const pid of groups) killGroup(pid, 'SIGKILL');
+/** Kills every process that was passed to {@link endWithThisProcess} and is still running, with its descendants. */
+export function killStartedPrograms() {
+  for (const pid of started) killTree(pid);
+  started.clear();
 }

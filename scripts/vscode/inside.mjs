@@ -21,7 +21,7 @@ const logFile = join(root, 'test-results', 'served-vscode.log');
  * instead of this folder; `inactive` leaves it to the module to activate the extension
  */
 export async function runInside(entry, { vsix, env = {}, inactive = false } = {}) {
-  const folder = mkdtempSync(join(tmpdir(), 'inside-vscode-'));
+  const folder = mkdtempSync(join(tmpdir(), 'vsc'));
   try {
     const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
     const workspace = join(folder, 'workspace');

@@ -3,7 +3,8 @@ import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { node24 } from '../launch.mjs';
-import { endWithThisProcess, killGroup, runProgramOk } from '../tools/runProgram.mjs';
+import { killGroup } from '../tools/processTree.mjs';
+import { endWithThisProcess, runProgramOk } from '../tools/runProgram.mjs';
 
 /**
  * @typedef {object} VscodeServerOptions
