@@ -27,7 +27,9 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     await api.createStream({ name: 'KEPT' });
   });
   after(() => api.connection.close());
-  afterEach(() => api.deleteStream('S'));
+  afterEach(async function () {
+    if (!this.currentTest?.isPending()) await api.deleteStream('S');
+  });
 
   const stream = { name: 'S', subjects: ['S.*'], retention: 'interest' };
   const consumer = (name: string, more: JsonObject = {}): ConsumerConfig => ({
@@ -80,8 +82,8 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     await eventually(async () => assert.equal(await messages(), left));
   });
 
-  it('is counted once, where two give up the same subject', async () => {
-    if (!isAtLeast(version, 10)) return await fill();
+  it('is counted once, where two give up the same subject', async function () {
+    if (!isAtLeast(version, 10)) this.skip();
     await fill('A', 'B');
     const narrow = { filter_subject: 'S.a' };
     assert.deepEqual(foreseen(await planOf(consumer('A', narrow))), []);
@@ -91,8 +93,8 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     assert.equal(await messages(), 10);
   });
 
-  it('is counted again right before a change is sent', async () => {
-    if (!isAtLeast(version, 10)) return await fill();
+  it('is counted again right before a change is sent', async function () {
+    if (!isAtLeast(version, 10)) this.skip();
     await fill('A', 'B');
     const plan = await planOf(consumer('A', { filter_subject: 'S.a' }));
     await api.updateConsumer('S', consumer('B', { filter_subject: 'S.a' }));

@@ -154,8 +154,8 @@ eachServer('the messages at stake', (server, version) => {
     });
   }
 
-  it('go when the server starts again, where a first max_msgs_per_subject below 2.12 let them stay', async () => {
-    if (isAtLeast(version, 12)) return;
+  it('go when the server starts again, where a first max_msgs_per_subject below 2.12 let them stay', async function () {
+    if (isAtLeast(version, 12)) this.skip();
     const storeDirectory = temp('store');
     const config: StreamConfig = { name: 'S', subjects };
     const messages = async (body: (own: JetStreamApi, url: string) => Promise<void>) =>
