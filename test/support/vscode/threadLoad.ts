@@ -34,7 +34,9 @@ export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLo
     const result = await body();
     look();
     const total = processorTime() - begin;
-    return { result, longestBlock, total, share: total / milliseconds(process.cpuUsage(ofAll)) };
+    // The two clocks advance in different steps, so after a few milliseconds the thread's can be ahead of the process's.
+    const share = total === 0 ? 0 : Math.min(1, total / milliseconds(process.cpuUsage(ofAll)));
+    return { result, longestBlock, total, share };
   } finally {
     clearInterval(timer);
   }
