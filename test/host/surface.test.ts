@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict';
+import { commands, extensions } from 'vscode';
+import { readRecordedSurfaces } from '../support/surface/surface';
+
+type Api = Record<string, ((options: object) => Promise<unknown>) | undefined>;
+
+/** The unit test compares declarations. These tests check that the running extension honors them. */
+for (const [release, { names, inputs, definitions }] of readRecordedSurfaces()) {
+  describe(`the public surface of release ${release} in VS Code`, () => {
+    let api: Api;
+    before(async () => {
+      api = await extensions.getExtension<Api>('jetstream-backup.jetstream-backup')!.activate();
+    });
+
+    it('has every command registered', async () => {
+      const registered = (await commands.getCommands()).map((id) => `command ${id}`);
+      const missing = names.filter((name) => name.startsWith('command ') && !registered.includes(name));
+      assert.deepEqual(missing, []);
+    });
+
+    it('has every API method, and none rejects a released option as unknown', async () => {
+      for (const [name, { $ref }] of Object.entries(inputs).filter(([key]) => key.startsWith('options '))) {
+        const method = api[name.slice('options '.length)];
+        assert.ok(method, `${name}: the method is missing`);
+        if ($ref === undefined) continue;
+        // A method rejects the first unknown option before it reads any value, so the call has no effect.
+        const options = Object.keys(definitions[$ref]?.properties ?? {}).filter((option) => option !== 'token');
+        const call = method(Object.fromEntries([...options, 'notAnOption'].map((option) => [option, null])));
+        await assert.rejects(call, { code: 'invalidOption', option: 'notAnOption' }, name);
+      }
+    });
+  });
+}

@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import ts from 'typescript';
+import type { Definitions, Schema } from './schema';
+import { SchemaBuilder } from './schemaBuilder';
+import type { Surface } from './surface';
+
+interface Contributions {
+  commands: { command: string }[];
+  views: Record<string, { id: string }[]>;
+  configuration: { properties: Record<string, Schema> };
+  taskDefinitions: (Schema & { type: string })[];
+  languageModelTools: { name: string; toolReferenceName: string; inputSchema: Schema }[];
+}
+
+/** Reads the public surface of a checkout from its `package.json` and its TypeScript source. */
+export function readSurface(root: string): Surface {
+  const contributed = readContributions(root);
+  const typed = readTypes(root);
+  return {
+    names: [...contributed.names, ...typed.names].sort(),
+    inputs: { ...contributed.inputs, ...typed.inputs },
+    outputs: typed.outputs,
+    definitions: typed.definitions,
+  };
+}
+
+function readContributions(root: string): Pick<Surface, 'names' | 'inputs'> {
+  const text = readFileSync(join(root, 'package.json'), 'utf8');
+  const withoutProse = (key: string, value: unknown) =>
+    /^(description|markdownDescription|enumDescriptions)$/.test(key) ? undefined : value;
+  const { contributes } = JSON.parse(text, withoutProse) as { contributes: Contributions };
+  const { commands, views, configuration, taskDefinitions, languageModelTools } = contributes;
+  const inputs: Record<string, Schema> = {};
+  for (const [key, schema] of Object.entries(configuration.properties)) inputs[`setting ${key}`] = schema;
+  for (const task of taskDefinitions) inputs[`task ${task.type}`] = { ...task, type: 'object' };
+  for (const { name, inputSchema } of languageModelTools) inputs[`chat tool ${name}`] = inputSchema;
+  const names = [
+    ...commands.map(({ command }) => `command ${command}`),
+    ...Object.values(views).flatMap((container) => container.map(({ id }) => `view ${id}`)),
+    ...languageModelTools.map(({ toolReferenceName }) => `chat reference ${toolReferenceName}`),
+  ];
+  return { names, inputs };
+}
+
+function readTypes(root: string): Surface {
+  const [apiFile, outputFile] = [join(root, 'src', 'extension', 'api.ts'), join(root, 'src', 'cli', 'output.ts')];
+  const base: unknown = JSON.parse(readFileSync(join(root, 'tsconfig.base.json'), 'utf8'));
+  const program = ts.createProgram([apiFile, outputFile], ts.parseJsonConfigFileContent(base, ts.sys, root).options);
+  const checker = program.getTypeChecker();
+  const exportsOf = (file: string) =>
+    checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(file)!)!);
+  const exportedType = (file: string, name: string) => {
+    const symbol = exportsOf(file).find((each) => each.name === name);
+    assert.ok(symbol, `${file} does not export ${name}`);
+    return checker.getDeclaredTypeOfSymbol(symbol);
+  };
+
+  const builder = new SchemaBuilder(checker);
+  const inputs: Definitions = {};
+  const outputs: Definitions = {
+    'API error': builder.build(exportedType(apiFile, 'BackupError')),
+    'CLI --json': builder.build(exportedType(outputFile, 'Outcome')),
+  };
+  for (const method of exportedType(apiFile, 'JetStreamBackupApi').getProperties()) {
+    const signature = checker.getTypeOfSymbol(method).getCallSignatures()[0]!;
+    inputs[`options ${method.name}`] = builder.build(checker.getTypeOfSymbol(signature.parameters[0]!));
+    outputs[`result ${method.name}`] = builder.build(checker.getAwaitedType(signature.getReturnType())!);
+  }
+  const names = exportsOf(apiFile).map(({ name }) => `type ${name}`);
+  return { names, inputs, outputs, definitions: builder.definitions };
+}
