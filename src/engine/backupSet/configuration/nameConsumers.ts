@@ -1,9 +1,11 @@
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import type { ConfigurationProblem } from './configurationSource';
 import { ConfigurationError } from '../../config/text/configurationError';
 import type { FoundConfiguration } from './gathered';
-import { isConsumerPart, isStreamFileName } from '../layout/names';
+import { isSetFolderName, undoFolderName } from '../layout/layout';
+import { isConsumerPart, isStreamFileName, partsOfFileName, streamOfPart } from '../layout/names';
 import type { ReadConfiguration } from './readFile';
+import { heldNameProblem } from '../../util/heldName';
 import { Turns } from '../../util/turns';
 
 type Parsed = Extract<ReadConfiguration, { parsed: unknown }>;
@@ -54,10 +56,23 @@ function nameOne(
   }
   const { name: consumer, config } = parsed;
   const prefix = parsed.stream === undefined ? prefixOf(file, consumer, streams) : undefined;
-  const stream = parsed.stream ?? (prefix === undefined ? undefined : streams.get(prefix));
+  const stream = parsed.stream ?? (prefix === undefined ? streamOfUndoFile(file, consumer) : streams.get(prefix));
   if (stream === undefined) return { problem: { file, ...at, error: withoutStream(file, consumer, prefix, line) } };
   const other = prefix !== undefined && !isConsumerPart(partAfter(prefix, file), consumer);
   return { ...base, ...warned(other ? otherName(read) : undefined), kind: 'consumer', stream, consumer, config };
+}
+
+/**
+ * Returns the stream that the name of a consumer's file in an undo folder specifies. Commit 066f190 saved an overwritten
+ * consumer file there without the file of its stream. In other folders a file name is not reliable enough for this.
+ */
+function streamOfUndoFile(file: string, consumer: string): string | undefined {
+  const folder = dirname(file);
+  if (!isSetFolderName(basename(folder)) || basename(dirname(folder)) !== undoFolderName) return undefined;
+  const parts = partsOfFileName(basename(file));
+  if (parts?.consumer === undefined || !isConsumerPart(parts.consumer, consumer)) return undefined;
+  const stream = streamOfPart(parts.stream);
+  return stream !== undefined && heldNameProblem(stream) === undefined ? stream : undefined;
 }
 
 /** Of ours the first `_consumer_` is the separator; who does not escape names may have it in a stream's name too. */

@@ -90,6 +90,16 @@ export function partsOfFileName(file: string): { stream: string; consumer?: stri
   return { stream, ...(consumer === undefined ? {} : { consumer }) };
 }
 
+/** Returns the stream name that was escaped to `part`. Undefined if the part ends in a hash or is not a valid escape. */
+export function streamOfPart(part: string): string | undefined {
+  try {
+    const stream = decodeURIComponent(part);
+    return escapeStream(stream) === part ? stream : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** File name of a configuration where no other stream's or consumer's name is near. */
 export function configurationFileName(stream: string, consumer?: string): string {
   const part = escapedOrHashed(assignStreamNames([stream]), stream);
