@@ -1,0 +1,42 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { extract } from 'tar';
+import type * as Engine from '../../src/engine';
+import { repositoryRoot } from '../support/servers/tools';
+
+type InEveryRelease = 'backup' | 'backupConfiguration' | 'planConfiguration' | 'applyConfiguration';
+
+/** The engine of one commit, typed as the current engine. */
+export interface Release {
+  /** Abbreviated commit hash. */
+  commit: string;
+  engine: Pick<typeof Engine, InEveryRelease> & Partial<typeof Engine>;
+  workerFile: string;
+  toolVersion: string;
+}
+
+/** Exports a commit into an empty folder and bundles its engine with the packages installed in this checkout. */
+export async function buildRelease(revision: string, folder: string): Promise<Release> {
+  const git = (...args: string[]): string => execFileSync('git', args, { cwd: repositoryRoot, encoding: 'utf8' });
+  const commit = git('rev-parse', '--short=7', '--verify', `${revision}^{commit}`).trim();
+  const [file, source, outdir] = [join(folder, 'source.tar'), join(folder, 'source'), join(folder, 'dist')];
+  git('archive', '--output', file, commit, 'src', 'package.json', 'tsconfig.base.json');
+  mkdirSync(source);
+  await extract({ file, cwd: source });
+  await build({
+    entryPoints: ['index.ts', 'worker.ts'].map((name) => join(source, 'src', 'engine', name)),
+    outdir,
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    mainFields: ['module', 'main'],
+    nodePaths: [join(repositoryRoot, 'node_modules')],
+    logLevel: 'warning',
+  });
+  const { version } = JSON.parse(readFileSync(join(source, 'package.json'), 'utf8')) as { version: string };
+  const engine = createRequire(__filename)(join(outdir, 'index.js')) as Release['engine'];
+  return { commit, engine, workerFile: join(outdir, 'worker.js'), toolVersion: version };
+}

@@ -1,0 +1,77 @@
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join, relative, sep } from 'node:path';
+import { repositoryRoot } from '../support/servers/tools';
+import type { ReadStream } from '../support/streams/sampleStreams';
+import type { Configurations } from './serverConfigurations';
+
+export const releasesFolder = join(repositoryRoot, 'test', 'fixtures', 'releases');
+export const recordFileName = 'record.json';
+/** Subfolder of a fixture that holds the files written by the release. */
+export const storedFolderName = 'stored';
+
+/** A file or folder written by a release, and what a restore of it must produce. */
+export interface StoredItem {
+  /** Description for test titles. */
+  title: string;
+  /** `undo` holds configurations from before an update, so it is applied to a server on which they differ. */
+  kind: 'set' | 'tgz' | 'configurationFolder' | 'undo' | 'removedFiles';
+  /** Path relative to the stored folder, with forward slashes. */
+  path: string;
+  /** Names of the streams whose messages the item holds. */
+  streams: string[];
+  /** Keys of the configurations that the item holds. */
+  configurations: string[];
+}
+
+/** The state of a schedule after one failed backup. */
+export interface StoredSchedule {
+  path: string;
+  schedule: { context: string; hours: number; directory: string; data: boolean };
+  /** Time shortly after the failure, in milliseconds since 1970. */
+  recordedAt: number;
+  problem: string;
+}
+
+/** Expected contents of one fixture. Streams and configurations were read from the server with the plain NATS client. */
+export interface FixtureRecord {
+  commit: string;
+  serverVersion: string;
+  /** Result of `hashFolder` for the stored folder. */
+  sha256: string;
+  items: StoredItem[];
+  schedule?: StoredSchedule;
+  streams: Record<string, ReadStream>;
+  configurations: Configurations;
+}
+
+/** Returns every checked-in fixture with its absolute folder. */
+export function readFixtures(): { folder: string; record: FixtureRecord }[] {
+  return subfoldersOf(releasesFolder)
+    .flatMap(subfoldersOf)
+    .map((folder) => ({
+      folder,
+      record: JSON.parse(readFileSync(join(folder, recordFileName), 'utf8')) as FixtureRecord,
+    }));
+}
+
+/** Returns one SHA-256 over the paths and contents of all files below a folder. */
+export function hashFolder(folder: string): string {
+  const paths = readdirSync(folder, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => portablePath(folder, join(entry.parentPath, entry.name)));
+  const hash = createHash('sha256');
+  for (const path of paths.sort()) hash.update(`${path}\0`).update(readFileSync(join(folder, path)));
+  return hash.digest('hex');
+}
+
+/** Returns a path relative to `folder`, with forward slashes. */
+export function portablePath(folder: string, path: string): string {
+  return relative(folder, path).replaceAll(sep, '/');
+}
+
+function subfoldersOf(folder: string): string[] {
+  return readdirSync(folder, { withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map(({ name }) => join(folder, name));
+}

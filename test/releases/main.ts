@@ -1,0 +1,34 @@
+// npm run fixtures -- <commit>: adds the fixtures of a release. See test/fixtures/releases/README.md.
+import { cpSync, existsSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { withNatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { buildRelease } from './buildRelease';
+import { releasesFolder } from './fixtureRecord';
+import { writeFixture } from './writeFixture';
+
+async function main(revision: string | undefined): Promise<void> {
+  if (revision === undefined) throw new Error('Specify the commit of the release: npm run fixtures -- <commit>');
+  const temp = realpathSync(mkdtempSync(join(tmpdir(), 'release-')));
+  try {
+    const release = await buildRelease(revision, temp);
+    const target = join(releasesFolder, release.commit);
+    if (existsSync(target)) throw new Error(`${target} already exists. Fixtures of a release are never regenerated.`);
+    const staged = join(temp, 'fixtures');
+    for (const version of natsServerVersions) {
+      await withNatsServer({ version, config: 'server_name: fixture' }, (server) =>
+        writeFixture(release, server, join(staged, version)),
+      );
+    }
+    cpSync(staged, target, { recursive: true });
+    console.log(`Add the new fixtures with: git add --force test/fixtures/releases/${release.commit}`);
+  } finally {
+    rmSync(temp, { recursive: true, force: true });
+  }
+}
+
+main(process.argv[2]).catch((error: unknown) => {
+  console.error(error);
+  process.exitCode = 1;
+});

@@ -1,0 +1,40 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { backupRequest, finishRun } from '../support/engine/engineRun';
+import type { FixtureRun, WrittenItem } from './fixtureRun';
+import { bucketStream, escapedConsumer, escapedStream } from './fixtureStreams';
+
+/** Backs up the account. With an empty `streams`, writes a configuration-only set. */
+export async function writeSet(run: FixtureRun, streams: string[]): Promise<WrittenItem> {
+  const { engine, workerFile, toolVersion } = run.release;
+  const data = streams.length > 0;
+  const request = backupRequest(run.settings, run.folder, { data, workerFile, toolVersion });
+  const { result } = await finishRun(engine.backup(request, run.signal));
+  const backedUp = result.streams.filter(({ outcome }) => outcome === 'backedUp').map(({ name }) => name);
+  assert.deepEqual(backedUp, streams);
+  const title = data ? 'backup set' : 'configuration-only set';
+  return { title, kind: 'set', path: result.directory, streams, configurations: run.configurations };
+}
+
+/** Exports one stream of a set as `.tgz`, if the release can. */
+export async function writeTgz(run: FixtureRun, source: string): Promise<WrittenItem[]> {
+  const { engine, workerFile } = run.release;
+  if (engine.exportTgz === undefined) return [];
+  const streams = [escapedStream];
+  const request = { source, streams, target: join(run.folder, 'exported'), parallel: 1, workerFile };
+  const { result } = await finishRun(engine.exportTgz(request, run.signal));
+  const configurations = [escapedStream, `${escapedStream}/${escapedConsumer}`];
+  return [{ title: '.tgz export', kind: 'tgz', path: result.files[0], streams, configurations }];
+}
+
+/** Deletes the bucket with a safety backup, if the release can. */
+export async function writeSafetyBackup(run: FixtureRun): Promise<WrittenItem[]> {
+  const { engine, workerFile, toolVersion } = run.release;
+  if (engine.removeFromStreams === undefined) return [];
+  const streams = [bucketStream];
+  const request = { settings: run.settings, safetyFolder: run.folder, parallel: 1, workerFile, toolVersion };
+  const { result } = await finishRun(
+    engine.removeFromStreams({ ...request, streams, removal: { kind: 'stream' }, backUpFirst: true }, run.signal),
+  );
+  return [{ title: 'safety backup', kind: 'set', path: result.streams[0]?.savedIn, streams, configurations: streams }];
+}

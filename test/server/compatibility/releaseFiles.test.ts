@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import { manifestVersion } from '../../../src/engine/backupSet/manifest/manifest';
+import { findBackups, type FoundBackup } from '../../../src/engine/backupSet/read/findBackups';
+import { ScheduledBackup } from '../../../src/engine/jobs/schedule/scheduledBackup';
+import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { hashFolder, readFixtures, storedFolderName, type StoredItem } from '../../releases/fixtureRecord';
+import { finishRun, workerFile } from '../../support/engine/engineRun';
+import { useFixtureCopy } from './fixtureCopy';
+
+const never = new AbortController().signal;
+const fixtures = readFixtures();
+
+describe('release fixtures', () => {
+  it('include the first two releases', () => {
+    const commits = new Set(fixtures.map(({ record }) => record.commit));
+    for (const commit of ['066f190', 'fcc6d35']) assert.ok(commits.has(commit), `Commit ${commit} has no fixture.`);
+  });
+
+  it('include every manifest version up to the current one', () => {
+    const manifests = fixtures.flatMap(({ folder, record }) =>
+      record.items.filter(({ kind }) => kind === 'set').map(({ path }) => join(folder, storedFolderName, path)),
+    );
+    const versions = manifests.map(
+      (set) => (JSON.parse(readFileSync(join(set, 'manifest.json'), 'utf8')) as { version: number }).version,
+    );
+    for (let version = 1; version <= manifestVersion; version += 1) {
+      const message = `Manifest version ${version} has no fixture. See test/fixtures/releases/README.md.`;
+      assert.ok(versions.includes(version), message);
+    }
+  });
+});
+
+for (const { folder, record } of fixtures) {
+  describe(`files written by ${record.commit} from nats-server ${record.serverVersion}`, () => {
+    const copy = useFixtureCopy(folder);
+
+    it('are checked in completely, byte for byte', () => {
+      const message = 'A file is missing or changed. Fixtures contain .gitignore files, so add them with --force.';
+      assert.equal(hashFolder(copy()), record.sha256, message);
+    });
+
+    it('are all found by a search for backups', async () => {
+      const found: string[] = [];
+      for await (const backup of findBackups(copy())) found.push(...describeFound(backup));
+      const describeItem = ({ kind, path, streams }: StoredItem): string => {
+        const messages = streams.flatMap((name) => record.streams[name]?.messages ?? []).length;
+        if (kind === 'set') return `set ${copy(path)} with ${messages} messages`;
+        if (kind === 'tgz') return `flatFolder ${copy(path, '..')}`;
+        return `${kind === 'configurationFolder' ? kind : 'undo'} ${copy(path)}`;
+      };
+      assert.deepEqual(found.sort(), record.items.map(describeItem).sort());
+    });
+
+    for (const { title, kind, path, streams } of record.items.filter(({ kind }) => kind === 'set' || kind === 'tgz')) {
+      it(`pass verification: ${title}`, async () => {
+        const { result } = await finishRun(verifyBackup({ source: copy(path), parallel: 1, workerFile }, never));
+        assert.deepEqual([result.problems, result.notBackedUp, result.whole], [[], [], true]);
+        // Verification labels a standalone archive with the escaped name from its file name.
+        const names = result.archives.map(({ stream }) => (kind === 'tgz' ? decodeURIComponent(stream) : stream));
+        assert.deepEqual(names.sort(), streams);
+      });
+    }
+
+    if (record.schedule !== undefined) {
+      const { path, schedule, recordedAt, problem } = record.schedule;
+      it('still report the failed attempt of a schedule', async () => {
+        // An attempt that lies in the future is ignored, so the test must not use this machine's clock.
+        const now = mock.method(Date, 'now', () => recordedAt);
+        const next = new ScheduledBackup(schedule, copy(path)).next();
+        const { attempt } = await next.finally(() => now.mock.restore());
+        assert.deepEqual([attempt?.failures, attempt?.problem], [1, problem]);
+      });
+    }
+  });
+}
+
+function describeFound(backup: FoundBackup): string[] {
+  if (backup.kind === 'set') return [`set ${backup.path} with ${backup.summary.messages} messages`];
+  if (backup.kind === 'undoFolder') return backup.saved.map((name) => `undo ${join(backup.path, name)}`);
+  return [`${backup.kind} ${backup.path}`];
+}

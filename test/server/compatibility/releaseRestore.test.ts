@@ -1,0 +1,81 @@
+import assert from 'node:assert/strict';
+import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { readFixtures, type FixtureRecord, type StoredItem } from '../../releases/fixtureRecord';
+import { readServerConfigurations } from '../../releases/serverConfigurations';
+import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../support/engine/engineRun';
+import { withNatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { readStream, withClient } from '../../support/streams/sampleStreams';
+import { useFixtureCopy } from './fixtureCopy';
+
+const never = new AbortController().signal;
+
+for (const { folder, record } of readFixtures()) {
+  const { commit, serverVersion, items } = record;
+  // Restores onto an older server are not promised: it may lack the archive format or a configuration field.
+  const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
+
+  for (const version of targets) {
+    describe(`files written by ${commit} from nats-server ${serverVersion}, on nats-server ${version}`, () => {
+      const copy = useFixtureCopy(folder);
+
+      for (const { title, path, streams, configurations } of items.filter(({ streams }) => streams.length > 0)) {
+        it(`restore every message and consumer position: ${title}`, () =>
+          withNatsServer({ version }, async ({ url }) => {
+            const { result } = await runRestore(restoreRequest(plainSettings(url), copy(path), { parallel: 1 }));
+            assert.deepEqual(
+              result.streams.map(({ name, outcome, error, differences }) => [name, outcome, error, differences]).sort(),
+              streams.map((name) => [name, 'restored', undefined, []]),
+            );
+            for (const name of streams) assert.deepEqual(await readStream(url, name), record.streams[name]);
+            const restored = configurations.filter((key) => streams.includes(streamOf(key)));
+            await assertConfigurations(url, record, restored);
+          }));
+      }
+
+      for (const item of items) {
+        it(`restore the configuration: ${item.title}`, () =>
+          withNatsServer({ version }, async ({ url }) => {
+            if (item.kind === 'undo') await createChangedConfigurations(url, record, item);
+            const settings = plainSettings(url);
+            const request = { settings, source: copy(item.path), updateStreams: true, workerFile };
+            const { result: plan } = await finishRun(planConfiguration(request, never));
+            const apply = { settings, confirmed: [], undoFolder: copy('newUndo') };
+            const { problems, failed, applied } = (await finishRun(applyConfiguration(apply, plan, never))).result;
+            assert.deepEqual([problems, failed], [[], []]);
+            assert.deepEqual(
+              applied.map(({ action }) => action),
+              item.configurations.map(() => (item.kind === 'undo' ? 'update' : 'create')),
+            );
+            await assertConfigurations(url, record, item.configurations);
+          }));
+      }
+    });
+  }
+}
+
+function streamOf(key: string): string {
+  return key.split('/')[0] ?? key;
+}
+
+/** Creates the streams and consumers of an undo folder, each with a description that the undo must revert. */
+async function createChangedConfigurations(url: string, record: FixtureRecord, item: StoredItem): Promise<void> {
+  const configOf = (key: string): object => ({
+    ...record.configurations[key],
+    ...(item.configurations.includes(key) && { description: 'Changed' }),
+  });
+  await withClient(url, async (_, jsm) => {
+    for (const stream of new Set(item.configurations.map(streamOf))) await jsm.streams.add(configOf(stream));
+    for (const key of item.configurations.filter((each) => each.includes('/'))) {
+      await jsm.consumers.add(streamOf(key), configOf(key));
+    }
+  });
+}
+
+/** Asserts that the server has every recorded field. A newer server may return additional fields. */
+async function assertConfigurations(url: string, record: FixtureRecord, keys: string[]): Promise<void> {
+  const live = await readServerConfigurations(url);
+  for (const key of keys)
+    assert.deepEqual({ [key]: live[key] }, { [key]: { ...live[key], ...record.configurations[key] } });
+}
