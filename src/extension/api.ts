@@ -226,10 +226,11 @@ export interface BackupConfigurationOptions extends Cancellable {
   /** Only these streams and their consumers. */
   streams?: string | string[];
   /**
-   * Files to remove whose stream or consumer is gone: what an earlier result told in `gone`, or some of it. One that was
-   * changed since stays; what is removed is kept in the folder that the result names as `replaced`.
+   * Removes files whose stream or consumer no longer exists. `true` removes all of them, limited to `streams` if given. A
+   * list from `gone` of an earlier result removes only those files, unless they have changed since. Copies of the removed
+   * files are kept in the folder that the result returns as `replaced`. Default: false.
    */
-  removeGone?: GoneFile[];
+  removeGone?: boolean | GoneFile[];
 }
 
 /** `jetstream.restoreConfiguration`: creates what is missing and, with `updateStreams`, updates what differs. */

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { commands } from 'vscode';
 import type { BackupConfigurationResult, RestoreConfigurationResult } from '../../src/extension/api';
+import { useTempDir } from '../support/disk/tempDir';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { deleteStream, makeSampleStreams, withClient } from '../support/streams/sampleStreams';
@@ -78,6 +79,37 @@ describe('configuration as files by command', () => {
     }
   });
 
+  describe('with the file of a deleted stream', () => {
+    const temp = useTempDir();
+    const name = 'stream_DELETED.json';
+    const backUpWith = (removeGone: unknown) => backUp({ directory: temp('config'), removeGone });
+    beforeEach(async () => {
+      await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'DELETED' }));
+      await backUpWith(undefined);
+      await deleteStream(server.url, 'DELETED');
+    });
+
+    for (const value of [false, null]) {
+      it(`only reports the file if removeGone is ${value}`, async () => {
+        const { gone, removed } = await backUpWith(value);
+        assert.deepEqual([gone.map((file) => file.name), removed], [[name], []]);
+        assert.ok(existsSync(temp('config', name)));
+      });
+    }
+
+    it('removes the file and keeps a copy if removeGone is true', async () => {
+      const text = readFileSync(temp('config', name), 'utf8');
+      const { gone, removed, replaced = '' } = await backUpWith(true);
+      assert.deepEqual([gone, removed, existsSync(temp('config', name))], [[], [name], false]);
+      assert.equal(readFileSync(join(replaced, name), 'utf8'), text);
+    });
+
+    it('removes the file if removeGone is the list from an earlier result', async () => {
+      const { gone } = await backUpWith(undefined);
+      assert.deepEqual((await backUpWith(gone)).removed, [name]);
+    });
+  });
+
   it('rejects options that are missing or unknown', async () => {
     const rejects = (run: Thenable<unknown>, code: string, option?: string) =>
       assert.rejects(Promise.resolve(run), { code, ...(option === undefined ? {} : { option }) });
@@ -86,7 +118,8 @@ describe('configuration as files by command', () => {
     await rejects(restore({ source: '/nowhere/at/all' }), 'fileAccess');
     await rejects(restore({ source: 'x', updatestreams: true }), 'invalidOption', 'updatestreams');
     await rejects(backUp({ streams: 'a.b' }), 'invalidOption', 'streams');
-    await rejects(backUp({ removeGone: true }), 'invalidOption', 'removeGone');
+    await rejects(backUp({ removeGone: 'yes' }), 'invalidOption', 'removeGone');
+    await rejects(backUp({ removeGone: ['stream_ORDERS.json'] }), 'invalidOption', 'removeGone');
     const change = (options: object) =>
       commands.executeCommand('jetstream.changeStreams', { context: 'files', streams: 'ORDERS', ...options });
     await rejects(change({ change: { max_msgs: 5 }, dryRun: 'no' }), 'invalidOption', 'dryRun');

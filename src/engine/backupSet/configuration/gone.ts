@@ -20,6 +20,12 @@ export interface LiveNames {
   consumers: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
+/** A gone file with the stream or consumer that it configures. */
+export interface GoneConfiguration extends GoneFile {
+  stream: string;
+  consumer?: string;
+}
+
 /** A file of ours, as its content says. */
 interface OwnFile extends GoneFile {
   stream?: string;
@@ -40,7 +46,7 @@ export async function goneConfigurations(
   folder: string,
   live: LiveNames,
   only?: ReadonlySet<string>,
-): Promise<GoneFile[]> {
+): Promise<GoneConfiguration[]> {
   const names = await configurationNamesIn(folder);
   const files = await inParallel(names, filesAtOnce, (name) => readOwn(folder, name));
   const byPart = new Map([...assignStreamNames(live.streams)].map(([stream, part]) => [part, stream]));
@@ -48,16 +54,18 @@ export async function goneConfigurations(
     const part = partsOfFileName(name)?.stream;
     if (stream !== undefined && part !== undefined) byPart.set(part, stream);
   }
-  const gone = files.filter(({ name, stream, consumer, canonical }) => {
+  const gone = files.flatMap(({ name, sha256, stream, consumer, canonical }): GoneConfiguration[] => {
     const parts = partsOfFileName(name);
-    if (!canonical || parts === undefined) return false;
+    if (!canonical || parts === undefined) return [];
     const owner = stream ?? byPart.get(parts.stream);
-    if (owner === undefined || (only !== undefined && !only.has(owner))) return false;
-    if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner);
+    if (owner === undefined || (only !== undefined && !only.has(owner))) return [];
+    const file = { name, sha256, stream: owner };
+    if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner) ? [file] : [];
     const isGone = !live.streams.has(owner) || live.consumers.get(owner)?.has(consumer) === false;
-    return isGone && parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
+    const hasOwnName = parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
+    return isGone && hasOwnName ? [{ ...file, consumer }] : [];
   });
-  return gone.map(({ name, sha256 }) => ({ name, sha256 })).sort((a, b) => (a.name < b.name ? -1 : 1));
+  return gone.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
 /**

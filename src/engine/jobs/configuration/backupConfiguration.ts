@@ -17,6 +17,7 @@ import { throwIfAborted } from '../../util/abort';
 import { selectStreams } from '../backup/backupStreams';
 import { ServerWatch } from '../run/serverWatch';
 import { CountMeter } from '../run/countMeter';
+import { confirmGone } from './confirmGone';
 import { readConsumers, type LiveStream } from './read/readConsumers';
 import { runEvents } from '../run/runEvents';
 import { unansweredConsumer } from '../run/unanswered';
@@ -29,9 +30,10 @@ export interface BackupConfigurationRequest {
   streams?: string[];
   /**
    * Files to remove, as an earlier run told them in `gone`. One that has another content now, or whose stream or consumer
-   * is there again, stays; what is gone since is only told.
+   * is there again, stays; what is gone since is only told. `true` removes every file that this run finds gone, once the server
+   * has confirmed that its stream or consumer does not exist.
    */
-  removeGone?: readonly GoneFile[];
+  removeGone?: boolean | readonly GoneFile[];
 }
 
 const filesAtOnce = 8;
@@ -87,7 +89,7 @@ async function run(
     const moved = result.unchanged.filter((name) => renamed.has(name));
     result.written.push(...moved);
     result.unchanged = result.unchanged.filter((name) => !renamed.has(name));
-    await tellGone(request, { streams: names, consumers }, replaced, result);
+    await tellGone(request, api, { streams: names, consumers }, replaced, result, signal);
     if (replaced.path !== undefined) {
       result.replaced = replaced.path;
       const text = `What the files held that were written anew or removed is in ${replaced.path}`;
@@ -119,16 +121,26 @@ function consumersOf(live: readonly LiveStream[]): Map<string, ReadonlySet<strin
 /** A stream or consumer that did not answer is not gone: its name is among those that the account has. */
 async function tellGone(
   { directory, streams, removeGone }: BackupConfigurationRequest,
+  api: JetStreamApi,
   live: LiveNames,
   replaced: ReplacedFiles,
   result: BackupConfigurationResult,
+  signal: AbortSignal,
 ): Promise<void> {
   const only = streams === undefined ? undefined : new Set(streams);
-  const gone = await goneConfigurations(directory, live, only);
+  let gone = await goneConfigurations(directory, live, only);
+  let toRemove = typeof removeGone === 'object' ? removeGone : [];
+  if (removeGone === true) {
+    const { confirmed, existing, failed } = await confirmGone(api, gone);
+    throwIfAborted(signal, 'The backup of the configuration');
+    toRemove = confirmed;
+    gone = gone.filter((file) => !existing.has(file));
+    result.failed = result.failed.concat(failed);
+  }
   const keep = (name: string, text: string) => replaced.keep(name, text);
-  if (removeGone) result.removed = await removeConfirmed(directory, gone, removeGone, keep);
+  result.removed = await removeConfirmed(directory, gone, toRemove, keep);
   const removed = new Set(result.removed);
-  result.gone = gone.filter(({ name }) => !removed.has(name));
+  result.gone = gone.filter(({ name }) => !removed.has(name)).map(({ name, sha256 }) => ({ name, sha256 }));
 }
 
 async function writeStream(

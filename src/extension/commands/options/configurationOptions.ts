@@ -38,13 +38,14 @@ export function readConfigurationBackup(
   };
 }
 
-/** What is removed is what somebody has seen: the list of an earlier result, with each file's hash. */
-function readGone(value: unknown): GoneFile[] {
+/** Reads `removeGone`: a Boolean, or the `gone` list of an earlier result. As for other flags, null means false. */
+function readGone(value: unknown): boolean | GoneFile[] {
   const isGoneFile = (file: unknown): file is GoneFile =>
     isObject(file) && typeof file['name'] === 'string' && typeof file['sha256'] === 'string';
-  if (value === undefined) return [];
+  if (value === undefined || value === null) return false;
+  if (typeof value === 'boolean') return value;
   if (Array.isArray(value) && value.every(isGoneFile)) return value;
-  throw invalidOption('removeGone', t('must be a list of files as an earlier result has them in "gone"'));
+  throw invalidOption('removeGone', t('must be true, false, or a list of files from "gone" of an earlier result'));
 }
 
 /** Reads the options of `jetstream.restoreConfiguration`. */

@@ -1,0 +1,38 @@
+import type { GoneConfiguration } from '../../backupSet/configuration/gone';
+import type { BackupConfigurationResult } from '../../configurationResults';
+import { toBackupError, toPlainError } from '../../errors';
+import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { inParallel } from '../../util/inParallel';
+
+export interface GoneConfirmation {
+  /** Files whose stream or consumer does not exist, according to the server. */
+  confirmed: GoneConfiguration[];
+  /** Files whose stream or consumer exists, although a listing left it out. */
+  existing: Set<GoneConfiguration>;
+  /** Requests that failed. Their files are in neither list. */
+  failed: BackupConfigurationResult['failed'];
+}
+
+/**
+ * Queries the server for each stream or consumer that was missing from a listing. A listing of several pages can skip
+ * entries while others are deleted, and a cluster can report an outdated consumer count, so absence from a listing is
+ * not enough to remove a file that the caller has not reviewed.
+ */
+export async function confirmGone(api: JetStreamApi, files: readonly GoneConfiguration[]): Promise<GoneConfirmation> {
+  const outcomes = await inParallel(files, requestsAtOnce, (file) => isMissing(api, file).catch(toBackupError));
+  const confirmation: GoneConfirmation = { confirmed: [], existing: new Set(), failed: [] };
+  for (const [index, file] of files.entries()) {
+    const { stream, consumer } = file;
+    const outcome = outcomes[index];
+    if (outcome === true) confirmation.confirmed.push(file);
+    else if (outcome === false) confirmation.existing.add(file);
+    else
+      confirmation.failed.push({ stream, ...(consumer !== undefined && { consumer }), error: toPlainError(outcome) });
+  }
+  return confirmation;
+}
+
+async function isMissing(api: JetStreamApi, { stream, consumer }: GoneConfiguration): Promise<boolean> {
+  if ((await api.findStream(stream)) === undefined) return true;
+  return consumer !== undefined && (await api.findConsumer(stream, consumer)) === undefined;
+}
