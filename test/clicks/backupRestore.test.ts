@@ -1,151 +1,122 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { createSampleSet } from '../support/disk/backupSetFixtures';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { startRelay, type Relay } from '../support/servers/relay';
+import { startRelay } from '../support/servers/relay';
+import { natsServerVersions } from '../support/servers/tools';
+import { makeBigStream } from '../support/streams/bigStream';
 import { deleteStream, makeSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import { natsServerVersions } from '../support/servers/tools';
-import type { VscodePage } from '../support/vscode/vscodePage';
 
-const version = natsServerVersions.at(-1) ?? '';
+describe('backup and restore in the workbench', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  let server: NatsServer;
 
-for (const theme of ['dark', 'light'] as const) {
-  describe(`backup and restore by clicks, ${theme}`, () => {
-    let folder: string;
-    let server: NatsServer;
-    let slow: Relay;
-    let vscode: VscodePage;
+  beforeEach(async () => {
+    server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+  });
 
-    before(async () => {
-      folder = mkdtempSync(join(tmpdir(), 'clicks-'));
-      server = await startNatsServer({ version });
-      await makeSampleStreams(server.url);
-      await makeBigStream(server.url);
-      slow = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 512 * 1024 });
-      vscode = await openWithContexts(
-        folder,
-        { local: { url: server.url }, slow: { url: slow.url } },
-        { settings: { 'jetstream.progress': theme === 'dark' ? 'notification' : 'log' }, theme },
-      );
-    });
-    after(async () => {
-      await vscode?.close();
-      await slow?.cut();
-      await server?.stop();
-      rmSync(folder, { recursive: true, force: true });
-    });
-
-    it('backs up an account, says what was kept, and restores a stream of it', async () => {
-      await vscode.runCommand('JetStream: Back Up Account…');
-      await vscode.pickQuickPick('local');
-      await vscode.pickQuickPick('Configuration and data');
-      await vscode.notification(/Backed up and verified 4 streams/);
-      await vscode.screenshot(`backup-done-${theme}`);
-
-      const before = await readStream(server.url, 'ORDERS');
-      await deleteStream(server.url, 'ORDERS');
-      await vscode.runCommand('Notifications: Clear All Notifications');
+  it('backs up an account, restores a deleted stream, and replaces a stream after its name is typed', async () => {
+    const { url } = server;
+    await makeSampleStreams(url);
+    const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
+    const vscode = cleanUp(await openWithContexts(temp(), { local: { url }, other: { url } }), (each) => each.close());
+    const beginRestore = async (stream: string) => {
       await vscode.runCommand('JetStream: Restore Streams…');
-      await vscode.quickPickRow('Choose a Folder…').waitFor();
-      await vscode.screenshot(`restore-backups-${theme}`);
       await vscode.pickNewestBackup();
-      await vscode.quickPickRow('ORDERS').waitFor();
-      await vscode.screenshot(`restore-streams-${theme}`);
+      await vscode.quickPickRow(stream).waitFor();
       await vscode.untickAll();
-      await vscode.pickMany(['ORDERS']);
-      await vscode.quickPickRow('slow').waitFor();
-      await vscode.screenshot(`restore-contexts-${theme}`);
-      await vscode.clickInTitle('Back');
-      await vscode.quickPickRow('ORDERS').waitFor();
-      // What was ticked still is, and nothing else.
-      await vscode.quickInput.getByText('1 Selected').waitFor();
-      await vscode.pickMany([]);
-      await vscode.pickQuickPick('local');
-      await vscode.dialog(/Restore ORDERS into local\?/);
-      await vscode.screenshot(`restore-plan-${theme}`);
-      await vscode.answerDialog('Restore');
-      await vscode.notification(/Read back and equal to the backup/);
-      await vscode.screenshot(`restore-done-${theme}`);
-      await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
-      // It would close the palette, and take what is typed into a terminal.
-      assert.equal(await vscode.page.locator('.monaco-editor.focused').count(), 0, 'the page has taken the focus');
-      assert.deepEqual(await readStream(server.url, 'ORDERS'), before);
-    });
-
-    const backUpSlowly = async (stream: string) => {
-      await vscode.runCommand('JetStream: Back Up Streams…');
-      await vscode.pickQuickPick('slow');
       await vscode.pickMany([stream]);
     };
 
-    it('is cancelled by a click and keeps nothing', async () => {
-      await vscode.runCommand('Notifications: Clear All Notifications');
-      await backUpSlowly('BIG');
-      if (theme === 'dark') {
-        const running = await vscode.notification(/MiB of/);
-        await vscode.screenshot(`backup-running-${theme}`);
-        await running.hover();
-        await running.getByRole('button', { name: 'Cancel' }).click();
-      } else {
-        await makeBigStream(server.url, 'OTHER');
-        await backUpSlowly('OTHER');
-        const item = (stream: string) =>
-          vscode.page.locator('.statusbar-item').filter({ hasText: new RegExp(`Backing up ${stream} of slow \\d+ %`) });
-        await item('OTHER').waitFor();
-        await item('BIG').waitFor();
-        await vscode.screenshot(`backup-running-${theme}`);
-        await item('OTHER').click();
-        await vscode.notification(/Nothing was kept\. OTHER was cancelled/);
-        await item('BIG').click();
-      }
-      await vscode.notification(/Nothing was kept\. BIG was cancelled/);
-      await vscode.screenshot(`backup-cancelled-${theme}`);
-      assert.deepEqual(readdirSync(join(folder, 'workspace', 'jetstream-backups')), ['local']);
-    });
+    await vscode.runCommand('JetStream: Back Up Account…');
+    await vscode.pickQuickPick('local');
+    await vscode.pickQuickPick('Configuration and data');
+    await vscode.notification(/Backed up and verified 3 streams/);
+    await vscode.screenshotInBothThemes('backup-done');
 
-    if (theme === 'light') return;
-    it('replaces a stream that exists, once its name is typed', async () => {
-      const backedUp = await readStream(server.url, 'EVENTS');
-      await withClient(server.url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
-      await vscode.runCommand('Notifications: Clear All Notifications');
-      await vscode.runCommand('JetStream: Restore Streams…');
-      await vscode.pickNewestBackup();
-      await vscode.quickPickRow('EVENTS').waitFor();
-      await vscode.untickAll();
-      await vscode.pickMany(['EVENTS']);
-      await vscode.pickQuickPick('local');
-      await vscode.screenshot('replace-choice');
-      await vscode.pickQuickPick('Replace it…');
-      await vscode.dialog(/with 1 message that is newer than the backup/);
-      await vscode.screenshot('replace-plan');
-      await vscode.answerDialog('Restore');
-      await vscode.inputPrompt(/EVENTS is replaced\. Type its name to confirm/);
-      await vscode.typeInput('EVENTS');
-      await vscode.notification(/The EVENTS that was there is kept in jetstream-backups\//);
-      await vscode.screenshot('replace-done');
-      assert.deepEqual(await readStream(server.url, 'EVENTS'), backedUp);
-    });
+    await deleteStream(url, 'ORDERS');
+    await beginRestore('ORDERS');
+    await vscode.quickPickRow('other').waitFor();
+    // The Back button keeps the selection of the previous step.
+    await vscode.clickInTitle('Back');
+    await vscode.quickPickRow('ORDERS').waitFor();
+    await vscode.quickInput.getByText('1 Selected').waitFor();
+    await vscode.pickMany([]);
+    await vscode.pickQuickPick('local');
+    await vscode.dialog(/Restore ORDERS into local\?/);
+    await vscode.screenshot('restore-plan');
+    await vscode.answerDialog('Restore');
+    await vscode.notification(/Read back and equal to the backup/);
+    await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
+    // Taking the focus would close an open palette and capture keys that are meant for a terminal.
+    assert.equal(await vscode.page.locator('.monaco-editor.focused').count(), 0, 'the result editor took the focus');
+    await vscode.screenshotInBothThemes('restore-done');
+    assert.deepEqual(await readStream(url, 'ORDERS'), orders);
 
-    it('ends in order when the window is loaded anew', async () => {
-      await backUpSlowly('BIG');
-      await vscode.notification(/MiB of/);
-      const backups = () => readdirSync(join(folder, 'workspace', 'jetstream-backups'));
-      assert.deepEqual(backups(), ['local', 'slow']);
-      await vscode.open();
-      await eventually(() => assert.deepEqual(backups(), ['local']));
-    });
+    await withClient(url, (nc) => nc.jetstream().publish('events.late', 'after the backup'));
+    await beginRestore('EVENTS');
+    await vscode.pickQuickPick('local');
+    await vscode.pickQuickPick('Replace it…');
+    await vscode.dialog(/with 1 message that is newer than the backup/);
+    await vscode.screenshot('replace-plan');
+    await vscode.answerDialog('Restore');
+    await vscode.inputPrompt(/EVENTS is replaced\. Type its name to confirm/);
+    await vscode.typeInput('EVENTS');
+    await vscode.notification(/The EVENTS that was there is kept in jetstream-backups\//);
+    await vscode.screenshot('replace-done');
+    assert.deepEqual(await readStream(url, 'EVENTS'), events);
   });
-}
 
-/** 20 MB that do not compress, so that a slow link shows. */
-async function makeBigStream(url: string, name = 'BIG'): Promise<void> {
-  await withClient(url, async (nc, jsm) => {
-    await jsm.streams.add({ name, subjects: [name] });
-    const js = nc.jetstream();
-    const body = Buffer.concat(Array.from({ length: 8 }, () => crypto.getRandomValues(new Uint8Array(64 * 1024))));
-    for (let count = 0; count < 35; count += 1) await js.publish(name, body);
+  it('keeps nothing of a backup that is canceled by its status bar item, a reload or its notification @full', async () => {
+    // Each backup would take over 90 seconds through the relay.
+    for (const name of ['BIG', 'OTHER']) await makeBigStream(server.url, { name, megabytes: 48 });
+    const relay = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 512 * 1024 });
+    cleanUp(relay, (each) => each.cut());
+    const backupFolder = temp('workspace', 'jetstream-backups');
+    await createSampleSet(backupFolder, ['KEPT']);
+    const settings = { 'jetstream.progress': 'log' };
+    const vscode = await openWithContexts(temp(), { slow: { url: relay.url } }, { settings });
+    cleanUp(vscode, (each) => each.close());
+    const beginBackup = async (stream: string) => {
+      await vscode.runCommand('JetStream: Back Up Streams…');
+      await vscode.pickMany([stream]);
+    };
+    const statusBarItem = (stream: string) =>
+      vscode.page.locator('.statusbar-item').filter({ hasText: new RegExp(`Backing up ${stream} of slow \\d+ %`) });
+
+    await beginBackup('BIG');
+    await beginBackup('OTHER');
+    await statusBarItem('OTHER').waitFor();
+    await statusBarItem('BIG').waitFor();
+    await vscode.screenshot('backup-running-status-bar');
+    await statusBarItem('OTHER').click();
+    await vscode.notification(/Nothing was kept\. OTHER was cancelled/);
+    await statusBarItem('BIG').click();
+    await vscode.notification(/Nothing was kept\. BIG was cancelled/);
+    assert.deepEqual(readdirSync(backupFolder), ['local']);
+
+    await beginBackup('BIG');
+    await statusBarItem('BIG').waitFor();
+    await eventually(() => assert.deepEqual(readdirSync(backupFolder), ['local', 'slow']));
+    // The reloaded window starts with this setting.
+    mkdirSync(temp('workspace', '.vscode'));
+    writeFileSync(temp('workspace', '.vscode', 'settings.json'), '{ "jetstream.progress": "notification" }');
+    await vscode.open();
+    await eventually(() => assert.deepEqual(readdirSync(backupFolder), ['local']));
+
+    await beginBackup('BIG');
+    const progress = await vscode.notification(/MiB of/);
+    await vscode.screenshot('backup-running');
+    await progress.hover();
+    await progress.getByRole('button', { name: 'Cancel' }).click();
+    await vscode.notification(/Nothing was kept\. BIG was cancelled/);
+    await vscode.screenshot('backup-canceled');
+    assert.deepEqual(readdirSync(backupFolder), ['local']);
   });
-}
+});

@@ -1,54 +1,42 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
-import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { planLimitOfOrders, restoreOrdersBeside } from '../support/vscode/firstSteps';
 import { openVscode } from '../support/vscode/servedVscode';
 import { untilTaken } from '../support/vscode/untilTaken';
-import type { VscodePage } from '../support/vscode/vscodePage';
 import { inputTimeout } from '../support/vscode/vscodeWindow';
 
-describe('VS Code as a person sees it', () => {
-  let workspace: string;
-  let server: NatsServer;
-  let vscode: VscodePage;
+describe('a new installation @full', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
 
-  before(async () => {
-    workspace = mkdtempSync(join(tmpdir(), 'workspace-'));
-    server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
+  it('guides the user through the walkthrough, completing each step only when its command has finished', async () => {
+    const workspace = temp();
+    const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
-    vscode = await openVscode({ workspace, theme: 'dark' });
-  });
-  after(async () => {
-    await vscode?.close();
-    await server?.stop();
-    rmSync(workspace, { recursive: true, force: true });
-  });
+    const vscode = cleanUp(await openVscode({ workspace, theme: 'dark' }), (each) => each.close());
 
-  it('has the extension installed', async () => {
     await vscode.openContainer('Extensions');
     const row = vscode.page.locator('.extensions-list .monaco-list-row').filter({ hasText: 'JetStream Backup' });
     await row.first().waitFor();
     assert.equal(await row.count(), 1);
-  });
 
-  it('leads from a command that needs a context to the form for the first one', async () => {
+    // A command that needs a context offers to add the first one.
     await vscode.runCommand('JetStream: Back Up Account…');
     await vscode.clickNotification('There is no context yet', 'Add Context');
     await vscode.inputPrompt(/^Name of the context/);
     await vscode.page.keyboard.press('Escape');
-  });
 
-  it('ticks each step of the walkthrough when it is done, and not when it is begun', async () => {
     const { page } = vscode;
     const steps = page.locator('.getting-started-step');
     const ticks = steps.locator('.codicon.complete:visible');
     const ticked = (count: number) => eventually(async () => assert.equal(await ticks.count(), count));
-    // A page that is still being opened may come to the front once more.
+    // An editor that is still opening can come to the front again.
     const returnWithTicks = (count: number) =>
       untilTaken(
         () => page.getByRole('tab', { name: 'Welcome' }).click({ timeout: inputTimeout }),
@@ -95,16 +83,10 @@ describe('VS Code as a person sees it', () => {
 
     await begin('Look at recovery');
     await ticked(5);
-  });
 
-  it('supposes the loss of the only server without asking which', async () => {
+    // With a single server, the simulation does not prompt for one.
     await vscode.runCommand('JetStream Recovery: What If Servers Were Lost…');
     await vscode.treeRow('Recovery', /^ORDERS_restoredno way back/);
     await vscode.screenshot('walkthrough-done');
-  });
-
-  it('runs a command that is searched in the palette', async () => {
-    await vscode.runCommand('View: Toggle Primary Side Bar Visibility');
-    await vscode.page.locator('.sidebar').waitFor({ state: 'hidden' });
   });
 });

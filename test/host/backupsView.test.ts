@@ -7,6 +7,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -20,9 +21,10 @@ import { Settings } from '../../src/extension/services/settings';
 import { createBackupsTree } from '../../src/extension/views/backups/backupsView';
 import type { Row } from '../../src/extension/views/row';
 import type { RowTree } from '../../src/extension/views/rowTree';
+import { createAbandonedSet, createBackup, createSampleSet } from '../support/disk/backupSetFixtures';
 import { eventually } from '../support/eventually';
 import { newMemento } from '../support/vscode/extensionState';
-import { oldNatsBackup } from '../support/servers/natsCli';
+import { natsCliOk, oldNatsBackup } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { makeSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
@@ -52,6 +54,11 @@ function textOf(each: Row): string {
 /** What is said to those who do not see the icon: `local, verified, 3 streams`. */
 function spoken(each: Row): string {
   return each.item().accessibilityInformation?.label ?? '';
+}
+
+/** Returns the tooltip of a row without its Markdown markup. */
+function tooltipOf(each: Row): string {
+  return (each.tooltip()?.value ?? '').replaceAll('&nbsp;', ' ').replace(/[*\\]/g, '');
 }
 
 /** The sample set is as old as it is. */
@@ -383,5 +390,40 @@ describe('the rows of the Backups view', () => {
     assert.deepEqual(streams.map(({ stream }) => stream).sort(), ['EVENTS', 'KV_settings', 'ORDERS']);
     // What a menu works on.
     assert.deepEqual([...new Set(streams.map(({ source }) => source))], [old]);
+  });
+
+  it('show the figures of a backup set and of a NATS CLI stream backup', async () => {
+    await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
+      await makeSampleStreams(url);
+      await createBackup(url, 'local', backupFolder);
+      await natsCliOk(['--server', url, 'stream', 'backup', 'ORDERS', join(backupFolder, 'by-cli')]);
+    });
+    await eventually(async () => {
+      const rows = await tree.getChildren();
+      row(rows, /^by-cli \| just now · ORDERS · 500 messages · \d+ KiB$/);
+      const set = row(rows, /^local \| just now · 3 streams · 154 KiB$/);
+      const orders = row(await tree.getChildren(set), /^ORDERS \| 500 messages · \d+ KiB$/);
+      assert.match(tooltipOf(orders), /State: Verified to the last record while it was backed up\.\s.*Consumers: 2\s/s);
+    });
+  });
+
+  it('count the streams that a large set lacks', async () => {
+    const names = Array.from({ length: 500 }, (_, index) => `S${String(index).padStart(3, '0')}`);
+    await createSampleSet(backupFolder, names, ['S007', 'S123']);
+    await eventually(async () => assert.match((await read(tree)).join(), /^local \| .* · 498 of 500 streams · /));
+  });
+
+  it('explain a truncated archive in the tooltip of its stream', async () => {
+    truncateSync(join(await setOfOrders(), 'data', 'ORDERS', 'stream.tar.s2'), 5);
+    await eventually(async () => {
+      const orders = row(await tree.getChildren(row(await tree.getChildren(), /^local/)), /^ORDERS/);
+      assert.match(spoken(orders), /^ORDERS, damaged, 3 messages/);
+      assert.match(tooltipOf(orders), /5 bytes long, but the manifest says 10\./);
+    });
+  });
+
+  it('mark a partial set as abandoned if its process has exited', async () => {
+    await createAbandonedSet(backupFolder, elsewhere);
+    await eventually(async () => assert.deepEqual(await read(tree), ['local | abandoned, can be removed']));
   });
 });

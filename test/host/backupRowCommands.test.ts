@@ -1,0 +1,146 @@
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, readdirSync, rmSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { commands, window, workspace } from 'vscode';
+import { backdateSet, createAbandonedSet, createBackup } from '../support/disk/backupSetFixtures';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { eventually } from '../support/eventually';
+import { natsCliOk } from '../support/servers/natsCli';
+import { startNatsServer, withNatsServer } from '../support/servers/natsServer';
+import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
+import { makeSampleStreams, readStream } from '../support/streams/sampleStreams';
+import { writeContext } from '../support/vscode/hostContext';
+import { readLensTitles, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
+
+const [, olderVersion = '', newestVersion = ''] = natsServerVersions;
+
+describe('commands on the rows of the Backups view', () => {
+  const backups = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
+  const prompts = useScriptedPrompts();
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  afterEach(() => {
+    for (const name of ['rows', 'local']) rmSync(join(backups, name), { recursive: true, force: true });
+  });
+
+  const setRow = (source: string) => ({ source, path: source });
+  const streamRow = (source: string, stream: string) => ({ source, stream, path: join(source, 'data', stream) });
+  const refresh = () => commands.executeCommand('jetstream.refresh', {});
+
+  /** Starts a server with the sample streams and backs it up as the context `rows`. */
+  async function backUpSampleServer(version = newestVersion): Promise<{ url: string; set: string }> {
+    const { url } = cleanUp(await startNatsServer({ version }), (each) => each.stop());
+    await makeSampleStreams(url);
+    return { url, set: await createBackup(url, 'rows', backups) };
+  }
+
+  it('report that a NATS CLI backup is intact', async () => {
+    const { url } = await backUpSampleServer();
+    await natsCliOk(['--server', url, 'stream', 'backup', 'ORDERS', temp('by-cli')]);
+    await prompts.run('verifyBackup', setRow(temp('by-cli')));
+    await prompts.notification(/by-cli is whole: 1 stream, 500 messages\./);
+  });
+
+  it('name the damaged file of a set that is picked for verification', async () => {
+    const set = backdateSet((await backUpSampleServer()).set, '2026-01-02');
+    truncateSync(join(set, 'data', 'EVENTS', hasArchiveV2(newestVersion) ? 'stream.arc.s2' : 'stream.tar.s2'), 100);
+    await refresh();
+    const command = prompts.run('verifyBackup');
+    await prompts.pick(/^2026-01-0/);
+    await prompts.notification(/backup of rows of 2026-01-0.* is not whole\. data\/EVENTS\/stream\.\w+\.s2: /);
+    await command;
+  });
+
+  it('show the messages of a stream in a backup', async () => {
+    const { set } = await backUpSampleServer();
+    await prompts.run('showMessages', streamRow(set, 'EVENTS'));
+    await eventually(async () => {
+      const document = window.activeTextEditor?.document;
+      assert.ok(document, 'no editor is active');
+      assert.match(document.getText(), /EVENTS in the backup\s+\S+\s+59 /);
+      assert.ok((await readLensTitles(document.uri)).includes('Subject: All'));
+    });
+  });
+
+  it('open the configuration of a stream with only the code lenses that compare and restore it', async () => {
+    const { url, set } = await backUpSampleServer();
+    writeContext('rows', { url });
+    await refresh();
+    await prompts.run('openBackupConfiguration', streamRow(set, 'ORDERS'));
+    await eventually(async () => {
+      const document = window.activeTextEditor?.document;
+      assert.ok(document, 'no editor is active');
+      assert.match(document.getText(), /"name": "ORDERS"/);
+      assert.deepEqual(await readLensTitles(document.uri), ['Compare with Live', 'Restore Configuration…']);
+    });
+  });
+
+  it('preview a prune with its reasons, and delete nothing if it is canceled', async () => {
+    const { url, set } = await backUpSampleServer();
+    const sets = [backdateSet(set, '2026-01-02'), await createBackup(url, 'rows', backups)] as const;
+    await refresh();
+    const command = prompts.run('pruneBackups', setRow(sets[1]));
+    await prompts.pick('Other…');
+    await prompts.type(/^How many of each stay/, 'last 1');
+    const [removed] = await prompts.items(/^What is ticked is deleted, 1 of 2 backups/);
+    assert.match(removed?.label ?? '', /^2026-01-0/);
+    assert.equal(removed?.detail, 'There are newer verified backups of all that it holds.');
+    prompts.escape();
+    await command;
+    assert.ok(sets.every((each) => existsSync(each)));
+  });
+
+  it('remove an abandoned set only after confirmation', async () => {
+    const path = await createAbandonedSet(backups, temp());
+    await refresh();
+    for (const button of [undefined, 'Remove']) {
+      assert.ok(existsSync(path));
+      const command = prompts.run('removeAbandonedBackup', { path });
+      await prompts.answerDialog(/^Remove this abandoned backup\?/, button);
+      await command;
+    }
+    assert.ok(!existsSync(path));
+  });
+
+  it('export all streams of a set as .tgz files, next to existing content', async () => {
+    const { set } = await backUpSampleServer(olderVersion);
+    mkdirSync(temp('files', 'other'), { recursive: true });
+    const command = prompts.run('exportTgz', setRow(set));
+    await prompts.acceptSelection(/^Which streams\?/);
+    await prompts.chooseFolder(temp('files'));
+    await prompts.notification(/3 streams are written to .*files/);
+    await command;
+    const files = ['EVENTS', 'KV_settings', 'ORDERS'].map((name) => `stream_${name}.tgz`);
+    assert.deepEqual(readdirSync(temp('files')).sort(), ['other', ...files]);
+  });
+
+  it('reject the export of a version 2 archive before prompting for a folder', async function () {
+    if (!hasArchiveV2(newestVersion)) this.skip();
+    const { set } = await backUpSampleServer();
+    const command = prompts.run('exportTgz', streamRow(set, 'ORDERS'));
+    await prompts.notification(/in another form than any server has on its disk/);
+    await command;
+  });
+
+  it('extract a stream into a data directory after the user confirms that its server is stopped', async () => {
+    const { url, set } = await backUpSampleServer(olderVersion);
+    // A server without streams has no files open, so the extension cannot determine its data directory.
+    cleanUp(await startNatsServer({ version: olderVersion }), (each) => each.stop());
+    const storeDirectory = temp('store');
+    mkdirSync(join(storeDirectory, 'jetstream'), { recursive: true });
+    const command = prompts.run('extractToStore', streamRow(set, 'ORDERS'));
+    await prompts.chooseFolder(storeDirectory);
+    await prompts.type(/^The account: \$G where the server has none/, '$G');
+    const isLinux = process.platform === 'linux';
+    await prompts.type(
+      isLinux ? /^Running here, with a data directory .* type "stopped"/ : /type "stopped"/,
+      'stopped',
+    );
+    await prompts.notification(/ORDERS is laid into .*; start the server to use it\./);
+    await command;
+    await withNatsServer({ version: olderVersion, storeDirectory }, async (started) => {
+      assert.deepEqual(await readStream(started.url, 'ORDERS'), await readStream(url, 'ORDERS'));
+    });
+  });
+});

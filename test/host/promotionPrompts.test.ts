@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { commands, workspace } from 'vscode';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { eventually } from '../support/eventually';
+import { startNatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { deleteStream, readStream, withClient } from '../support/streams/sampleStreams';
+import { writeContext } from '../support/vscode/hostContext';
+import { clickLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
+
+describe('the prompts of a mirror promotion', () => {
+  const backups = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
+  const prompts = useScriptedPrompts();
+  const cleanUp = useCleanUp();
+  afterEach(() => rmSync(join(backups, 'failback'), { recursive: true, force: true }));
+
+  it('promote a mirror whose origin was deleted, then guide the user through the failback', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions[1] ?? '' }), (each) => each.stop());
+    await withClient(url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'LOST', subjects: ['lost.>'] });
+      await jsm.streams.add({ name: 'MIRROR', mirror: { name: 'LOST' } });
+      for (const id of [1, 2, 3]) await nc.jetstream().publish(`lost.${id}`, `message ${id}`);
+      await eventually(async () => assert.equal((await jsm.streams.info('MIRROR')).state.messages, 3));
+    });
+    const { messages } = await readStream(url, 'LOST');
+    await deleteStream(url, 'LOST');
+    for (const name of ['failback', 'failback-other']) writeContext(name, { url });
+    await commands.executeCommand('jetstream.refresh', {});
+
+    const command = prompts.run('promoteMirror');
+    await prompts.pick('failback');
+    const promotion = 'Make MIRROR a stream of its own, with the subjects of LOST.';
+    await prompts.pick(promotion);
+    await prompts.pick(`1. ${promotion}`);
+    await prompts.type(/The subjects of LOST, as its messages have them/, 'lost.>');
+    await prompts.type(/MIRROR stops mirroring for good/, 'MIRROR');
+    await command;
+    await prompts.notification(/MIRROR of failback is no mirror any more, and takes lost\.>/, 'How to Go Back');
+
+    await prompts.pick('1. Take the subjects from MIRROR.');
+    await clickLens('Apply (1)');
+    await prompts.notification(/Go back from MIRROR to LOST: step 1 of \d is done/, 'Next Step…');
+    await prompts.pick('2. Copy MIRROR as LOST.');
+    await prompts.answerDialog(/Restore MIRROR as LOST into failback\?/, 'Restore');
+    await prompts.notification(/Go back from MIRROR to LOST: step 2 of \d is done/, 'Next Step…');
+    await prompts.pick('3. Make MIRROR a mirror of LOST again.');
+    await prompts.answerDialog(/Restore LOST as MIRROR into failback\?/, 'Restore');
+    await prompts.type(/MIRROR is replaced/, 'MIRROR');
+    await prompts.notification(/Restored MIRROR into failback/);
+
+    await withClient(url, async (nc, jsm) => {
+      await nc.jetstream().publish('lost.4');
+      await eventually(async () => assert.equal((await jsm.streams.info('MIRROR')).state.messages, 4));
+    });
+    assert.deepEqual((await readStream(url, 'LOST')).messages.slice(0, 3), messages);
+  });
+});

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { content, newSet, writeData } from '../../unit/backupSet/sampleSet';
+import { backupRequest, plainSettings, runBackup } from '../engine/engineRun';
+
+/** Backs up every stream of a server and returns the path of the set. */
+export async function createBackup(url: string, context: string, backupFolder: string): Promise<string> {
+  const { directory } = (await runBackup(backupRequest(plainSettings(url, context), backupFolder))).result;
+  assert.ok(directory !== undefined, 'the backup wrote no set');
+  return directory;
+}
+
+/** Dates a set to noon UTC of a day such as `2026-11-23` and returns its new path. */
+export function backdateSet(set: string, day: string): string {
+  const manifest = join(set, 'manifest.json');
+  writeFileSync(
+    manifest,
+    readFileSync(manifest, 'utf8').replace(/"started": "[^"]*"/, `"started": "${day}T12:00:00Z"`),
+  );
+  const renamed = join(dirname(set), `${day}T12-00-00Z`);
+  renameSync(set, renamed);
+  return renamed;
+}
+
+/** Writes a set of the context `local` without a server and returns its path. Its archives cannot be restored. */
+export async function createSampleSet(backupFolder: string, streams: string[], failed: string[] = []): Promise<string> {
+  const set = await newSet(backupFolder, streams);
+  for (const stream of streams) if (!failed.includes(stream)) await writeData(set, stream);
+  return await set.finish(content(streams, Object.fromEntries(failed.map((stream) => [stream, 'failed' as const]))));
+}
+
+/**
+ * Creates the partial set of the context `local` that a killed process leaves behind and returns its path.
+ *
+ * @param stagingFolder folder in which the set is prepared, so that it appears in `backupFolder` already abandoned
+ */
+export async function createAbandonedSet(backupFolder: string, stagingFolder: string): Promise<string> {
+  const { path } = await newSet(stagingFolder, ['A']);
+  // In desktop VS Code, execPath is Electron.
+  const env = { ...process.env, ELECTRON_RUN_AS_NODE: '1' };
+  const exited = spawn(process.execPath, ['-e', ''], { stdio: 'ignore', env });
+  await once(exited, 'exit');
+  const owner = JSON.parse(readFileSync(join(path, 'owner.json'), 'utf8')) as object;
+  writeFileSync(join(path, 'owner.json'), JSON.stringify({ ...owner, pid: exited.pid }));
+  const moved = join(backupFolder, 'local', basename(path));
+  mkdirSync(dirname(moved), { recursive: true });
+  renameSync(path, moved);
+  return moved;
+}

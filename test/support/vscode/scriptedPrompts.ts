@@ -1,0 +1,226 @@
+import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import type { CommandTarget } from '../../../src/extension/ids';
+import { eventually } from '../eventually';
+
+/** Stand-in for a quick pick or an input box. */
+class FakeInput {
+  items: readonly vscode.QuickPickItem[] = [];
+  selectedItems: readonly vscode.QuickPickItem[] = [];
+  value = '';
+  prompt = '';
+  placeholder = '';
+  validationMessage: string | undefined;
+  isOpen = false;
+  readonly accepted = new vscode.EventEmitter<void>();
+  readonly hidden = new vscode.EventEmitter<void>();
+  readonly onDidAccept = this.accepted.event;
+  readonly onDidHide = this.hidden.event;
+  readonly onDidChangeValue = new vscode.EventEmitter<string>().event;
+  readonly onDidChangeSelection = new vscode.EventEmitter<vscode.QuickPickItem[]>().event;
+  readonly onDidTriggerButton = new vscode.EventEmitter<vscode.QuickInputButton>().event;
+
+  show(): void {
+    this.isOpen = true;
+  }
+
+  dispose(): void {
+    this.isOpen = false;
+  }
+}
+
+/** Notification, modal dialog or folder dialog that has not been answered. */
+interface Message {
+  kind: 'notification' | 'dialog' | 'folder';
+  text: string;
+  buttons: readonly string[];
+  answer(value: string | undefined): void;
+}
+
+/** Tree row as a command receives it. It must be a class instance, because commands treat a plain object as options. */
+class RowTarget implements CommandTarget {
+  constructor(fields: CommandTarget) {
+    Object.assign(this, fields);
+  }
+}
+
+/** Answers the prompts of the extension under test in a host test. Every method waits for the prompt that it needs. */
+export class ScriptedPrompts {
+  private inputs: FakeInput[] = [];
+  private readonly messages = new Set<Message>();
+
+  /** Runs `jetstream.<verb>` on the given rows, the clicked row first, or as from the palette. Resolves when it ends. */
+  async run(verb: string, ...rows: CommandTarget[]): Promise<void> {
+    const targets = rows.map((row) => new RowTarget(row));
+    await vscode.commands.executeCommand(`jetstream.${verb}`, ...(rows.length === 0 ? [] : [targets[0], targets]));
+  }
+
+  /** Returns the items of the open quick pick that has this placeholder. */
+  async items(placeholder: RegExp): Promise<readonly vscode.QuickPickItem[]> {
+    return (await this.findInput(placeholder, (input) => placeholder.test(input.placeholder))).items;
+  }
+
+  /** Selects exactly these items in the open quick pick and accepts it. */
+  async pick(...labels: (string | RegExp)[]): Promise<void> {
+    const select = ({ items }: FakeInput) =>
+      labels.flatMap(
+        (text) => items.find(({ label }) => (text instanceof RegExp ? text.test(label) : text === label)) ?? [],
+      );
+    const input = await this.findInput(labels.join(', '), (each) => select(each).length === labels.length);
+    input.selectedItems = select(input);
+    await accept(input);
+  }
+
+  /** Accepts the preselected items of the open quick pick that has this placeholder. */
+  async acceptSelection(placeholder: RegExp): Promise<void> {
+    await accept(await this.findInput(placeholder, (input) => placeholder.test(input.placeholder)));
+  }
+
+  /** Types into the open input box that has this prompt and accepts it. */
+  async type(prompt: RegExp, text: string): Promise<void> {
+    const input = await this.findInput(prompt, (each) => prompt.test(each.prompt));
+    input.value = text;
+    await accept(input);
+  }
+
+  /** Closes the open quick pick or input box, as the Escape key does. */
+  escape(): void {
+    for (const input of this.inputs) if (input.isOpen) input.hidden.fire();
+  }
+
+  /** Clicks a button of the modal dialog that matches, or cancels it. Returns its message and detail. */
+  async answerDialog(text: RegExp, button?: string): Promise<string> {
+    return await this.answer('dialog', text, button);
+  }
+
+  /** Clicks a button of the notification that matches, or dismisses it. */
+  async notification(text: RegExp, button?: string): Promise<void> {
+    await this.answer('notification', text, button);
+  }
+
+  /** Chooses a folder in the open folder dialog. */
+  async chooseFolder(path: string): Promise<void> {
+    (await this.takeMessage('folder', /^/)).answer(path);
+  }
+
+  /** Returns the functions that replace those of `vscode.window`. */
+  createFakes(): Partial<Record<keyof typeof vscode.window, unknown>> {
+    const createInput = () => {
+      const input = new FakeInput();
+      this.inputs.push(input);
+      return input;
+    };
+    const show = (message: Omit<Message, 'answer'>) =>
+      new Promise<string | undefined>((answer) => this.messages.add({ ...message, answer }));
+    const showMessage = (message: string, ...rest: (string | vscode.MessageOptions)[]) => {
+      const { modal = false, detail } = rest.find((each) => typeof each !== 'string') ?? {};
+      const buttons = rest.filter((each) => typeof each === 'string');
+      const text = detail === undefined ? message : `${message}\n${detail}`;
+      return show({ kind: modal ? 'dialog' : 'notification', text, buttons });
+    };
+    return {
+      createQuickPick: createInput,
+      createInputBox: createInput,
+      showInformationMessage: showMessage,
+      showWarningMessage: showMessage,
+      showErrorMessage: showMessage,
+      showOpenDialog: async ({ title = '' }: vscode.OpenDialogOptions) => {
+        const path = await show({ kind: 'folder', text: title, buttons: [] });
+        return path === undefined ? undefined : [vscode.Uri.file(path)];
+      },
+    };
+  }
+
+  /** Cancels every prompt that is still open. */
+  dismissAll(): void {
+    this.escape();
+    this.inputs = [];
+    for (const message of this.messages) message.answer(undefined);
+    this.messages.clear();
+  }
+
+  private async answer(kind: Message['kind'], text: RegExp, button: string | undefined): Promise<string> {
+    const message = await this.takeMessage(kind, text);
+    assert.ok(button === undefined || message.buttons.includes(button), `no ${button} in ${message.buttons.join()}`);
+    message.answer(button);
+    return message.text;
+  }
+
+  private async takeMessage(kind: Message['kind'], text: RegExp): Promise<Message> {
+    return await eventually(() => {
+      const message = [...this.messages].find((each) => each.kind === kind && text.test(each.text));
+      assert.ok(message, `no ${kind} matches ${text}. Open:\n${this.describeOpenPrompts()}`);
+      this.messages.delete(message);
+      return message;
+    });
+  }
+
+  private async findInput(expected: string | RegExp, isMatch: (input: FakeInput) => boolean): Promise<FakeInput> {
+    return await eventually(() => {
+      const input = this.inputs.find((each) => each.isOpen && isMatch(each));
+      assert.ok(input, `no prompt matches ${expected}. Open:\n${this.describeOpenPrompts()}`);
+      return input;
+    });
+  }
+
+  private describeOpenPrompts(): string {
+    const inputs = this.inputs
+      .filter(({ isOpen }) => isOpen)
+      .map(({ prompt, placeholder, items }) => [prompt, placeholder, ...items.map(({ label }) => label)].join(' | '));
+    return [...inputs, ...[...this.messages].map(({ kind, text }) => `${kind}: ${text}`)].join('\n');
+  }
+}
+
+async function accept(input: FakeInput): Promise<void> {
+  input.accepted.fire();
+  await eventually(() => assert.ok(!input.isOpen, `the prompt rejected the answer: ${input.validationMessage}`));
+}
+
+/**
+ * Replaces the quick picks, input boxes, dialogs and notifications of the extension under test during each test of the
+ * enclosing `describe`. Closes all editors after each test.
+ */
+export function useScriptedPrompts(): ScriptedPrompts {
+  const prompts = new ScriptedPrompts();
+  let restore: (() => void) | undefined;
+  beforeEach(async () => {
+    const extension = vscode.extensions.getExtension('jetstream-backup.jetstream-backup');
+    assert.ok(extension, 'the extension is not installed');
+    await extension.activate();
+    // VS Code gives each extension its own API object, by the path of the importing file. With an installed VSIX, the
+    // tests are outside the extension's folder and import a different object.
+    const { window } = createRequire(join(extension.extensionPath, 'dist', 'extension.js'))('vscode') as typeof vscode;
+    const fakes = prompts.createFakes();
+    const originals = Object.fromEntries(Object.keys(fakes).map((name) => [name, window[name as keyof typeof window]]));
+    Object.assign(window, fakes);
+    restore = () => void Object.assign(window, originals);
+  });
+  afterEach(async () => {
+    prompts.dismissAll();
+    await vscode.commands.executeCommand('workbench.action.closeAllEditors');
+    restore?.();
+  });
+  return prompts;
+}
+
+/** Returns the titles of the code lenses of a document. */
+export async function readLensTitles(uri: vscode.Uri): Promise<(string | undefined)[]> {
+  return (await readLenses(uri)).map(({ command }) => command?.title);
+}
+
+/** Waits until the active editor has a code lens with this title, then runs its command. */
+export async function clickLens(title: string): Promise<void> {
+  const { command, arguments: args = [] } = await eventually(async () => {
+    const uri = vscode.window.activeTextEditor?.document.uri;
+    const lens = uri && (await readLenses(uri)).find((each) => each.command?.title === title);
+    assert.ok(lens?.command, `the active editor has no code lens "${title}"`);
+    return lens.command;
+  });
+  await vscode.commands.executeCommand(command, ...(args as unknown[]));
+}
+
+async function readLenses(uri: vscode.Uri): Promise<vscode.CodeLens[]> {
+  return await vscode.commands.executeCommand<vscode.CodeLens[]>('vscode.executeCodeLensProvider', uri, 99);
+}
