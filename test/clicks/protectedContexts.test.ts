@@ -1,105 +1,52 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { startNatsServer } from '../support/servers/natsServer';
 import { startRelay, type Relay } from '../support/servers/relay';
-import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
-import { openWithContexts } from '../support/vscode/openWithContexts';
 import { natsServerVersions } from '../support/servers/tools';
+import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { openWithContexts } from '../support/vscode/openWithContexts';
 import { untilTaken } from '../support/vscode/untilTaken';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-describe('protected contexts by clicks', () => {
-  let folder: string;
-  let server: NatsServer;
-  /** Tells whether anybody has connected. */
-  let link: Relay;
-  /** The same of a context that only schedules and tasks use. */
-  let idleLink: Relay;
+describe('protected and read-only contexts @full', () => {
+  // Declared first, so that VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const folder = useTempDir();
+  /** Relay that counts the traffic of the protected context. */
+  let prodRelay: Relay;
+  /** Relay that counts the traffic of the read-only context. */
+  let archiveRelay: Relay;
   let vscode: VscodePage;
 
-  before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'clicks-'));
-    server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
+  beforeEach(async () => {
+    const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
     await makeSampleStreams(server.url);
-    link = await startRelay({ target: `127.0.0.1:${server.port}` });
-    idleLink = await startRelay({ target: `127.0.0.1:${server.port}` });
+    prodRelay = cleanUp(await startRelay({ target: `127.0.0.1:${server.port}` }), (each) => each.cut());
+    archiveRelay = cleanUp(await startRelay({ target: `127.0.0.1:${server.port}` }), (each) => each.cut());
     const settings = {
       'jetstream.protectedContexts': ['prod*'],
       'jetstream.readOnlyContexts': ['archive'],
-      // Then the text of a terminal is in the page.
+      // Renders terminal text into the DOM, where the test can read it.
       'terminal.integrated.gpuAcceleration': 'off',
     };
-    const contexts = { 'prod-eu': { url: link.url }, archive: { url: idleLink.url }, dev: { url: server.url } };
+    const contexts = { 'prod-eu': { url: prodRelay.url }, archive: { url: archiveRelay.url } };
     const tasks = [{ label: 'Save the archive', type: 'jetstream', action: 'backup', context: 'archive' }];
-    mkdirSync(join(folder, 'workspace', '.vscode'), { recursive: true });
-    writeFileSync(join(folder, 'workspace', '.vscode', 'tasks.json'), JSON.stringify({ version: '2.0.0', tasks }));
-    vscode = await openWithContexts(folder, contexts, { settings });
-    await vscode.openContainer('JetStream');
-  });
-  after(async () => {
-    await vscode?.close();
-    await link?.cut();
-    await idleLink?.cut();
-    await server?.stop();
-    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder('workspace', '.vscode'), { recursive: true });
+    writeFileSync(folder('workspace', '.vscode', 'tasks.json'), JSON.stringify({ version: '2.0.0', tasks }));
+    vscode = cleanUp(await openWithContexts(folder(), contexts, { settings }), (each) => each.close());
   });
 
-  it('connect only when asked, also when the window opens again', async () => {
-    await vscode.expandTreeRow('Contexts', 'prod-eu');
-    await vscode.treeRow('Contexts', /^Connect/);
+  it('do not connect for the tree, a task or a schedule until the user agrees', async () => {
+    await expandProtectedContext();
     await vscode.screenshotInBothThemes('protected-context');
     await vscode.open();
-    await vscode.openContainer('JetStream');
-    await vscode.expandTreeRow('Contexts', 'prod-eu');
-    await vscode.treeRow('Contexts', /^Connect/);
-    assert.equal(link.sent + link.received, 0, 'somebody connected');
+    await expandProtectedContext();
+    assertNoTraffic(prodRelay);
     await (await vscode.treeRow('Contexts', /^Connect/)).click();
     await vscode.treeRow('Contexts', /^ORDERS/);
-    await vscode.screenshotInBothThemes('protected-context-connected');
-  });
 
-  it('want their name typed before anything is written there', async () => {
-    await vscode.contextMenu('Contexts', /^ORDERS/, 'Back Up Streams…');
-    await vscode.notification(/Backed up and verified 1 stream/);
-    const before = await readStream(server.url, 'ORDERS');
-    await deleteStream(server.url, 'ORDERS');
-    await vscode.runCommand('Notifications: Clear All Notifications');
-
-    await vscode.contextMenu('Contexts', 'prod-eu', 'Restore Streams…');
-    await vscode.pickNewestBackup();
-    await vscode.dialog(/Restore ORDERS into prod-eu\?/);
-    await vscode.answerDialog('Restore');
-    await vscode.inputPrompt(/prod-eu is protected\. Type its name to confirm/);
-    await vscode.typeInput('prod');
-    await vscode.inputPrompt(/Type prod-eu to confirm/);
-    await vscode.screenshot('protected-context-name');
-    await vscode.typeInput('prod-eu');
-    await vscode.notification(/Read back and equal to the backup/);
-    assert.deepEqual(await readStream(server.url, 'ORDERS'), before);
-  });
-
-  it('are never written to where they are read-only', async () => {
-    await vscode.runCommand('Notifications: Clear All Notifications');
-    await vscode.contextMenu('Contexts', 'archive', 'Restore Streams…');
-    await vscode.notification(/"archive" is read-only: nothing is changed there/);
-    await vscode.screenshot('read-only-context');
-  });
-
-  it('are backed up by a schedule only after a yes', async () => {
-    await vscode.runCommand('Notifications: Clear All Notifications');
-    await vscode.contextMenu('Contexts', /^archive/, 'Schedule Backups…');
-    await vscode.pickQuickPick('Every 6 hours');
-    await vscode.pickQuickPick('Configuration and data');
-    await vscode.treeRow('Contexts', /^archive.*backup due/);
-    assert.equal(idleLink.sent + idleLink.received, 0, 'somebody connected');
-    await vscode.clickNotification(/scheduled backup of archive is due/, 'Back Up Now');
-    await vscode.treeRow('Contexts', /^archive.*next backup \d\d:\d\d/);
-    await vscode.screenshot('scheduled-context');
-  });
-
-  it('are connected to by a task only after a yes', async () => {
     await untilTaken(
       () => vscode.runCommand('Tasks: Run Task'),
       () => vscode.quickPickRow('Save the archive').isVisible(),
@@ -109,5 +56,24 @@ describe('protected contexts by clicks', () => {
     await vscode.screenshot('task-asks');
     await vscode.answerDialog('Cancel');
     await vscode.page.locator('.xterm-rows', { hasText: /may not connect to archive/ }).waitFor();
+
+    await vscode.contextMenu('Contexts', /^archive/, 'Schedule Backups…');
+    await vscode.pickQuickPick('Every 6 hours');
+    await vscode.pickQuickPick('Configuration and data');
+    await vscode.treeRow('Contexts', /^archive.*backup due/);
+    assertNoTraffic(archiveRelay);
+    await vscode.clickNotification(/scheduled backup of archive is due/, 'Back Up Now');
+    await vscode.treeRow('Contexts', /^archive.*next backup \d\d:\d\d/);
+    await vscode.screenshot('scheduled-context');
   });
+
+  async function expandProtectedContext(): Promise<void> {
+    await vscode.openContainer('JetStream');
+    await vscode.expandTreeRow('Contexts', 'prod-eu');
+    await vscode.treeRow('Contexts', /^Connect/);
+  }
 });
+
+function assertNoTraffic(relay: Relay): void {
+  assert.equal(relay.sent + relay.received, 0, 'the extension connected without consent');
+}

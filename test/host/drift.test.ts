@@ -131,6 +131,7 @@ describe('how streams stand to their files, in the Contexts tree', () => {
       'KV_settings unreadable',
       'ORDERS differs',
     ]);
+    assert.match((await tree.row('EVENTS')).tooltip()?.value ?? '', /Not in the configuration files/);
     const ofOrders = ['DISPATCH withoutFile', 'NEW differs', 'LOST onlyInFiles'];
     await eventually(async () => assert.deepEqual(await tree.marks('ORDERS'), ofOrders));
     assert.deepEqual(await tree.marks('Configuration files'), [

@@ -1,0 +1,70 @@
+import assert from 'node:assert/strict';
+import { commands, extensions } from 'vscode';
+import { commandId, viewIds, type RowVerb, type Verb } from '../../src/extension/ids';
+import { Disposables } from '../../src/extension/services/disposables';
+import type { Row } from '../../src/extension/views/row';
+import type { BackupResult } from '../../src/extension/api';
+import { eventually } from '../support/eventually';
+import { backupsTree } from '../support/vscode/backupsTree';
+import { createContextsTree } from '../support/vscode/contextsTree';
+import { useSampleContext } from '../support/vscode/sampleContext';
+
+interface Manifest {
+  contributes: { menus: { 'view/item/context': { command: string; when: string; group: string }[] } };
+}
+
+const context = 'menus';
+
+/** Evaluates a `when` clause of the form `a == b && c =~ /d/ && !(e =~ /f/)`. Fails on any other syntax. */
+function isMatch(when: string, keys: Record<string, string>): boolean {
+  return when.split(' && ').every((term) => {
+    const negated = /^!\((.*)\)$/.exec(term)?.[1];
+    if (negated !== undefined) return !isMatch(negated, keys);
+    const [, key = '', operator, operand = ''] = /^(\w+) (==|=~) (.*)$/.exec(term) ?? [];
+    const value = keys[key] ?? assert.fail(`unsupported condition: ${term}`);
+    return operator === '==' ? value === operand.replaceAll("'", '') : new RegExp(operand.slice(1, -1)).test(value);
+  });
+}
+
+/** Asserts that the context menu of a row contains each of the commands. */
+function assertOffers(view: string, row: Row | undefined, verbs: (Verb | RowVerb)[]): void {
+  const manifest = extensions.getExtension('jetstream-backup.jetstream-backup')?.packageJSON as Manifest;
+  const entries = manifest.contributes.menus['view/item/context'].filter(({ group }) => !group.startsWith('inline'));
+  const viewItem = row?.item().contextValue ?? assert.fail('the row does not exist');
+  const isOffered = (verb: Verb | RowVerb) =>
+    entries.some(({ command, when }) => command === commandId(verb) && isMatch(when, { view, viewItem }));
+  assert.deepEqual(verbs.filter(isOffered), verbs);
+}
+
+describe('context menus', () => {
+  let owned: Disposables;
+  beforeEach(() => {
+    owned = new Disposables();
+  });
+  afterEach(() => owned.dispose());
+  const sample = useSampleContext(context);
+
+  it('offer the backup, restore and compare commands on a context and its streams', async () => {
+    const { tree } = createContextsTree(owned);
+    const row = (await tree.getChildren()).find((each) => each.context === context);
+    assertOffers(viewIds.contexts, row, ['backupConfiguration', 'compareWithLive', 'restoreStream']);
+    const orders = (await tree.getChildren(row)).find(({ stream }) => stream === 'ORDERS');
+    assertOffers(viewIds.contexts, orders, ['backupStream', 'changeStreams', 'compareWithLive']);
+  });
+
+  it('offer the restore and compare commands on a backup set', async () => {
+    const { directory } = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
+      context,
+      data: true,
+    });
+    const { tree } = await backupsTree(owned, sample.path());
+    const findSet = async (parent?: Row): Promise<Row | undefined> => {
+      const rows = await tree.getChildren(parent);
+      const set = rows.find(({ source }) => source === directory);
+      return set ?? (await Promise.all(rows.filter(({ source }) => !source).map(findSet))).find(Boolean);
+    };
+    await eventually(async () =>
+      assertOffers(viewIds.backups, await findSet(), ['compareBackups', 'compareWithLive', 'restoreStream']),
+    );
+  });
+});

@@ -1,0 +1,215 @@
+import assert from 'node:assert/strict';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { commands, TabInputTextDiff, window, workspace } from 'vscode';
+import { newestSetOf } from '../../src/engine';
+import type { BackupResult } from '../../src/extension/api';
+import { eventually } from '../support/eventually';
+import { deleteStream } from '../support/streams/sampleStreams';
+import { useSampleContext } from '../support/vscode/sampleContext';
+import { useTestCommands } from '../support/vscode/testCommands';
+
+const context = 'prompted';
+
+describe('interactive configuration commands', () => {
+  const testCommands = useTestCommands();
+  const sample = useSampleContext(context);
+
+  const tabLabels = () => window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label));
+  const writeFiles = () => commands.executeCommand('jetstream.backupConfiguration', { context });
+  const backUp = async (verb: 'backupAccount' | 'backupStream', options: object = {}) => {
+    const { directory } = await commands.executeCommand<BackupResult>(`jetstream.${verb}`, { context, ...options });
+    return directory ?? assert.fail('no backup set was written');
+  };
+  /** Waits until the active editor is a diff, and returns its label and the text of its right side. */
+  const readDiff = () =>
+    eventually(async () => {
+      const tab = window.tabGroups.activeTabGroup.activeTab;
+      assert.ok(tab?.input instanceof TabInputTextDiff, `no diff is active among: ${tabLabels().join(', ')}`);
+      return { label: tab.label, right: (await workspace.openTextDocument(tab.input.modified)).getText() };
+    });
+
+  describe('backupConfiguration', () => {
+    it('opens the changed files from its notification', async () => {
+      const { prompts } = testCommands();
+      await writeFiles();
+      await sample.updateOrders({ max_msgs: 5000 });
+      rmSync(sample.path('config', 'stream_ORDERS_consumer_NEW.json'));
+      await testCommands().run('backupConfiguration', { context });
+      (await prompts.notification(/2 files written, 3 unchanged/)).click('Open Changed Files');
+      await eventually(() =>
+        assert.deepEqual(tabLabels().sort(), ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json']),
+      );
+    });
+
+    it('shows an error if a changed file was deleted before it is opened', async () => {
+      const { prompts } = testCommands();
+      await testCommands().run('backupConfiguration', { context });
+      const summary = await prompts.notification(/Configuration of prompted: 5 files written/);
+      rmSync(sample.path('config', 'stream_EVENTS.json'));
+      summary.click('Open Changed Files');
+      await prompts.notification(/nonexistent file.*stream_EVENTS\.json/);
+    });
+
+    it('removes the file of a deleted stream only after confirmation', async () => {
+      const { prompts } = testCommands();
+      const file = sample.path('config', 'stream_EVENTS.json');
+      await writeFiles();
+      await deleteStream(sample.url(), 'EVENTS');
+      await testCommands().run('backupConfiguration', { context });
+      const summary = await prompts.notification(/1 file of what is gone from the server: stream_EVENTS\.json\./);
+      summary.click('Remove Gone…');
+      const dialog = await prompts.dialog(/^Remove 1 file of what is gone from prompted\?/);
+      assert.ok(existsSync(file));
+      dialog.click('Remove');
+      await prompts.notification(/Removed 1 file of what is gone/);
+      assert.ok(!existsSync(file));
+    });
+  });
+
+  describe('restoreConfiguration', () => {
+    it('reports the streams that it created and updated', async () => {
+      const { prompts } = testCommands();
+      await writeFiles();
+      await deleteStream(sample.url(), 'EVENTS');
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
+      const running = testCommands().run('restoreConfiguration', { context });
+      await prompts.pick('Configuration files of prompted');
+      await testCommands().runOnPlan('togglePlanUpdates');
+      await testCommands().runOnPlan('applyPlan');
+      await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
+      await running;
+    });
+
+    it('deletes messages only after the user accepts a warning and types the stream name', async () => {
+      const { prompts } = testCommands();
+      const readOrders = async () => {
+        const { config, state } = await sample.readOrders();
+        return { maxMsgs: config.max_msgs, maxAge: config.max_age, messages: state.messages };
+      };
+      const warning = /^Applying this deletes messages in prompted\./;
+      await writeFiles();
+      sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
+      const running = testCommands().run('restoreConfiguration', { context, source: sample.path('config') });
+      await testCommands().runOnPlan('applyPlan');
+      (await prompts.dialog(warning)).dismiss();
+
+      await testCommands().runOnPlan('applyPlan');
+      (await prompts.dialog(warning)).click('Back Up First');
+      const input = await prompts.inputBox(/ORDERS loses 400 messages\. Type the name of the stream/);
+      assert.ok(existsSync(join(await newestSetOf(sample.path('..'), context), 'data', 'ORDERS')));
+      input.type('orders');
+      await eventually(() => assert.match(input.validationMessage ?? '', /^Type ORDERS to confirm/));
+      assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
+
+      input.type('ORDERS');
+      const summary = await prompts.notification(/Configuration of prompted: 1 updated/);
+      await running;
+      assert.deepEqual(await readOrders(), { maxMsgs: 100, maxAge: 0, messages: 100 });
+
+      // Undo restores the limit, but not the messages.
+      summary.click('Undo');
+      await testCommands().runOnPlan('applyPlan');
+      await prompts.notification(/Configuration of prompted: 1 updated/);
+      assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 100 });
+    });
+  });
+
+  describe('restoreStream of an existing stream', () => {
+    let source: string;
+    beforeEach(async () => {
+      source = await backUp('backupStream', { streams: 'ORDERS' });
+      await sample.updateOrders({ max_msgs: 100 });
+    });
+
+    it('opens a diff and restores nothing if the user compares first', async () => {
+      const running = testCommands().run('restoreStream', { context, source });
+      await testCommands().prompts.pick('Compare with live first');
+      await running;
+      assert.match((await readDiff()).label, /stream_ORDERS\.json.*live in prompted/);
+      assert.equal((await sample.readOrders()).config.max_msgs, 100);
+    });
+
+    it('leaves the messages unchanged if the user updates only the configuration', async () => {
+      const { prompts } = testCommands();
+      const running = testCommands().run('restoreStream', { context, source });
+      await prompts.pick('Update the configuration only');
+      await testCommands().runOnPlan('applyPlan');
+      await prompts.notification(/Configuration of prompted: 1 updated/);
+      await running;
+      const { config, state } = await sample.readOrders();
+      assert.deepEqual([config.max_msgs, config.max_age, state.messages], [-1, 0, 100]);
+    });
+  });
+
+  describe('compareWithLive', () => {
+    beforeEach(writeFiles);
+
+    it('reports that a context matches its files', async () => {
+      await testCommands().run('compareWithLive', { context });
+      await testCommands().prompts.notification(
+        /No difference in configuration: jetstream-backups\/prompted\/config ↔ live in prompted, 3 streams and 2 consumers/,
+      );
+    });
+
+    it('compares only the selected stream', async () => {
+      sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
+      await deleteStream(sample.url(), 'EVENTS');
+      await testCommands().run('compareWithLive', { context, stream: 'ORDERS' });
+      const { label, right } = await readDiff();
+      assert.equal(label, 'stream_ORDERS.json ↔ live in prompted');
+      assert.match(right, /"ORDERS"/);
+    });
+
+    it('opens all differences of a context in one editor', async () => {
+      sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
+      sample.editFile('stream_ORDERS_consumer_DISPATCH.json', '"max_deliver": 5', '"max_deliver": 9');
+      await deleteStream(sample.url(), 'EVENTS');
+      await testCommands().run('compareWithLive', { context });
+      await eventually(() =>
+        assert.deepEqual(tabLabels(), ['jetstream-backups/prompted/config ↔ live in prompted (3 files)']),
+      );
+    });
+  });
+
+  describe('compareBackups', () => {
+    let older: string;
+    let newer: string;
+    beforeEach(async () => {
+      await writeFiles();
+      older = await backUp('backupAccount', { data: false });
+      await sample.updateOrders({ max_msgs: 7000 });
+      newer = await backUp('backupAccount', { data: false });
+    });
+
+    it('shows the newer of two selected backups on the right', async () => {
+      await testCommands().run('compareBackups', { source: newer }, { source: older });
+      const { label, right } = await readDiff();
+      assert.match(label, /stream_ORDERS\.json \(backup .*\) ↔ backup /);
+      assert.match(right, /"max_msgs": 7000/);
+    });
+
+    it('offers only the other backups if one is selected', async () => {
+      const running = testCommands().run('compareBackups', { source: newer });
+      const picker = await testCommands().prompts.quickPick('Choose a Folder…');
+      const offered = picker.items.flatMap(({ detail }) => (detail?.startsWith(sample.path()) ? basename(detail) : []));
+      assert.deepEqual(offered.sort(), [basename(older), 'config']);
+      picker.pick(context);
+      await running;
+      assert.match((await readDiff()).label, /backup .* ↔ jetstream-backups\/prompted\/config/);
+    });
+  });
+
+  describe('backupAccount', () => {
+    it('writes a backup set without messages if the user picks "Configuration only"', async () => {
+      const { prompts } = testCommands();
+      const running = testCommands().run('backupAccount', { context });
+      await prompts.pick('Configuration only');
+      await prompts.notification(/Saved the configuration/);
+      await running;
+      const [set = ''] = readdirSync(sample.path()).filter((name) => !name.startsWith('.'));
+      assert.ok(existsSync(sample.path(set, 'config', 'stream_ORDERS.json')));
+      assert.ok(!existsSync(sample.path(set, 'data', 'ORDERS')));
+    });
+  });
+});
