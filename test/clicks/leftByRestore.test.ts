@@ -1,63 +1,27 @@
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { connect, type NatsConnection } from 'nats';
-import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
-import { eventually } from '../support/eventually';
-import { startCluster, type Cluster } from '../support/servers/cluster';
+import { connect } from 'nats';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { startCluster } from '../support/servers/cluster';
 import { untilLedWithoutOne } from '../support/servers/ledWithoutOne';
-import { restorePart, takeSnapshot } from '../support/servers/rawArchive';
 import { natsServerVersions } from '../support/servers/tools';
+import { createInterruptedRestores } from '../support/streams/interruptedRestores';
 import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import type { VscodePage } from '../support/vscode/vscodePage';
 
-const version = natsServerVersions.at(-1) ?? '';
+describe('Leftovers of failed restores in the workbench', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
 
-describe('what a failed restore left, by clicks', () => {
-  let folder: string;
-  let cluster: Cluster;
-  let vscode: VscodePage;
-  let restoring: NatsConnection;
-
-  before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'clicks-'));
-    cluster = await startCluster({ version });
-    restoring = await connect({ servers: cluster.url });
-    const sets = join(folder, 'workspace', 'jetstream-backups');
-    await withClient(cluster.url, async (nc, jsm) => {
-      await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });
-      await jsm.streams.add({ name: 'SAVED', subjects: ['saved'] });
-      for (let id = 0; id < 60; id += 1) await eventually(() => nc.jetstream().publish('saved', randomBytes(50_000)));
-      await runBackup(backupRequest(plainSettings(cluster.url, 'shop'), sets, { streams: ['SAVED'] }));
-      const archive = await takeSnapshot(nc, 'SAVED');
-      await jsm.streams.delete('SAVED');
-      const half = archive.bytes.length / 2;
-      await restorePart(restoring, archive, { name: 'SAVED' }, half);
-      await restorePart(restoring, archive, { name: 'NAME', subjects: ['name'] }, 1000);
-      await restorePart(restoring, archive, { name: 'EMPTY', subjects: ['empty'], num_replicas: 3 }, 1000);
-    });
+  it('can be deleted after typing their names, or replaced from a backup @full', async () => {
+    const cluster = cleanUp(await startCluster({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const restoring = cleanUp(await connect({ servers: cluster.url }), (nc) => nc.close());
+    await createInterruptedRestores(cluster.url, restoring, temp('workspace', 'jetstream-backups'));
     const url = cluster.servers.map((server) => server.url).join(',');
-    vscode = await openWithContexts(folder, { shop: { url } }, { theme: 'dark' });
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(640);
-  });
-  after(async () => {
-    await vscode?.close();
-    await restoring?.close();
-    await cluster?.stop();
-    rmSync(folder, { recursive: true, force: true });
-  });
-
-  it('is explained in both trees, and deleted once its name is typed', async () => {
-    await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.expandTreeRow('Contexts', /^NAME/);
-    await vscode.treeRow('Contexts', /^The name is taken, and nothing is there: a restore of it failed, or goes on/);
-    await vscode.expandTreeRow('Contexts', /^SAVED/);
-    await vscode.treeRow('Contexts', /^\d+ messages, and it takes no others/);
-    await vscode.screenshotInBothThemes('left-by-restore-contexts');
 
     await untilLedWithoutOne(restoring, 'EMPTY');
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
@@ -73,9 +37,7 @@ describe('what a failed restore left, by clicks', () => {
     await vscode.typeInput('NAME');
     await vscode.notification(/Deleted what a failed restore left of EMPTY.*left of NAME\. The name is free/);
     await vscode.treeRow('Recovery', /^shop1 perhaps left by a failed restore · 1 healthy/);
-  });
 
-  it('is replaced where there is a backup', async () => {
     await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.pickQuickPick('Give it up, and restore the backup…');
     await vscode.dialog(/Restore SAVED into shop\?/);

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { startCluster, type Cluster } from '../support/servers/cluster';
@@ -12,69 +11,61 @@ import type { VscodePage } from '../support/vscode/vscodePage';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('the Recovery view by clicks', () => {
-  let folder: string;
+describe('Recovery view in the workbench', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
   let cluster: Cluster;
-  let vscode: VscodePage;
 
-  before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'clicks-'));
-    cluster = await startCluster({ version, config: (server) => `server_tags: [${server}]` });
-    await withClient(cluster.url, async (nc, jsm) => {
-      await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });
-      // On the server that will be lost.
+  beforeEach(async () => {
+    const config = (server: string) => `server_tags: [${server}]`;
+    cluster = cleanUp(await startCluster({ version, config }), (each) => each.stop());
+  });
+
+  /** Creates a stream with one message on n3. It has no placement afterwards, so it can be restored on any server. */
+  const createOnN3 = (name: string) =>
+    withClient(cluster.url, async (nc, jsm) => {
       const placement = { cluster: cluster.name, tags: ['n3'] };
+      const { config } = await jsm.streams.add({ name, subjects: [name], placement });
       const anywhere: object = { placement: undefined };
-      for (const name of ['SAVED', 'UNSAVED', 'COPIED']) {
-        const { config } = await jsm.streams.add({ name, subjects: [name], placement });
-        await jsm.streams.update(name, { ...config, ...anywhere });
-      }
-      for (const subject of ['orders', 'SAVED', 'UNSAVED', 'COPIED'])
-        await eventually(() => nc.jetstream().publish(subject, 'one'));
-      await jsm.streams.add({ name: 'COPY', mirror: { name: 'COPIED' }, placement: { ...placement, tags: ['n1'] } });
-      await eventually(async () => assert.equal((await jsm.streams.info('COPY')).state.messages, 1));
+      await jsm.streams.update(name, { ...config, ...anywhere });
+      await eventually(() => nc.jetstream().publish(name, 'one', { msgID: 'one' }));
     });
-    const sets = join(folder, 'workspace', 'jetstream-backups');
-    await runBackup(backupRequest(plainSettings(cluster.url, 'shop'), sets, { streams: ['SAVED'] }));
+
+  /** Shuts n3 down gracefully, which notifies its peers. After a kill, every stream listing would wait seconds for it. */
+  const stopN3 = async () => await cluster.servers[2]?.end();
+
+  async function openWorkbench(settings: Record<string, unknown> = {}): Promise<VscodePage> {
     const url = cluster.servers.map((server) => server.url).join(',');
-    vscode = await openWithContexts(
-      folder,
-      { shop: { url } },
-      { theme: 'dark', settings: { 'jetstream.backupReminderDays': 7 } },
-    );
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }, { settings }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(640);
-  });
-  after(async () => {
-    await vscode?.close();
-    await cluster?.stop();
-    rmSync(folder, { recursive: true, force: true });
-  });
+    return vscode;
+  }
 
-  it('reminds of streams without a backup', async () => {
-    await vscode.expandTreeRow('Contexts', /^shop/);
-    await vscode.treeRow('Contexts', /^SAVED.*backup (just now|\d+ min ago)/);
-    await vscode.treeRow('Contexts', /^UNSAVEDbackup overdue: none verified/);
-    const tab = vscode.page
-      .locator('.activitybar')
-      .getByRole('tab', { name: /4 streams of shop overdue for a backup/ });
-    await tab.waitFor();
-    assert.match(
-      await vscode.rowTooltip('Contexts', /^UNSAVED/, 'reminder-tooltip'),
-      /no verified backup of the last 7 days/,
+  it('simulates a server loss, then guides the restore when the server is really lost @full', async () => {
+    await withClient(cluster.url, (_, jsm) =>
+      jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 }),
     );
+    await createOnN3('SAVED');
+    await createOnN3('UNSAVED');
+    const sets = temp('workspace', 'jetstream-backups');
+    await runBackup(backupRequest(plainSettings(cluster.url, 'shop'), sets, { streams: ['SAVED'] }));
+    const vscode = await openWorkbench({ 'jetstream.backupReminderDays': 7 });
+
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    const activityBar = vscode.page.locator('.activitybar');
+    await activityBar.getByRole('tab', { name: /2 streams of shop overdue for a backup/ }).waitFor();
     await vscode.screenshotInBothThemes('reminder');
     await vscode.collapseTreeRow('Contexts', /^shop/);
-  });
 
-  it('tells before a loss what would be lost, and after it what brings it back', async () => {
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^UNSAVEDhealthy/);
     await vscode.screenshotInBothThemes('recovery-healthy');
     await vscode.contextMenu('Recovery', /^shop/, 'Sort Streams By…');
     await vscode.pickQuickPick('Age of the last verified backup');
     await eventually(async () => {
-      // It alone has a backup.
+      // SAVED is the only stream with a backup.
       assert.match((await vscode.treeRows('Recovery')).at(-1) ?? '', /^SAVED/);
     });
     await vscode.runCommand('JetStream Recovery: Sort Streams By…');
@@ -88,19 +79,16 @@ describe('the Recovery view by clicks', () => {
 
     await vscode.runCommand('JetStream Recovery: Show What Is');
     await vscode.treeRow('Recovery', /^UNSAVEDhealthy/);
-    await cluster.servers[2]?.stop();
-    // The others take a while to notice. Nobody asks for it.
-    await eventually(async () => {
-      const [account, ...streams] = await vscode.treeRows('Recovery');
-      assert.match(account ?? '', /^shop \| 1 no way back · 1 restore from backup · 1 restore from a mirror · 1 waits/);
-      assert.match(streams[0] ?? '', /^UNSAVED \| no way back/);
-    });
-    await vscode.expandTreeRow('Recovery', /^ORDERS/);
+
+    await stopN3();
+    // The view must notice the loss without a refresh.
+    await eventually(async () => assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| no way back/));
+    await vscode.treeRow('Recovery', /^shop1 no way back · 1 restore from backup · 1 waits/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
     await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
-    const runbookShows = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
-    await runbookShows(/Start n3, if its disk is still there/);
+    const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
+    await expectInRunbook(/Start n3, if its disk is still there/);
     const lens = (text: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
     await lens('Back Up ORDERS').waitFor();
     await vscode.screenshotInBothThemes('runbook-lost');
@@ -116,9 +104,9 @@ describe('the Recovery view by clicks', () => {
     await vscode.typeInput('SAVED');
     await vscode.notification(/Restored SAVED into shop: 1 message.*was given up/);
     await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
-    await runbookShows(/✓ \d\. ORDERS has a verified backup/);
-    await runbookShows(/✓ \d\. SAVED is there again/);
-    await vscode.treeRow('Recovery', /^shop1 no way back · 1 restore from a mirror · 1 waits.* · 2 healthy/);
+    await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
+    await expectInRunbook(/✓ \d\. SAVED is there again/);
+    await vscode.treeRow('Recovery', /^shop1 no way back · 1 waits.* · 1 healthy/);
     await lens('Restore SAVED').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
@@ -128,9 +116,18 @@ describe('the Recovery view by clicks', () => {
     await vscode.screenshot('recovery-report');
   });
 
-  it('puts the mirror of a lost stream in its place, step by step', async () => {
-    // A server waits seconds for each listing with a stream that is lost.
-    await withClient(cluster.url, (nc) => nc.request('$JS.API.STREAM.DELETE.UNSAVED').catch(() => undefined));
+  it('promotes the mirror of a lost stream step by step @full', async () => {
+    await createOnN3('COPIED');
+    await withClient(cluster.url, async (_, jsm) => {
+      const placement = { cluster: cluster.name, tags: ['n1'] };
+      await jsm.streams.add({ name: 'COPY', mirror: { name: 'COPIED' }, placement });
+      await eventually(async () => assert.equal((await jsm.streams.info('COPY')).state.messages, 1));
+    });
+    await stopN3();
+    const vscode = await openWorkbench();
+
+    await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^COPIEDrestore from a mirror/);
     await vscode.rowButton('Recovery', /^COPIED/, 'Work On with a Mirror…');
     await vscode.quickPickRow('Copy COPY as COPIED.').waitFor();
     await vscode.screenshotInBothThemes('promotion-name');

@@ -1,53 +1,43 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
 import { eventually } from '../support/eventually';
 import { AccountCluster, placedMessages } from '../support/servers/accountCluster';
 import { natsServerVersions } from '../support/servers/tools';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import type { VscodePage } from '../support/vscode/vscodePage';
 
-describe('a lost server by clicks', () => {
-  let folder: string;
-  let cluster: AccountCluster;
-  let vscode: VscodePage;
+describe('Removing a lost server in the workbench', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
 
-  before(async () => {
-    folder = mkdtempSync(join(tmpdir(), 'clicks-'));
-    cluster = await AccountCluster.start(natsServerVersions.at(-1) ?? '');
+  it('removes it from a replicated stream, then from the cluster after confirming the data loss @full', async () => {
+    const cluster = cleanUp(await AccountCluster.start(natsServerVersions.at(-1) ?? ''), (each) => each.stop());
     await cluster.make('PAIR', ['n3', 'another']);
     await cluster.make('SAVED', ['n3']);
     await cluster.make('UNSAVED', ['n3']);
     const url = cluster.cluster.servers.map((server) => server.url).join(',');
-    const sets = join(folder, 'workspace', 'jetstream-backups');
+    const sets = temp('workspace', 'jetstream-backups');
     await runBackup(backupRequest(plainSettings(cluster.cluster.url, 'shop'), sets, { streams: ['SAVED'] }));
     const system = { url, user: 'sys', password: 'sys' };
-    vscode = await openWithContexts(
-      folder,
-      { shop: { url }, system },
-      { settings: { 'jetstream.protectedContexts': ['system'] } },
+    const settings = { 'jetstream.protectedContexts': ['system'] };
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url }, system }, { settings }), (each) =>
+      each.close(),
     );
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(640);
-    await cluster.server('n3').stop();
-  });
-  after(async () => {
-    await vscode?.close();
-    await cluster?.stop();
-    rmSync(folder, { recursive: true, force: true });
-  });
+    // A graceful shutdown notifies the peers. After a kill, every stream listing would wait seconds for n3.
+    await cluster.server('n3').end();
 
-  it('is taken out of a stream that loses nothing', async () => {
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await eventually(async () => assert.match(await vscode.rowBadge('Contexts', /^PAIR/), /^[!~]+$/));
+    await vscode.collapseTreeRow('Contexts', /^shop/);
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.contextMenu('Recovery', /^shop/, 'Choose System Context…');
     await vscode.pickQuickPick('system');
-    await eventually(async () => {
-      await vscode.rowButton('Recovery', /^shop/, 'Assess Recovery…');
-      const [, ...streams] = await vscode.treeRows('Recovery');
-      assert.match(streams.join(), /PAIR \| waits for a dead peer to be removed/);
-    });
+    await vscode.rowButton('Recovery', /^shop/, 'Assess Recovery…');
+    await vscode.treeRow('Recovery', /^PAIRwaits for a dead peer to be removed/);
     await vscode.rowButton('Recovery', /^PAIR/, 'Remove Lost Server…');
     await vscode.dialog(/Take n3 out of PAIR\?/);
     await vscode.screenshot('remove-peer');
@@ -55,9 +45,7 @@ describe('a lost server by clicks', () => {
     await vscode.typeInput('n3');
     await vscode.notification(/n3 was taken out. PAIR has its 2 replicas, all current/);
     assert.equal(await cluster.messagesOf('PAIR'), placedMessages);
-  });
 
-  it('leaves the cluster after all that it alone has was told, and restored', async () => {
     await vscode.expandTreeRow('Recovery', /^shop/);
     await vscode.rowButton('Recovery', /^n3offline/, 'Remove Lost Server…');
     await vscode.pickQuickPick('Remove it from the cluster…');
@@ -78,7 +66,7 @@ describe('a lost server by clicks', () => {
     await vscode.inputPrompt(/How many streams/);
     await vscode.typeInput('1');
     await vscode.inputPrompt(/system is protected/);
-    // To the question before, not to the dialog that was agreed to.
+    // Back returns to the previous prompt, not to the confirmed dialog.
     await vscode.clickInTitle('Back');
     await vscode.inputPrompt(/How many streams/);
     await vscode.typeInput('1');

@@ -142,7 +142,9 @@ describe('the Contexts tree while it is open', () => {
     await eventually(async () => await open(shown, 'moved'));
     await commands.executeCommand('jetstream.backupConfiguration', { context: 'moved' });
     await eventually(() => assert.ok(shown.drift.reportOf('moved')));
-    writeContext('moved', { url: 'nats://127.0.0.1:1' });
+    const stopped = await startNatsServer({ version });
+    await stopped.stop();
+    writeContext('moved', { url: stopped.url });
     await eventually(() => assert.equal(shown.drift.reportOf('moved'), undefined));
     rmSync(join(backupFolder, 'moved'), { recursive: true });
     rmSync(join(contextFolder(), 'moved.json'));

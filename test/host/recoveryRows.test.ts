@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { RecoveryReport, SavedStream } from '../../src/engine';
+import type { RecoveryReport, SavedStream, StreamRecovery } from '../../src/engine';
+import type { StreamOrder } from '../../src/extension/ui/verdicts';
 import { recoveryRows } from '../../src/extension/views/recovery/recoveryRows';
 import type { Row } from '../../src/extension/views/row';
 
@@ -16,5 +17,33 @@ describe('the rows of the Recovery view', () => {
     const { context, stream, source } = saved ?? {};
     assert.deepEqual({ context, stream, source }, { context: 'local', stream: 'ORDERS', source: '/backups/local' });
     assert.match(saved?.tooltip()?.value ?? '', /deleted on purpose/);
+  });
+
+  describe('after a server is lost', () => {
+    const lastVerifiedBackup = { directory: '/backups/shop', takenAt: new Date().toISOString(), messages: 1 };
+    const streams = [
+      { name: 'COPIED', verdict: 'restoreFromMirror' },
+      { name: 'COPY', verdict: 'healthy' },
+      { name: 'LEFT', verdict: 'leftByRestore' },
+      { name: 'ORDERS', verdict: 'waitsForPeerRemoval' },
+      { name: 'SAVED', verdict: 'restoreFromBackup', lastVerifiedBackup },
+      { name: 'UNSAVED', verdict: 'noWayBack' },
+    ].map((stream) => ({ replicas: 1, current: 1, ...stream }) as StreamRecovery);
+    const report = { streams } as RecoveryReport;
+    const buildRows = (order: StreamOrder) => recoveryRows({ context: 'shop', report, supposed: [] }, order);
+
+    it('count the streams by recovery status, most severe first', () => {
+      assert.equal(
+        buildRows('verdict')[0]?.item().description,
+        '1 no way back · 1 perhaps left by a failed restore · 1 restore from backup · 1 restore from a mirror · ' +
+          '1 waits for a dead peer to be removed · 1 healthy',
+      );
+    });
+
+    it('are sorted by severity or by backup age', () => {
+      const listStreams = (order: StreamOrder) => buildRows(order).flatMap(({ stream }) => stream ?? []);
+      assert.deepEqual(listStreams('verdict'), ['UNSAVED', 'LEFT', 'SAVED', 'COPIED', 'ORDERS', 'COPY']);
+      assert.deepEqual(listStreams('backup'), ['COPIED', 'COPY', 'LEFT', 'ORDERS', 'UNSAVED', 'SAVED']);
+    });
   });
 });
