@@ -152,6 +152,18 @@ export default tseslint.config(
     },
   },
   {
+    files: ['test/clicks/**'],
+    rules: {
+      'no-restricted-globals': [
+        'error',
+        ...['before', 'after'].map((name) => ({
+          name,
+          message: 'Click tests share no state. Use beforeEach and afterEach.',
+        })),
+      ],
+    },
+  },
+  {
     // Test code may use the nats package to make and to read data the way a user's own program would.
     files: ['test/unit/**', 'test/server/**'],
     rules: { 'no-restricted-imports': ['error', { patterns: [vscode] }] },

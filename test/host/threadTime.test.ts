@@ -31,7 +31,7 @@ const liveStreams = 2500;
 const restoredStreams = 600;
 const tenThousand = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
 
-describe("VS Code's thread", () => {
+describe("VS Code's thread @full", () => {
   let folder: string;
   let server: NatsServer;
   const owned = new Disposables();

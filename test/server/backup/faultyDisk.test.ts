@@ -18,7 +18,7 @@ const changes = [
   ...['open', 'writeFile', 'sync', 'mkdir', 'rename', 'rm', 'rmdir'],
 ];
 
-describe('a backup of which one call to the disk', () => {
+describe('a backup of which one call to the disk @full', () => {
   const folder = useTempDir();
   let server: NatsServer;
 

@@ -21,7 +21,7 @@ const standstillBound = 24;
 const newestV1 = natsServerVersions.filter((version) => !hasArchiveV2(version)).at(-1);
 const newestV2 = natsServerVersions.filter(hasArchiveV2).at(-1);
 
-describe('the memory of a transfer', () => {
+describe('the memory of a transfer @full', () => {
   const temp = keptTempDir();
 
   for (const [version, megabytes] of [

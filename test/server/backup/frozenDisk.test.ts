@@ -23,7 +23,7 @@ const newest = [
   natsServerVersions.filter(hasArchiveV2).at(-1),
 ].filter((version) => version !== undefined);
 
-describe('a backup onto a disk that stands still', () => {
+describe('a backup onto a disk that stands still @full', () => {
   const servers: NatsServer[] = [];
 
   before(async function () {

@@ -24,7 +24,7 @@ const counts = new Map([
   [natsServerVersions.at(-1), 320],
 ]);
 
-describe('many small streams in one account', () => {
+describe('many small streams in one account @full', () => {
   const folder = useTempDir();
 
   for (const [version, count] of counts) {

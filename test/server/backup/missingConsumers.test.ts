@@ -3,7 +3,7 @@ import { AckPolicy, DeliverPolicy, RetentionPolicy, StorageType, type ConsumerCo
 import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,
   finishRun,
@@ -20,7 +20,7 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 const never = new AbortController().signal;
 
 /** A consumer that is kept in memory is in no archive V1. */
-eachServer('a consumer that the snapshot leaves out', (server, version) => {
+eachServerTiered('a consumer that the snapshot leaves out', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 

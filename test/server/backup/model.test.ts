@@ -5,7 +5,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 /** `npm run model` has as many as wanted, new ones at each run, on more servers and on streams in use. */
 const seeds = [300, 301];
 
-describe('random streams that are backed up and restored', () => {
+describe('random streams that are backed up and restored @full', () => {
   for (const version of natsServerVersions) {
     for (const seed of seeds) {
       it(`are what they were on nats-server ${version}, seed ${seed}`, async () => {

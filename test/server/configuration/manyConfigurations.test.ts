@@ -18,7 +18,7 @@ const streams = 2000;
 /** Every tenth stream has a durable consumer. */
 const consumers = streams / 10;
 
-eachServer(`the configuration of ${streams} streams`, (server) => {
+eachServer(`the configuration of ${streams} streams @full`, (server) => {
   const temp = useTempDir();
 
   it('is exported, deleted, restored and exported again to the same bytes', async () => {

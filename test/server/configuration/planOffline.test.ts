@@ -17,7 +17,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 const never = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
-describe(`a plan while a server is gone from a cluster of nats-server ${version}`, () => {
+describe(`a plan while a server is gone from a cluster of nats-server ${version} @full`, () => {
   const temp = keptTempDir();
   let cluster: Cluster | undefined;
   let settings: ConnectionSettings;

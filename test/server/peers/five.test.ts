@@ -12,7 +12,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 
-describe('a cluster of five', () => {
+describe('a cluster of five @full', () => {
   let cluster: AccountCluster;
   before(async () => {
     cluster = await AccountCluster.start(natsServerVersions[1] ?? '', 5);

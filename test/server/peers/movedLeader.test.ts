@@ -9,7 +9,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const megabytes = 12;
 
-eachCluster('a leader that moves in the middle', (cluster) => {
+eachCluster('a leader that moves in the middle @full', (cluster) => {
   const temp = useTempDir();
   let relay: Relay;
   before(async () => {

@@ -12,12 +12,13 @@ import { AccountCluster, placedMessages } from '../../support/servers/accountClu
 import type { NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
+import { fullTierUnlessNewest } from '../../support/tiers';
 
 const never = new AbortController().signal;
 const accounts = ['APP', 'BILLING'];
 
 for (const version of natsServerVersions) {
-  describe(`a server that is gone from a cluster of nats-server ${version}`, () => {
+  describe(`a server that is gone from a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
     let cluster: AccountCluster;
     const restarted: NatsServer[] = [];
     before(async () => {

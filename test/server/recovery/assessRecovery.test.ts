@@ -37,7 +37,7 @@ const configOf = (server: string) => `
 
 /** Clusters of the oldest server take half a minute more for each stream that is moved. */
 for (const version of natsServerVersions.slice(1)) {
-  describe(`the assessment of a cluster of nats-server ${version}`, () => {
+  describe(`the assessment of a cluster of nats-server ${version} @full`, () => {
     const folder = useTempDir();
     let cluster: Cluster;
     const started: NatsServer[] = [];

@@ -32,7 +32,7 @@ const configOf = (server: string) => `
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe(`the runbook of a cluster of nats-server ${version}`, () => {
+describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
   const folder = useTempDir();
   let cluster: Cluster;
   let runbook: Runbook | undefined;

@@ -10,7 +10,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 const interest = /RS\+ \S+ \$JS\.SNAPSHOT\.RESTORE\.(\w+)\.\w/;
 
 for (const version of natsServerVersions) {
-  describe(`a restore whose subject the connected server learns after us, on nats-server ${version}`, () => {
+  describe(`a restore whose subject the connected server learns after us, on nats-server ${version} @full`, () => {
     const folder = useTempDir();
     const relays: Relay[] = [];
     let cluster: Cluster;

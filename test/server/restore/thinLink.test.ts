@@ -7,7 +7,7 @@ import { startRelay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('many small streams over a thin link', () => {
+describe('many small streams over a thin link @full', () => {
   const folder = useTempDir();
 
   it('are asked for no faster than they arrive: a server drops a client for which too much waits', async () => {

@@ -5,14 +5,14 @@ import { fieldsOf } from '../../../src/engine/config/fields/knownFields';
 import { isKnown } from '../../../src/engine/config/fields/serverFields';
 import type { StreamConfig } from '../../../src/engine/model';
 import { plainSettings } from '../../support/engine/engineRun';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { itProvesVerdicts, verdictCases } from '../../support/verdicts/itProvesVerdicts';
 import type { Kept } from '../../support/verdicts/proveVerdicts';
 
 /** What each version made of each case, to compare versions with. */
 const keptBy = new Map<string, Map<number, Kept>>();
 
-eachServer('the verdicts of a plan', (running) => {
+eachServerTiered('the verdicts of a plan', (running) => {
   itProvesVerdicts(
     () => plainSettings(running().url),
     ({ server: { version }, kept }) => keptBy.set(version, kept),

@@ -1,5 +1,6 @@
 import { connect } from 'nats';
 import { eventually } from '../eventually';
+import { fullTierUnlessNewest } from '../tiers';
 import { startNatsServer, storeSettled, type NatsServer } from './natsServer';
 import { isTaken, steadyPort } from './steadyPort';
 import { natsServerVersions } from './tools';
@@ -99,10 +100,10 @@ async function probe(servers: readonly NatsServer[]): Promise<void> {
   }
 }
 
-/** One `describe` a server version, with a cluster that lives as long as its tests. */
+/** Defines one suite for each server version, with a cluster that its tests share. The quick tier runs only the newest. */
 export function eachCluster(title: string, body: (cluster: () => Cluster, version: string) => void): void {
   for (const version of natsServerVersions) {
-    describe(`${title} on a cluster of nats-server ${version}`, () => {
+    describe(`${title} on a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
       let cluster: Cluster | undefined;
       before(async () => {
         cluster = await startCluster({ version });

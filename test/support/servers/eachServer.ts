@@ -1,26 +1,38 @@
+import { fullTierUnlessNewest } from '../tiers';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from './natsServer';
 import { natsServerVersions } from './tools';
 
-/** One `describe` a server version, with a server that lives as long as its tests. */
-export function eachServer(
-  title: string,
-  body: (server: () => NatsServer, version: string) => void,
-  options: Omit<NatsServerOptions, 'version'> = {},
-): void {
+type SuiteBody = (server: () => NatsServer, version: string) => void;
+type ServerOptions = Omit<NatsServerOptions, 'version'>;
+
+/** Defines one suite for each server version, with a server that all its tests share. */
+export function eachServer(title: string, body: SuiteBody, options: ServerOptions = {}): void {
   for (const version of natsServerVersions) {
-    describe(`${title} on nats-server ${version}`, () => {
-      let server: NatsServer | undefined;
-      before(async () => {
-        server = await startNatsServer({ ...options, version });
-      });
-      after(async () => {
-        await server?.stop();
-      });
-      const running = () => {
-        if (server === undefined) throw new Error('the server is not running');
-        return server;
-      };
-      body(running, version);
-    });
+    describeWithServer(`${title} on nats-server ${version}`, body, { ...options, version });
   }
+}
+
+/** Defines suites as {@link eachServer} does, for slow tests: the quick tier runs only the newest version. */
+export function eachServerTiered(title: string, body: SuiteBody, options: ServerOptions = {}): void {
+  for (const version of natsServerVersions) {
+    const tier = fullTierUnlessNewest(version);
+    describeWithServer(`${title} on nats-server ${version}${tier}`, body, { ...options, version });
+  }
+}
+
+function describeWithServer(title: string, body: SuiteBody, options: NatsServerOptions): void {
+  describe(title, () => {
+    let server: NatsServer | undefined;
+    before(async () => {
+      server = await startNatsServer(options);
+    });
+    after(async () => {
+      await server?.stop();
+    });
+    const running = () => {
+      if (server === undefined) throw new Error('the server is not running');
+      return server;
+    };
+    body(running, options.version);
+  });
 }

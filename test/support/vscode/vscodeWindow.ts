@@ -92,7 +92,7 @@ export class VscodeWindow {
   }
 
   /** Switches the color theme of the open window. */
-  async useTheme(theme: 'dark' | 'light'): Promise<void> {
+  private async useTheme(theme: 'dark' | 'light'): Promise<void> {
     const wanted = this.page.locator(`.monaco-workbench.${theme === 'dark' ? 'vs-dark' : 'vs'}`);
     await untilTaken(
       () => this.page.keyboard.press(themeKey),

@@ -14,7 +14,7 @@ const never = new AbortController().signal;
 /** So slow that the only piece of the archive takes a second. */
 const bytesPerSecond = 200 * 1024;
 
-describe('a restore whose link breaks for a moment', () => {
+describe('a restore whose link breaks for a moment @full', () => {
   const folder = keptTempDir();
   let server: NatsServer;
   let set: string;

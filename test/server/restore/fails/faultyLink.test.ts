@@ -10,7 +10,7 @@ import { readStream, withClient, type ReadStream } from '../../../support/stream
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('a restore whose link breaks', () => {
+describe('a restore whose link breaks @full', () => {
   const folder = keptTempDir();
   let server: NatsServer;
   let set: string;

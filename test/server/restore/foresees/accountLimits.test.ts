@@ -12,7 +12,7 @@ import {
   runBackup,
   runRestore,
 } from '../../../support/engine/engineRun';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -35,7 +35,7 @@ const accounts = Object.entries(limits).map(
 );
 
 /** What is sent although the plan refuses it shows each time that the server does so too. */
-eachServer(
+eachServerTiered(
   'a restore into an account with limits',
   (server, version) => {
     const folder = useTempDir();

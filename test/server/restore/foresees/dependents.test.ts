@@ -12,13 +12,13 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-eachServer('the restore of a stream that others read', (server, version) => {
+eachServerTiered('the restore of a stream that others read', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   /** Before 2.10 a stream has one source of a name, and no transforms. */

@@ -14,7 +14,7 @@ import {
   runBackup,
   runRestore,
 } from '../../../support/engine/engineRun';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
@@ -24,7 +24,7 @@ const count = 2000;
 const subjects = 40;
 const day = 24 * 3_600_000;
 
-eachServer('limits that act on a restored stream', (server, version) => {
+eachServerTiered('limits that act on a restored stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 

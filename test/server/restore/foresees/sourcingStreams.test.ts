@@ -13,13 +13,13 @@ import {
 } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
 import { patienceMs } from '../../../support/patience';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-eachServer('a sourcing stream that is restored', (server, version) => {
+eachServerTiered('a sourcing stream that is restored', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
