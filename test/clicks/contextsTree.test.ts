@@ -224,15 +224,17 @@ describe('Contexts view in the workbench', () => {
     await vscode.treeRowGone('Contexts', /^ORDERS0/);
   });
 
-  it('keeps the selection during live updates of an account with 2,000 streams @full', async () => {
+  it('keeps the selection and tooltip during live updates of an account with 2,000 streams @full', async () => {
     await makeManyStreams(server.url, 2_000, shopUser);
     const vscode = await openWorkbench();
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.treeRow('Contexts', /^Account.*2,000 streams/);
     const selected = await vscode.treeRow('Contexts', /^S0000/);
     await selected.click();
+    const tooltip = await vscode.hoverRow('Contexts', /^S0002/);
     await withClient(server.url, (nc) => nc.jetstream().publish('s0001', 'x'), shopUser);
     await vscode.treeRow('Contexts', /^S00011 message/);
+    assert.match(await tooltip.innerText(), /S0002/);
     assert.match((await selected.getAttribute('class')) ?? '', /focused selected/);
 
     await vscode.page.keyboard.press('End');

@@ -140,11 +140,6 @@ export class VscodeQuestions extends VscodeWindow {
     await this.quickInput.locator('.quick-input-message').filter({ hasText: text }).waitFor();
   }
 
-  /** The validation message under the open input box. */
-  async inputMessage(): Promise<string> {
-    return (await this.quickInput.locator('.quick-input-message').innerText()).trim();
-  }
-
   /** The modal dialog whose text holds this; waits for it. */
   async dialog(text: string | RegExp): Promise<Locator> {
     const found = this.page.locator('.monaco-dialog-box').filter({ hasText: text });

@@ -139,13 +139,6 @@ export class VscodeWindow {
     return lines.replaceAll('\u00a0', ' ');
   }
 
-  /** Waits until no notification shows work under way. */
-  async workDone(): Promise<void> {
-    const cancel = this.page.getByRole('button', { name: 'Cancel', exact: true });
-    const running = shownNotifications(this.page).filter({ has: cancel });
-    await running.first().waitFor({ state: 'hidden' });
-  }
-
   /** The texts of the notifications that are shown. */
   notifications(): Promise<string[]> {
     return shownNotifications(this.page).locator('.notification-list-item-message').allInnerTexts();
