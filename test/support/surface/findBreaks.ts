@@ -35,9 +35,10 @@ class SchemaComparer {
     const after = listVariants(current, this.currentDefinitions);
     const breaks = before.flatMap((variant) => this.compareWithClosest(path, variant, after));
     this.inProgress.pop();
-    for (const key of ['default', 'scope'] as const) {
-      if (key in released && !isDeepStrictEqual(released[key], current[key])) breaks.push(`${path} has another ${key}`);
+    if ('default' in released && !isDeepStrictEqual(released.default, current.default)) {
+      breaks.push(`${path} has another default`);
     }
+    if (released.scope !== current.scope) breaks.push(`${path} has another scope`);
     if (this.direction === 'outputs' && before.every(({ type }) => type !== undefined)) {
       const added = after.filter(({ type }) => !before.some((variant) => variant.type === type));
       breaks.push(...added.map(({ type }) => `${path} can now be ${type ?? 'anything'}`));
@@ -93,5 +94,7 @@ function findNarrowedValues(released: Schema, current: Schema): string[] {
   if ((current.minimum ?? -Infinity) > (released.minimum ?? -Infinity)) changes.push('has a higher minimum');
   if ((current.maximum ?? Infinity) < (released.maximum ?? Infinity)) changes.push('has a lower maximum');
   if ((current.minItems ?? 0) > (released.minItems ?? 0)) changes.push('needs more items');
+  if ((current.maxItems ?? Infinity) < (released.maxItems ?? Infinity)) changes.push('allows fewer items');
+  if (current.pattern !== undefined && current.pattern !== released.pattern) changes.push('has another pattern');
   return changes;
 }

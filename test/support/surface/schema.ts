@@ -14,6 +14,8 @@ export interface Schema {
   minimum?: number;
   maximum?: number;
   minItems?: number;
+  maxItems?: number;
+  pattern?: string;
   /** Where VS Code reads a setting from. */
   scope?: string;
 }

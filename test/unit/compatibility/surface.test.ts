@@ -40,6 +40,9 @@ describe('the public surface', () => {
     'result testContext.serverName can now be null': (s) =>
       (result(s).properties!['serverName'] = orNull(result(s).properties!['serverName'])),
     'setting jetstream.maxParallelTransfers has another default': (s) => (setting(s).default = 3),
+    'setting jetstream.maxParallelTransfers has another scope': (s) => (setting(s).scope = 'machine'),
+    'task jetstream.streams allows fewer items': (s) => (task(s).properties!['streams']!.maxItems = 1),
+    'task jetstream.context has another pattern': (s) => (task(s).properties!['context']!.pattern = '^a'),
     'setting jetstream.maxParallelTransfers has a lower maximum': (s) => (setting(s).maximum = 4),
     'task jetstream.action lost the value "backup"': (s) => task(s).properties!['action']!.enum!.shift(),
     'task jetstream.streams[] is no longer string': (s) => (task(s).properties!['streams']!.items = { type: 'object' }),
