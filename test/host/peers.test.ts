@@ -47,7 +47,7 @@ describe('the servers of a cluster', () => {
     assert.equal(await cluster.messagesOf('ORDERS'), placedMessages);
   });
 
-  it('can be removed only when offline, after the caller confirms the streams at risk @full', async () => {
+  it('can be removed only when offline, after the caller confirms the streams at risk', async () => {
     const peer = (await cluster.assess()).streams[0]?.leader ?? '';
     await assert.rejects(run('removePeer', { peer }), refusal('confirmationRequired', 'confirm'));
     await assert.rejects(run('removePeer', { peer, confirm: peer }), refusal('invalidOption', 'systemContext'));

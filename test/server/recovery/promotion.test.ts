@@ -41,7 +41,7 @@ const listingsOf = (url: string) =>
     return count;
   });
 
-describe('the mirror of a stream whose servers are gone @full', () => {
+describe('the mirror of a stream whose servers are gone', () => {
   const temp = useTempDir();
   const [oldest = '', older = '', newest = ''] = natsServerVersions;
 
