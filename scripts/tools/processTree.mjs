@@ -54,8 +54,12 @@ function sendSignal(pid, signal) {
 function findChildren(parents) {
   // In a group of its own, so that a second Ctrl-C does not cut the listing short.
   const options = { encoding: /** @type {const} */ ('utf8'), detached: true };
-  const listing = spawnSync('ps', ['-A', '-o', 'pid=,ppid='], options).stdout ?? '';
-  return listing.split('\n').flatMap((line) => {
+  const { stdout, error } = spawnSync('ps', ['-A', '-o', 'pid=,ppid='], options);
+  if (error !== undefined) {
+    console.error(`Child processes may still be running, because ps failed: ${error.message}. Install ps (procps).`);
+    return [];
+  }
+  return stdout.split('\n').flatMap((line) => {
     const [child = 0, parent = 0] = line.trim().split(/\s+/).map(Number);
     return parents.has(parent) && !parents.has(child) ? [child] : [];
   });
