@@ -29,9 +29,8 @@ export interface BackupConfigurationRequest {
   /** All streams of the account when absent. */
   streams?: string[];
   /**
-   * Files to remove, as an earlier run told them in `gone`. One that has another content now, or whose stream or consumer
-   * is there again, stays; what is gone since is only told. `true` removes every file that this run finds gone, once the server
-   * has confirmed that its stream or consumer does not exist.
+   * Files to remove, from `gone` of an earlier result. A file is kept if it has changed or if its stream or consumer exists
+   * again. `true` removes every file whose stream or consumer does not exist, once the server has confirmed that.
    */
   removeGone?: boolean | readonly GoneFile[];
 }
