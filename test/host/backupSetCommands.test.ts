@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { commands, window, workspace, type CodeLens } from 'vscode';
+import { commands, window, workspace } from 'vscode';
 import type {
   CopyBackupResult,
   DeleteBackupResult,
@@ -17,6 +17,7 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { natsServerVersions } from '../support/servers/tools';
 import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
+import { readLensTitles } from '../support/vscode/scriptedPrompts';
 
 const run = async <T>(verb: string, options: object) => await commands.executeCommand<T>(`jetstream.${verb}`, options);
 
@@ -62,8 +63,7 @@ describe('backup sets by command', () => {
 
     // In a folder that no view lists its files are a backup's too: to be read and restored, never to be worked on.
     const document = await workspace.openTextDocument(join(directory, 'config', 'stream_ORDERS.json'));
-    const lenses = await commands.executeCommand<CodeLens[]>('vscode.executeCodeLensProvider', document.uri, 9);
-    const titles = lenses.map(({ command }) => command?.title);
+    const titles = await readLensTitles(document.uri);
     assert.ok(titles.includes('Restore Configuration…'), titles.join());
     await window.showTextDocument(document);
     await eventually(async () => {

@@ -10,13 +10,13 @@ import {
   window,
   workspace,
   WorkspaceEdit,
-  type CodeLens,
   type TextDocument,
 } from 'vscode';
 import type { BackupResult } from '../../src/extension/api';
 import type { CommandTarget } from '../../src/extension/ids';
 import { eventually } from '../support/eventually';
 import { writeContext } from '../support/vscode/hostContext';
+import { readLenses } from '../support/vscode/scriptedPrompts';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { makeSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
@@ -47,14 +47,9 @@ describe('the lenses of configuration files', () => {
     writeFileSync(file, `${JSON.stringify(content, null, 2)}\n`);
     return await workspace.openTextDocument(file);
   };
-  const lensesOf = async (uri: Uri) => {
-    // VS Code has lenses only for what is open.
-    await workspace.openTextDocument(uri);
-    return await commands.executeCommand<CodeLens[]>('vscode.executeCodeLensProvider', uri, 9);
-  };
   /** Titles, commands, and the context that they are given. */
   const read = async (uri: Uri) =>
-    (await lensesOf(uri)).map(({ command }) => {
+    (await readLenses(uri)).map(({ command }) => {
       const [target] = (command?.arguments ?? []) as CommandTarget[];
       return [command?.title, command?.command, target?.context, target?.source];
     });
@@ -120,7 +115,7 @@ describe('the lenses of configuration files', () => {
 
   it('compare the file with the server', async () => {
     const document = await open(['lens one', 'config', 'stream_ORDERS.json'], stream);
-    const [compare] = await lensesOf(document.uri);
+    const [compare] = await readLenses(document.uri);
     await commands.executeCommand(
       compare?.command?.command ?? '',
       ...((compare?.command?.arguments ?? []) as unknown[]),

@@ -7,12 +7,12 @@ import type { BackupResult } from '../../src/extension/api';
 import { eventually } from '../support/eventually';
 import { deleteStream } from '../support/streams/sampleStreams';
 import { useSampleContext } from '../support/vscode/sampleContext';
-import { useTestCommands } from '../support/vscode/testCommands';
+import { clickLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'prompted';
 
 describe('interactive configuration commands', () => {
-  const testCommands = useTestCommands();
+  const prompts = useScriptedPrompts();
   const sample = useSampleContext(context);
 
   const tabLabels = () => window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label));
@@ -31,37 +31,35 @@ describe('interactive configuration commands', () => {
 
   describe('backupConfiguration', () => {
     it('opens the changed files from its notification', async () => {
-      const { prompts } = testCommands();
       await writeFiles();
       await sample.updateOrders({ max_msgs: 5000 });
       rmSync(sample.path('config', 'stream_ORDERS_consumer_NEW.json'));
-      await testCommands().run('backupConfiguration', { context });
-      (await prompts.notification(/2 files written, 3 unchanged/)).click('Open Changed Files');
+      await prompts.run('backupConfiguration', { context });
+      await prompts.notification(/2 files written, 3 unchanged/, 'Open Changed Files');
       await eventually(() =>
         assert.deepEqual(tabLabels().sort(), ['stream_ORDERS.json', 'stream_ORDERS_consumer_NEW.json']),
       );
     });
 
     it('shows an error if a changed file was deleted before it is opened', async () => {
-      const { prompts } = testCommands();
-      await testCommands().run('backupConfiguration', { context });
-      const summary = await prompts.notification(/Configuration of prompted: 5 files written/);
+      await prompts.run('backupConfiguration', { context });
+      const summary = /Configuration of prompted: 5 files written/;
+      await prompts.waitFor('notification', summary);
       rmSync(sample.path('config', 'stream_EVENTS.json'));
-      summary.click('Open Changed Files');
+      await prompts.notification(summary, 'Open Changed Files');
       await prompts.notification(/nonexistent file.*stream_EVENTS\.json/);
     });
 
     it('removes the file of a deleted stream only after confirmation', async () => {
-      const { prompts } = testCommands();
       const file = sample.path('config', 'stream_EVENTS.json');
       await writeFiles();
       await deleteStream(sample.url(), 'EVENTS');
-      await testCommands().run('backupConfiguration', { context });
-      const summary = await prompts.notification(/1 file of what is gone from the server: stream_EVENTS\.json\./);
-      summary.click('Remove Gone…');
-      const dialog = await prompts.dialog(/^Remove 1 file of what is gone from prompted\?/);
+      await prompts.run('backupConfiguration', { context });
+      await prompts.notification(/1 file of what is gone from the server: stream_EVENTS\.json\./, 'Remove Gone…');
+      const question = /^Remove 1 file of what is gone from prompted\?/;
+      await prompts.waitFor('dialog', question);
       assert.ok(existsSync(file));
-      dialog.click('Remove');
+      await prompts.answerDialog(question, 'Remove');
       await prompts.notification(/Removed 1 file of what is gone/);
       assert.ok(!existsSync(file));
     });
@@ -69,20 +67,18 @@ describe('interactive configuration commands', () => {
 
   describe('restoreConfiguration', () => {
     it('reports the streams that it created and updated', async () => {
-      const { prompts } = testCommands();
       await writeFiles();
       await deleteStream(sample.url(), 'EVENTS');
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
-      const running = testCommands().run('restoreConfiguration', { context });
+      const running = prompts.run('restoreConfiguration', { context });
       await prompts.pick('Configuration files of prompted');
-      await testCommands().runOnPlan('togglePlanUpdates');
-      await testCommands().runOnPlan('applyPlan');
+      await clickLens(/^Update Streams That Exist: Off/);
+      await clickLens('Apply (2)');
       await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
       await running;
     });
 
     it('deletes messages only after the user accepts a warning and types the stream name', async () => {
-      const { prompts } = testCommands();
       const readOrders = async () => {
         const { config, state } = await sample.readOrders();
         return { maxMsgs: config.max_msgs, maxAge: config.max_age, messages: state.messages };
@@ -90,26 +86,26 @@ describe('interactive configuration commands', () => {
       const warning = /^Applying this deletes messages in prompted\./;
       await writeFiles();
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
-      const running = testCommands().run('restoreConfiguration', { context, source: sample.path('config') });
-      await testCommands().runOnPlan('applyPlan');
-      (await prompts.dialog(warning)).dismiss();
+      const running = prompts.run('restoreConfiguration', { context, source: sample.path('config') });
+      await clickLens('Apply (1)');
+      await prompts.answerDialog(warning);
 
-      await testCommands().runOnPlan('applyPlan');
-      (await prompts.dialog(warning)).click('Back Up First');
-      const input = await prompts.inputBox(/ORDERS loses 400 messages\. Type the name of the stream/);
+      await clickLens('Apply (1)');
+      await prompts.answerDialog(warning, 'Back Up First');
+      const confirmation = /ORDERS loses 400 messages\. Type the name of the stream/;
+      await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
       assert.ok(existsSync(join(await newestSetOf(sample.path('..'), context), 'data', 'ORDERS')));
-      input.type('orders');
-      await eventually(() => assert.match(input.validationMessage ?? '', /^Type ORDERS to confirm/));
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
 
-      input.type('ORDERS');
-      const summary = await prompts.notification(/Configuration of prompted: 1 updated/);
+      await prompts.type(confirmation, 'ORDERS');
+      const summary = /Configuration of prompted: 1 updated/;
+      await prompts.waitFor('notification', summary);
       await running;
       assert.deepEqual(await readOrders(), { maxMsgs: 100, maxAge: 0, messages: 100 });
 
       // Undo restores the limit, but not the messages.
-      summary.click('Undo');
-      await testCommands().runOnPlan('applyPlan');
+      await prompts.notification(summary, 'Undo');
+      await clickLens('Apply (1)');
       await prompts.notification(/Configuration of prompted: 1 updated/);
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 100 });
     });
@@ -123,18 +119,17 @@ describe('interactive configuration commands', () => {
     });
 
     it('opens a diff and restores nothing if the user compares first', async () => {
-      const running = testCommands().run('restoreStream', { context, source });
-      await testCommands().prompts.pick('Compare with live first');
+      const running = prompts.run('restoreStream', { context, source });
+      await prompts.pick('Compare with live first');
       await running;
       assert.match((await readDiff()).label, /stream_ORDERS\.json.*live in prompted/);
       assert.equal((await sample.readOrders()).config.max_msgs, 100);
     });
 
     it('leaves the messages unchanged if the user updates only the configuration', async () => {
-      const { prompts } = testCommands();
-      const running = testCommands().run('restoreStream', { context, source });
+      const running = prompts.run('restoreStream', { context, source });
       await prompts.pick('Update the configuration only');
-      await testCommands().runOnPlan('applyPlan');
+      await clickLens('Apply (1)');
       await prompts.notification(/Configuration of prompted: 1 updated/);
       await running;
       const { config, state } = await sample.readOrders();
@@ -146,8 +141,8 @@ describe('interactive configuration commands', () => {
     beforeEach(writeFiles);
 
     it('reports that a context matches its files', async () => {
-      await testCommands().run('compareWithLive', { context });
-      await testCommands().prompts.notification(
+      await prompts.run('compareWithLive', { context });
+      await prompts.notification(
         /No difference in configuration: jetstream-backups\/prompted\/config ↔ live in prompted, 3 streams and 2 consumers/,
       );
     });
@@ -155,7 +150,7 @@ describe('interactive configuration commands', () => {
     it('compares only the selected stream', async () => {
       sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
       await deleteStream(sample.url(), 'EVENTS');
-      await testCommands().run('compareWithLive', { context, stream: 'ORDERS' });
+      await prompts.run('compareWithLive', { context, stream: 'ORDERS' });
       const { label, right } = await readDiff();
       assert.equal(label, 'stream_ORDERS.json ↔ live in prompted');
       assert.match(right, /"ORDERS"/);
@@ -165,7 +160,7 @@ describe('interactive configuration commands', () => {
       sample.editFile('stream_ORDERS.json', '"max_age": 0', '"max_age": 86400000000000');
       sample.editFile('stream_ORDERS_consumer_DISPATCH.json', '"max_deliver": 5', '"max_deliver": 9');
       await deleteStream(sample.url(), 'EVENTS');
-      await testCommands().run('compareWithLive', { context });
+      await prompts.run('compareWithLive', { context });
       await eventually(() =>
         assert.deepEqual(tabLabels(), ['jetstream-backups/prompted/config ↔ live in prompted (3 files)']),
       );
@@ -183,18 +178,18 @@ describe('interactive configuration commands', () => {
     });
 
     it('shows the newer of two selected backups on the right', async () => {
-      await testCommands().run('compareBackups', { source: newer }, { source: older });
+      await prompts.run('compareBackups', { source: newer }, { source: older });
       const { label, right } = await readDiff();
       assert.match(label, /stream_ORDERS\.json \(backup .*\) ↔ backup /);
       assert.match(right, /"max_msgs": 7000/);
     });
 
     it('offers only the other backups if one is selected', async () => {
-      const running = testCommands().run('compareBackups', { source: newer });
-      const picker = await testCommands().prompts.quickPick('Choose a Folder…');
-      const offered = picker.items.flatMap(({ detail }) => (detail?.startsWith(sample.path()) ? basename(detail) : []));
+      const running = prompts.run('compareBackups', { source: newer });
+      const items = await prompts.itemsIncluding('Choose a Folder…');
+      const offered = items.flatMap(({ detail }) => (detail?.startsWith(sample.path()) ? basename(detail) : []));
       assert.deepEqual(offered.sort(), [basename(older), 'config']);
-      picker.pick(context);
+      await prompts.pick(context);
       await running;
       assert.match((await readDiff()).label, /backup .* ↔ jetstream-backups\/prompted\/config/);
     });
@@ -202,8 +197,7 @@ describe('interactive configuration commands', () => {
 
   describe('backupAccount', () => {
     it('writes a backup set without messages if the user picks "Configuration only"', async () => {
-      const { prompts } = testCommands();
-      const running = testCommands().run('backupAccount', { context });
+      const running = prompts.run('backupAccount', { context });
       await prompts.pick('Configuration only');
       await prompts.notification(/Saved the configuration/);
       await running;

@@ -1,20 +1,13 @@
 import assert from 'node:assert/strict';
-import { commands, Range, TabInputText, Uri, window, workspace, WorkspaceEdit, type CodeLens } from 'vscode';
-import { uriSchemes, type CommandTarget } from '../../src/extension/ids';
+import { commands, Range, TabInputText, Uri, window, workspace, WorkspaceEdit } from 'vscode';
+import { uriSchemes } from '../../src/extension/ids';
 import { tabsOf } from '../../src/extension/services/documents/tabs';
 import { eventually } from '../support/eventually';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
 import { useSampleContext } from '../support/vscode/sampleContext';
+import { clickLens, findLens, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const context = 'planned';
-
-/** A tree row as a command argument. It is a class because commands treat a plain object as options. */
-class TreeRow implements CommandTarget {
-  readonly context = context;
-  constructor(fields: CommandTarget) {
-    Object.assign(this, fields);
-  }
-}
 
 /** Waits for a tab with this scheme, other than `previous`, and returns the URI of its document. */
 function findDocument(scheme: string, previous?: Uri): Promise<Uri> {
@@ -24,22 +17,6 @@ function findDocument(scheme: string, previous?: Uri): Promise<Uri> {
     const found = uris.find((uri) => uri.scheme === scheme && uri.toString() !== previous?.toString());
     return found ?? assert.fail(`no ${scheme} document is open`);
   });
-}
-
-/** Waits for a CodeLens whose title starts with this text. */
-function findLens(uri: Uri, title: string): Promise<NonNullable<CodeLens['command']>> {
-  return eventually(async () => {
-    await workspace.openTextDocument(uri);
-    const lenses = await commands.executeCommand<CodeLens[]>('vscode.executeCodeLensProvider', uri, 9);
-    const found = lenses.find(({ command }) => command?.title.startsWith(title))?.command;
-    return found ?? assert.fail(`"${title}" is not among: ${lenses.map(({ command }) => command?.title).join(', ')}`);
-  });
-}
-
-/** Starts the command of a CodeLens. Does not wait for it, because a command that opens a plan runs until the plan is closed. */
-async function clickLens(uri: Uri, title: string): Promise<void> {
-  const lens = await findLens(uri, title);
-  void commands.executeCommand(lens.command, ...((lens.arguments ?? []) as unknown[]));
 }
 
 function waitForText(uri: Uri, expected: RegExp): Promise<void> {
@@ -55,12 +32,12 @@ function waitForDiff(plan: Uri): Promise<void> {
 }
 
 describe('the CodeLenses of a plan', () => {
-  afterEach(() => commands.executeCommand('workbench.action.closeAllEditors'));
+  const prompts = useScriptedPrompts();
   const sample = useSampleContext(context);
   beforeEach(() => commands.executeCommand('jetstream.backupConfiguration', { context }));
 
   const openPlanOfOrders = async () => {
-    await clickLens(Uri.file(sample.path('config', 'stream_ORDERS.json')), 'Apply to planned');
+    void clickLens('Apply to planned', Uri.file(sample.path('config', 'stream_ORDERS.json')));
     return await findDocument(uriSchemes.plan);
   };
 
@@ -68,18 +45,18 @@ describe('the CodeLenses of a plan', () => {
     await deleteStream(sample.url(), 'EVENTS');
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
     sample.editFile('stream_KV_settings.json', '"storage": "file"', '"storage": "memory"');
-    void commands.executeCommand('jetstream.restoreConfiguration', new TreeRow({ source: sample.path('config') }));
+    void prompts.run('restoreConfiguration', { context, source: sample.path('config') });
     const plan = await findDocument(uriSchemes.plan);
-    await clickLens(plan, 'Update Streams That Exist: Off');
-    await findLens(plan, 'Update Streams That Exist: On');
+    await clickLens(/^Update Streams That Exist: Off/, plan);
+    await findLens(/^Update Streams That Exist: On/, plan);
     await waitForText(plan, /max_msgs\s+-1 → 100000\s+\(unlimited → 100,000 messages\)/);
-    await clickLens(plan, 'Apply (2)');
+    await clickLens('Apply (2)', plan);
     await waitForText(plan, /Applied: 1 created, 1 updated, 1 refused, 2 unchanged/);
     assert.equal((await sample.readOrders()).config.max_msgs, 100000);
 
-    await clickLens(plan, 'Undo');
+    void clickLens('Undo Updates', plan);
     const undoPlan = await findDocument(uriSchemes.plan, plan);
-    await clickLens(undoPlan, 'Apply (1)');
+    await clickLens('Apply (1)', undoPlan);
     await waitForText(undoPlan, /Applied: 1 updated/);
     assert.equal((await sample.readOrders()).config.max_msgs, -1);
   });
@@ -88,8 +65,8 @@ describe('the CodeLenses of a plan', () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
     const plan = await openPlanOfOrders();
     assert.equal(plan.path, '/Plan for planned');
-    await findLens(plan, 'Update Streams That Exist: On');
-    await findLens(plan, 'Apply (1)');
+    await findLens(/^Update Streams That Exist: On/, plan);
+    await findLens('Apply (1)', plan);
     await waitForText(plan, /DELETES 400 messages of ORDERS/);
     await waitForDiff(plan);
   });
@@ -102,22 +79,21 @@ describe('the CodeLenses of a plan', () => {
     await eventually(() => assert.equal(tabsOf(plan).length, 2));
     await window.tabGroups.close(tabsOf(plan).slice(1));
     await eventually(() => assert.equal(tabsOf(plan).length, 1));
-    await clickLens(plan, 'Apply (1)');
+    await clickLens('Apply (1)', plan);
     await waitForText(plan, /Applied: 1 updated/);
   });
 
   it('apply a saved draft to the selected streams, which closes the draft', async () => {
-    const rows = [new TreeRow({ stream: 'EVENTS' }), new TreeRow({ stream: 'ORDERS' })];
-    await commands.executeCommand('jetstream.changeStreams', rows[0], rows);
+    await prompts.run('changeStreams', { context, stream: 'EVENTS' }, { context, stream: 'ORDERS' });
     const draft = await findDocument(uriSchemes.draft);
-    await findLens(draft, 'Plan the Change of 2 Streams of planned');
+    await findLens(/^Plan the Change of 2 Streams of planned/, draft);
     const { lineCount } = await workspace.openTextDocument(draft);
     const edit = new WorkspaceEdit();
     edit.replace(draft, new Range(0, 0, lineCount, 0), '{\n  "max_age": 86400000000000,\n}\n');
     await workspace.applyEdit(edit);
     await commands.executeCommand('workbench.action.files.save');
 
-    await clickLens(await findDocument(uriSchemes.plan), 'Apply (2)');
+    await clickLens('Apply (2)', await findDocument(uriSchemes.plan));
     await eventually(() => assert.deepEqual(tabsOf(draft), []));
     const streams = await withClient(sample.url(), (_, jsm) => jsm.streams.list().next());
     const changed = streams.filter(({ config }) => config.max_age === 86_400_000_000_000);

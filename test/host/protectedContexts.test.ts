@@ -3,12 +3,11 @@ import { join } from 'node:path';
 import { commands, workspace } from 'vscode';
 import type { BackupResult, RestoreResult } from '../../src/extension/api';
 import { commandEffects, commandId, type Effect, type RowVerb, type Verb } from '../../src/extension/ids';
-import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 import { writeContext } from '../support/vscode/hostContext';
-import { useTestCommands } from '../support/vscode/testCommands';
+import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const settings = () => workspace.getConfiguration('jetstream');
 
@@ -108,35 +107,31 @@ describe('protected contexts', () => {
   });
 
   describe('in an interactive restore', () => {
-    const testCommands = useTestCommands();
+    const prompts = useScriptedPrompts();
 
     it('require the context name to be typed before a stream is written', async () => {
-      const { prompts } = testCommands();
-      await testCommands().run('backupStream', { context: 'prod-eu', stream: 'ORDERS' });
+      await prompts.run('backupStream', { context: 'prod-eu', stream: 'ORDERS' });
       await prompts.notification(/Backed up and verified 1 stream/);
       const original = await readStream(server.url, 'ORDERS');
       await deleteStream(server.url, 'ORDERS');
 
-      const running = testCommands().run('restoreStream', { context: 'prod-eu' });
-      const backups = await prompts.quickPick('Choose a Folder…');
-      backups.pick(backups.items[0]?.label ?? '');
-      (await prompts.dialog(/Restore ORDERS into prod-eu\?/)).click('Restore');
-      const input = await prompts.inputBox(/prod-eu is protected\. Type its name to confirm/);
-      input.type('prod');
-      await eventually(() => assert.match(input.validationMessage ?? '', /Type prod-eu to confirm/));
+      const running = prompts.run('restoreStream', { context: 'prod-eu' });
+      const [newest] = await prompts.itemsIncluding('Choose a Folder…');
+      await prompts.pick(newest?.label ?? '');
+      await prompts.answerDialog(/Restore ORDERS into prod-eu\?/, 'Restore');
+      const confirmation = /prod-eu is protected\. Type its name to confirm/;
+      await prompts.typeInvalid(confirmation, 'prod', /Type prod-eu to confirm/);
       await assert.rejects(readStream(server.url, 'ORDERS'), /stream not found/);
 
-      input.type('prod-eu');
+      await prompts.type(confirmation, 'prod-eu');
       await prompts.notification(/Read back and equal to the backup/);
       await running;
       assert.deepEqual(await readStream(server.url, 'ORDERS'), original);
     });
 
     it('are rejected before any prompt if they are read-only', async () => {
-      await assert.rejects(testCommands().run('restoreStream', { context: 'archive' }), {
-        code: 'readOnlyContext',
-        message: /"archive" is read-only: nothing is changed there/,
-      });
+      await prompts.run('restoreStream', { context: 'archive' });
+      await prompts.notification(/"archive" is read-only: nothing is changed there/);
     });
   });
 });

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { commands, Uri, window, workspace, type CodeLens } from 'vscode';
+import { commands, Uri, window, workspace } from 'vscode';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
+import { readLensTitles } from '../support/vscode/scriptedPrompts';
 
 const context = 'runbook-host';
 
@@ -24,21 +25,17 @@ describe('a runbook', () => {
   const shows = (text: RegExp) =>
     eventually(() => assert.match(window.activeTextEditor?.document.getText() ?? '', text));
   const lookAgain = () => commands.executeCommand('jetstream.refresh', {});
-  const lensesOf = async (uri?: Uri) => {
-    const lenses = await commands.executeCommand<CodeLens[]>('vscode.executeCodeLensProvider', uri);
-    return lenses.map(({ command }) => command?.title);
-  };
 
   it('follows its account, and goes by the backups while no server answers', async () => {
     await commands.executeCommand('jetstream.openRunbook', { context });
     await shows(/^ {2}1\. Back up ORDERS\./m);
-    assert.deepEqual(await lensesOf(window.activeTextEditor?.document.uri), ['Back Up ORDERS']);
+    assert.deepEqual(await readLensTitles(), ['Back Up ORDERS']);
     await commands.executeCommand('jetstream.backupStream', { context, streams: 'ORDERS' });
     await shows(/^✓ 1\. ORDERS has a verified backup\./m);
     servers[0]?.signal('SIGTERM');
     await lookAgain();
     await shows(/^No answer since .*[^]*Restore ORDERS into it\./m);
-    assert.ok((await lensesOf(window.activeTextEditor?.document.uri)).includes('Restore ORDERS…'));
+    assert.ok((await readLensTitles()).includes('Restore ORDERS…'));
     for (const server of [...servers]) servers.push(await server.again());
     await lookAgain();
     await shows(/^Seen .* follows the cluster[^]*^✓ 1\./m);
@@ -48,6 +45,6 @@ describe('a runbook', () => {
     const uri = Uri.from({ scheme: 'jetstream-runbook', path: '/Runbook for other', query: 'other' });
     const document = await workspace.openTextDocument(uri);
     assert.equal(document.getText(), 'This runbook is of an earlier window.');
-    assert.deepEqual(await lensesOf(document.uri), ['Open the Runbook for other']);
+    assert.deepEqual(await readLensTitles(document.uri), ['Open the Runbook for other']);
   });
 });

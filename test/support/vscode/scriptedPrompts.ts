@@ -62,12 +62,15 @@ export class ScriptedPrompts {
     return (await this.findInput(placeholder, (input) => placeholder.test(input.placeholder))).items;
   }
 
+  /** Returns the items of the open quick pick that has an item with this label. */
+  async itemsIncluding(label: string): Promise<readonly vscode.QuickPickItem[]> {
+    return (await this.findInput(label, ({ items }) => items.some((item) => item.label === label))).items;
+  }
+
   /** Selects exactly these items in the open quick pick and accepts it. */
   async pick(...labels: (string | RegExp)[]): Promise<void> {
     const select = ({ items }: FakeInput) =>
-      labels.flatMap(
-        (text) => items.find(({ label }) => (text instanceof RegExp ? text.test(label) : text === label)) ?? [],
-      );
+      labels.flatMap((text) => items.find(({ label }) => isMatch(label, text)) ?? []);
     const input = await this.findInput(labels.join(', '), (each) => select(each).length === labels.length);
     input.selectedItems = select(input);
     await accept(input);
@@ -85,9 +88,22 @@ export class ScriptedPrompts {
     await accept(input);
   }
 
+  /** Types into the open input box that has this prompt and waits until it rejects the text with this message. */
+  async typeInvalid(prompt: RegExp, text: string, validationMessage: RegExp): Promise<void> {
+    const input = await this.findInput(prompt, (each) => prompt.test(each.prompt));
+    input.value = text;
+    input.accepted.fire();
+    await eventually(() => assert.match(input.validationMessage ?? '', validationMessage));
+  }
+
   /** Closes the open quick pick or input box, as the Escape key does. */
   escape(): void {
     for (const input of this.inputs) if (input.isOpen) input.hidden.fire();
+  }
+
+  /** Waits for a message that matches and leaves it open. */
+  async waitFor(kind: Message['kind'], text: RegExp): Promise<void> {
+    await eventually(() => this.findMessage(kind, text));
   }
 
   /** Clicks a button of the modal dialog that matches, or cancels it. Returns its message and detail. */
@@ -150,16 +166,21 @@ export class ScriptedPrompts {
 
   private async takeMessage(kind: Message['kind'], text: RegExp): Promise<Message> {
     return await eventually(() => {
-      const message = [...this.messages].find((each) => each.kind === kind && text.test(each.text));
-      assert.ok(message, `no ${kind} matches ${text}. Open:\n${this.describeOpenPrompts()}`);
+      const message = this.findMessage(kind, text);
       this.messages.delete(message);
       return message;
     });
   }
 
-  private async findInput(expected: string | RegExp, isMatch: (input: FakeInput) => boolean): Promise<FakeInput> {
+  private findMessage(kind: Message['kind'], text: RegExp): Message {
+    const message = [...this.messages].find((each) => each.kind === kind && text.test(each.text));
+    assert.ok(message, `no ${kind} matches ${text}. Open:\n${this.describeOpenPrompts()}`);
+    return message;
+  }
+
+  private async findInput(expected: string | RegExp, isExpected: (input: FakeInput) => boolean): Promise<FakeInput> {
     return await eventually(() => {
-      const input = this.inputs.find((each) => each.isOpen && isMatch(each));
+      const input = this.inputs.find((each) => each.isOpen && isExpected(each));
       assert.ok(input, `no prompt matches ${expected}. Open:\n${this.describeOpenPrompts()}`);
       return input;
     });
@@ -171,6 +192,10 @@ export class ScriptedPrompts {
       .map(({ prompt, placeholder, items }) => [prompt, placeholder, ...items.map(({ label }) => label)].join(' | '));
     return [...inputs, ...[...this.messages].map(({ kind, text }) => `${kind}: ${text}`)].join('\n');
   }
+}
+
+function isMatch(text: string, expected: string | RegExp): boolean {
+  return expected instanceof RegExp ? expected.test(text) : expected === text;
 }
 
 async function accept(input: FakeInput): Promise<void> {
@@ -205,22 +230,33 @@ export function useScriptedPrompts(): ScriptedPrompts {
   return prompts;
 }
 
-/** Returns the titles of the code lenses of a document. */
-export async function readLensTitles(uri: vscode.Uri): Promise<(string | undefined)[]> {
+/** Returns the titles of the code lenses of a document. Default document: that of the active editor. */
+export async function readLensTitles(uri = readActiveUri()): Promise<(string | undefined)[]> {
   return (await readLenses(uri)).map(({ command }) => command?.title);
 }
 
-/** Waits until the active editor has a code lens with this title, then runs its command. */
-export async function clickLens(title: string): Promise<void> {
-  const { command, arguments: args = [] } = await eventually(async () => {
-    const uri = vscode.window.activeTextEditor?.document.uri;
-    const lens = uri && (await readLenses(uri)).find((each) => each.command?.title === title);
-    assert.ok(lens?.command, `the active editor has no code lens "${title}"`);
-    return lens.command;
+/** Waits for a code lens with this title and returns its command. Default document: that of the active editor. */
+export async function findLens(title: string | RegExp, uri?: vscode.Uri): Promise<vscode.Command> {
+  return await eventually(async () => {
+    const lenses = await readLenses(uri ?? readActiveUri());
+    const found = lenses.find(({ command }) => command && isMatch(command.title, title))?.command;
+    assert.ok(found, `no code lens matches ${title} among: ${lenses.map(({ command }) => command?.title).join(', ')}`);
+    return found;
   });
+}
+
+/** Runs the command that {@link findLens} returns. Resolves when it ends: a command that opens a plan awaits a decision. */
+export async function clickLens(title: string | RegExp, uri?: vscode.Uri): Promise<void> {
+  const { command, arguments: args = [] } = await findLens(title, uri);
   await vscode.commands.executeCommand(command, ...(args as unknown[]));
 }
 
-async function readLenses(uri: vscode.Uri): Promise<vscode.CodeLens[]> {
+/** Returns the code lenses of a document. Opens the document first, because VS Code has lenses only for open documents. */
+export async function readLenses(uri: vscode.Uri): Promise<vscode.CodeLens[]> {
+  await vscode.workspace.openTextDocument(uri);
   return await vscode.commands.executeCommand<vscode.CodeLens[]>('vscode.executeCodeLensProvider', uri, 99);
+}
+
+function readActiveUri(): vscode.Uri {
+  return vscode.window.activeTextEditor?.document.uri ?? assert.fail('no text editor is active');
 }
