@@ -144,6 +144,16 @@ describe('Contexts tree rows', () => {
     await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 1 message/));
   });
 
+  it('follow a change that happens right after the first read', async function () {
+    // Other systems rely on VS Code's watcher, which starts later.
+    if (process.platform !== 'linux') this.skip();
+    const { url } = await startServer();
+    const tree = openTree({ shop: { url } });
+    assert.deepEqual(await tree.rows(), [`shop | ${url}`]);
+    writeFileSync(temp('nats', 'context.txt'), 'shop');
+    await eventually(async () => assert.deepEqual(await tree.rows(), [`shop | selected · ${url}`]));
+  });
+
   it('follow changes that the NATS CLI makes to contexts', async () => {
     const [first, second] = await Promise.all([startServer(), startServer({ config: accounts })]);
     await withClient(first.url, (_, jsm) => jsm.streams.add({ name: 'FIRST' }));

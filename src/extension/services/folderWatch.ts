@@ -1,5 +1,5 @@
 import { watch as watchFolder, type FSWatcher } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { EventEmitter, RelativePattern, Uri, workspace, type Disposable, type Event } from 'vscode';
 import { Disposables } from './disposables';
 
@@ -75,6 +75,13 @@ export class FolderWatch implements Disposable {
       // It is gone or may not be read; whoever lists it hears of it.
       return false;
     }
+  }
+
+  /** Visits a folder that may not exist yet, its parent, and the nearest existing folder above the parent. */
+  visitWithParents(folder: string): void {
+    let above = dirname(dirname(folder));
+    while (!this.visit(above) && dirname(above) !== above) above = dirname(above);
+    for (const each of [dirname(folder), folder]) this.visit(each);
   }
 
   dispose(): void {

@@ -18,7 +18,7 @@ import type { OpenedFolders } from './openedFolders';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import { Conditions, placeOf } from './conditions';
-import { mayConcern } from './isWithin';
+import { mayConcern } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { filesAtOnce, Verifications, type Condition } from './verifications';
 import { VerifiedBackups } from './verifiedBackups';

@@ -1,7 +1,7 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
 import { changesOfSet, OneAtATime, toBackupError, type BackupError, type SetChanges } from '../../../engine';
 import type { FolderWatch } from '../folderWatch';
-import { mayConcern } from './isWithin';
+import { mayConcern } from '../isWithin';
 
 /** What nobody said changed is looked at again after this, or later where the look takes long. */
 const againMs = 10_000;

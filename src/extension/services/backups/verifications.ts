@@ -1,6 +1,6 @@
 import { sep } from 'node:path';
 import { fileStamp, inParallel } from '../../../engine';
-import { isWithin } from './isWithin';
+import { isWithin } from '../isWithin';
 
 /** Of so many the disk is asked together whether they are the same: a backup may have tens of thousands. */
 export const filesAtOnce = 16;

@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
@@ -215,20 +214,13 @@ export class Drift implements Disposable {
     const folders = this.foldersOf(context);
     const contents: FolderContent[] = [];
     for (const folder of folders) {
-      this.visitWayTo(folder);
+      this.watch.visitWithParents(folder);
       const reader = readers.get(folder) ?? new ConfigurationReader(folder);
       readers.set(folder, reader);
       const content = await reader.read();
       if (content !== undefined) contents.push(content);
     }
     return contents;
-  }
-
-  /** The folder may come later, and those above it with it: from the first that is there on each is watched. */
-  private visitWayTo(folder: string): void {
-    let above = dirname(dirname(folder));
-    while (!this.watch.visit(above) && dirname(above) !== above) above = dirname(above);
-    for (const each of [dirname(folder), folder]) this.watch.visit(each);
   }
 }
 

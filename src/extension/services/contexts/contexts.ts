@@ -1,4 +1,4 @@
-import { EventEmitter, RelativePattern, Uri, workspace, type Disposable, type Event } from 'vscode';
+import { EventEmitter, type Disposable, type Event } from 'vscode';
 import {
   contextPrograms,
   messageOf,
@@ -15,6 +15,8 @@ import { completeStep } from '../../ui/walkthrough';
 import type { ContextGuard } from './contextGuard';
 import type { ContextSecrets } from './secrets';
 import { Disposables } from '../disposables';
+import { FolderWatch } from '../folderWatch';
+import { mayConcern } from '../isWithin';
 import type { ProgramConsent } from './programConsent';
 
 /** All contexts as they were read last, and which is selected. */
@@ -30,9 +32,6 @@ export interface ContextsChange {
   gone: readonly string[];
 }
 
-/** Long enough for a program's burst of file operations, in ms. */
-const settleTime = 100;
-
 /**
  * The contexts on disk, kept up to date by watching their folder, which the `nats` command line changes too. Nothing is
  * read before the first call.
@@ -42,21 +41,27 @@ export class Contexts implements Disposable {
   private readonly changes = this.owned.add(new EventEmitter<ContextsChange>());
   readonly onDidChange: Event<ContextsChange> = this.changes.event;
   private known: ContextList | undefined;
-  private watching = false;
+  private readonly watch = this.owned.add(new FolderWatch());
+  private isDisposed = false;
   private reading: Promise<ContextList> | undefined;
-  private timer: NodeJS.Timeout | undefined;
 
   constructor(
     readonly store: ContextStore,
     readonly secrets: ContextSecrets,
     readonly consent: ProgramConsent,
     private readonly guard: ContextGuard,
-    private readonly log: Log,
+    log: Log,
   ) {
     this.owned.add(
       secrets.onDidChangeElsewhere((path) => {
         const changed = this.known?.entries.find((entry) => entry.path === path);
         if (changed !== undefined) this.announce(changed.name);
+      }),
+    );
+    this.owned.add(
+      this.watch.onDidChange((paths) => {
+        if (!mayConcern(paths, store.root)) return;
+        this.reload().catch((error: unknown) => log.warn(t('Reading the contexts: {0}', messageOf(error))));
       }),
     );
   }
@@ -112,7 +117,7 @@ export class Contexts implements Disposable {
   }
 
   dispose(): void {
-    clearTimeout(this.timer);
+    this.isDisposed = true;
     this.owned.dispose();
   }
 
@@ -121,7 +126,7 @@ export class Contexts implements Disposable {
   }
 
   private async read(): Promise<ContextList> {
-    this.watch();
+    this.renewWatch();
     const before = this.known;
     // Where reading fails, what was known before is not true any more.
     this.known = undefined;
@@ -136,24 +141,12 @@ export class Contexts implements Disposable {
     return this.known;
   }
 
-  /** Folders are watched, not file patterns, and those that do not exist yet too: VS Code waits for them. */
-  private watch(): void {
-    if (this.watching) return;
-    this.watching = true;
-    for (const folder of [this.store.root, this.store.folder]) {
-      const watcher = workspace.createFileSystemWatcher(new RelativePattern(Uri.file(folder), '*'));
-      const changed = () => this.reloadSoon();
-      this.owned.add(watcher);
-      for (const event of [watcher.onDidCreate, watcher.onDidChange, watcher.onDidDelete])
-        this.owned.add(event(changed));
-    }
-  }
-
-  private reloadSoon(): void {
-    clearTimeout(this.timer);
-    this.timer = setTimeout(() => {
-      this.reload().catch((error: unknown) => this.log.warn(t('Reading the contexts: {0}', messageOf(error))));
-    }, settleTime);
+  /** VS Code starts its watchers asynchronously. The visits catch changes that happen right after the read. */
+  private renewWatch(): void {
+    if (this.isDisposed) return;
+    this.watch.watch([this.store.root]);
+    this.watch.forgetVisits();
+    this.watch.visitWithParents(this.store.folder);
   }
 }
 
