@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { TreeItemCollapsibleState, workspace } from 'vscode';
 import { BackupSets } from '../../src/extension/services/backups/backupSets';
 import { OpenedFolders } from '../../src/extension/services/backups/openedFolders';
@@ -291,7 +291,10 @@ describe('the rows of the Backups view', () => {
 
   it('show folders outside of the workspace, watch them, and forget them', async () => {
     await sets.openFolder(elsewhere);
-    assert.deepEqual(await read(tree), ['workspace | jetstream-backups', `${elsewhere.slice(5)} | /tmp`]);
+    assert.deepEqual(await read(tree), [
+      'workspace | jetstream-backups',
+      `${basename(elsewhere)} | ${dirname(elsewhere)}`,
+    ]);
     assert.deepEqual(await read(tree, /elsewhere/), ['No backups in this folder']);
     const stream = join(elsewhere, 'orders');
     mkdirSync(`${stream}.new`);

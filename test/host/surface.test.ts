@@ -23,9 +23,11 @@ for (const [release, { names, inputs, definitions }] of readRecordedSurfaces()) 
         const method = api[name.slice('options '.length)];
         assert.ok(method, `${name}: the method is missing`);
         if ($ref === undefined) continue;
-        // A method rejects the first unknown option before it reads any value, so the call has no effect.
-        const options = Object.keys(definitions[$ref]?.properties ?? {}).filter((option) => option !== 'token');
-        const call = method(Object.fromEntries([...options, 'notAnOption'].map((option) => [option, null])));
+        // A method rejects the first unknown option before it acts, so the call has no effect.
+        const options = Object.entries(definitions[$ref]?.properties ?? {})
+          .filter(([option]) => option !== 'token')
+          .map(([option, { type }]) => [option, type === 'boolean' ? false : 'none'] as const);
+        const call = method({ ...Object.fromEntries(options), notAnOption: true });
         await assert.rejects(call, { code: 'invalidOption', option: 'notAnOption' }, name);
       }
     });
