@@ -41,7 +41,7 @@ class SchemaComparer {
     if (released.scope !== current.scope) breaks.push(`${path} has another scope`);
     if (this.direction === 'outputs' && before.every(({ type }) => type !== undefined)) {
       const added = after.filter(({ type }) => !before.some((variant) => variant.type === type));
-      breaks.push(...added.map(({ type }) => `${path} can now be ${type ?? 'anything'}`));
+      breaks.push(...added.map(({ type }) => `${path} can now be ${String(type ?? 'anything')}`));
     }
     return [...new Set(breaks)];
   }
@@ -53,7 +53,9 @@ class SchemaComparer {
     const results = candidates
       .filter(({ type }) => type === released.type || isAccepted(type))
       .map((candidate) => (candidate.type === undefined ? [] : this.compareVariants(path, released, candidate)));
-    return results.sort((a, b) => a.length - b.length)[0] ?? [`${path} is no longer ${released.type ?? 'anything'}`];
+    return (
+      results.sort((a, b) => a.length - b.length)[0] ?? [`${path} is no longer ${String(released.type ?? 'anything')}`]
+    );
   }
 
   private compareVariants(path: string, released: Schema, current: Schema): string[] {
