@@ -5,7 +5,7 @@ import { AckPolicy, headers, RetentionPolicy, StorageType, type JetStreamManager
 import type { ConsumerInfo, NatsConnection, StreamConfig, StreamInfo } from 'nats';
 import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import type { ArchiveSummary, ConsumerSnapshot } from '../../../src/engine/model';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 import { connectPatiently } from '../../support/servers/patientClient';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -113,7 +113,7 @@ const streams: Record<string, Make> = {
   },
 };
 
-eachServer('snapshot archives', (server, version) => {
+eachServerTiered('snapshot archives', (server, version) => {
   const temp = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   let nc: NatsConnection;

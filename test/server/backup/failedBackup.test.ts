@@ -4,7 +4,7 @@ import type { ErrorCode } from '../../../src/engine/errors';
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import type { BackupResult } from '../../../src/engine/results';
 import { makeBigStream } from '../../support/streams/bigStream';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../support/servers/relay';
@@ -28,7 +28,7 @@ function assertFailed(result: BackupResult, stream: string, code: ErrorCode, tex
   assert.equal(found?.outcome, code === 'cancelled' ? 'cancelled' : 'failed');
 }
 
-eachServer('a backup that fails', (server, version) => {
+eachServerTiered('a backup that fails', (server, version) => {
   const folder = useTempDir();
   /** For what does not depend on the server. */
   const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
@@ -154,7 +154,7 @@ eachServer('a backup that fails', (server, version) => {
   });
 });
 
-eachServer(
+eachServerTiered(
   'a backup that may not',
   (server) => {
     const folder = useTempDir();
@@ -213,7 +213,7 @@ eachServer(
   },
 );
 
-eachServer(
+eachServerTiered(
   'a backup without JetStream',
   (server) => {
     const folder = useTempDir();

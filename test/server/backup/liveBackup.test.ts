@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamConfig } from 'nats';
 import { makeBigStream } from '../../support/streams/bigStream';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -41,7 +41,7 @@ async function startPublisher(url: string, subject: string): Promise<Publisher> 
   };
 }
 
-eachServer('the backup of a stream in use', (server, version) => {
+eachServerTiered('the backup of a stream in use', (server, version) => {
   const folder = useTempDir();
 
   /** Backs BIG up over a slow link while somebody publishes, and tells how much that was. */

@@ -15,7 +15,7 @@ import {
   type CompareConfigurationRequest,
   type LiveComparison,
 } from '../../../src/engine/jobs/configuration/compare/compareLive';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
 import { natsCliOk } from '../../support/servers/natsCli';
 import { deleteStream, makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
@@ -32,7 +32,7 @@ function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> 
 
 const everything = ['EVENTS', 'KV_settings', 'ORDERS', 'ORDERS/DISPATCH', 'ORDERS/NEW'];
 
-eachServer('configuration compared', (server) => {
+eachServerTiered('configuration compared', (server) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const withLive = async (source: string, more: Partial<CompareConfigurationRequest> = {}): Promise<LiveComparison> =>

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import type { RestorePlan } from '../../../src/engine/jobs/restore/restorePlan';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,
   finishRun,
@@ -22,7 +22,7 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 const commands = 'B 0\r\n\r\nPUB $JS.API.STREAM.DELETE.VICTIM 0\r\n\r\nPUB c';
 const never = new AbortController().signal;
 
-eachServer('a name that is no name', (server, version) => {
+eachServerTiered('a name that is no name', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   const settings = () => plainSettings(server().url);

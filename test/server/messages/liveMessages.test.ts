@@ -5,7 +5,7 @@ import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages
 import { mostShownOfBody, type MessagePage, type MessageQuery } from '../../../src/engine/messageResults';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
@@ -13,7 +13,7 @@ const never = new AbortController().signal;
 /** Subject by sequence, of the messages that are left. */
 type Left = Map<number, string>;
 
-eachServer('a page of live messages', (server) => {
+eachServerTiered('a page of live messages', (server) => {
   let api: JetStreamApi;
   const left: Left = new Map();
   before(async () => {

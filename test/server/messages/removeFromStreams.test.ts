@@ -5,12 +5,12 @@ import type { RemovedFrom } from '../../../src/engine/results';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { withFault } from '../../support/faults/withFault';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-eachServer('what is deleted of a stream', (server, version) => {
+eachServerTiered('what is deleted of a stream', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   beforeEach(() =>

@@ -9,7 +9,7 @@ import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
 import type { StreamRestoreResult } from '../../../../src/engine/results';
 import { makeBigStream } from '../../../support/streams/bigStream';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import {
   backupRequest,
   finishRun,
@@ -42,7 +42,7 @@ function assertFailed(result: StreamRestoreResult | undefined, code: ErrorCode, 
   assert.equal(result?.outcome, code === 'cancelled' ? 'cancelled' : 'failed');
 }
 
-eachServer(
+eachServerTiered(
   'a restore that fails',
   (server, version) => {
     const folder = useTempDir();

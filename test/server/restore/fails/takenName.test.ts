@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { makeBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
@@ -12,7 +12,7 @@ import { deleteStream, withClient } from '../../../support/streams/sampleStreams
 const slowLink = 2 * 1024 * 1024;
 const theirs = 10;
 
-eachServer('a stream that another client makes during a restore of that name', (server) => {
+eachServerTiered('a stream that another client makes during a restore of that name', (server) => {
   let folder: string;
   let set: string;
   let relay: Relay;

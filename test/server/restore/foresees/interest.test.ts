@@ -4,12 +4,12 @@ import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupReq
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { patienceMs } from '../../../support/patience';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { natsCliOk } from '../../../support/servers/natsCli';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-eachServer('the restore of an interest stream', (server, version) => {
+eachServerTiered('the restore of an interest stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);

@@ -7,7 +7,7 @@ import type { RestorePlan } from '../../../../src/engine/jobs/restore/restorePla
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import type { RestoreResult } from '../../../../src/engine/results';
 import { eventually } from '../../../support/eventually';
-import { eachServerTiered } from '../../../support/servers/eachServer';
+import { eachServer } from '../../../support/servers/eachServer';
 import {
   backupRequest,
   finishRun,
@@ -26,7 +26,7 @@ import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools
 const day = 24 * 3600 * 1e9;
 const aged = (nanoseconds: number) => ({ overrides: { config: { max_age: nanoseconds, duplicate_window: 1e8 } } });
 
-eachServerTiered('the plan of a restore', (server, version) => {
+eachServer('the plan of a restore @full', (server, version) => {
   const folder = useTempDir();
   let set: string;
 

@@ -15,7 +15,7 @@ import {
   runBackup,
   runRestore,
 } from '../../../support/engine/engineRun';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import type { NatsServer } from '../../../support/servers/natsServer';
 import { deleteStream, makeSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 
@@ -158,4 +158,4 @@ const body = (server: () => NatsServer) => {
   });
 };
 
-eachServer('a stream that is replaced by its backup', body, { config });
+eachServerTiered('a stream that is replaced by its backup', body, { config });

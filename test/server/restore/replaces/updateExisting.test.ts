@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { deleteStream, makeSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 
-eachServer('a restore that updates the streams that exist', (server) => {
+eachServerTiered('a restore that updates the streams that exist', (server) => {
   const temp = useTempDir();
   before(() => makeSampleStreams(server().url));
 
