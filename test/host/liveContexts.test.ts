@@ -18,7 +18,7 @@ const version = natsServerVersions.at(-1) ?? '';
 const contextFolder = () => join(process.env['XDG_CONFIG_HOME'] ?? '', 'nats', 'context');
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
-describe('the Contexts tree while it is open', () => {
+describe('the Contexts tree while it is open @full', () => {
   const owned = new Disposables();
   let server: NatsServer;
   /** Seen all the time: where it was asked again, every other one has had its time too. */

@@ -17,7 +17,7 @@ import { natsServerVersions } from '../support/servers/tools';
 const version = natsServerVersions.at(-1) ?? '';
 const context = 'live-host';
 
-describe('a live document', () => {
+describe('a live document @full', () => {
   let server: NatsServer;
   let folder: string;
   before(async () => {

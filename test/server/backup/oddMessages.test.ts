@@ -12,7 +12,7 @@ import {
   runRestore,
   workerFile,
 } from '../../support/engine/engineRun';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 import type { NatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -34,7 +34,7 @@ async function publishOdd({ host, port, url }: NatsServer): Promise<void> {
   });
 }
 
-eachServer('messages with headers that are none', (server) => {
+eachServerTiered('messages with headers that are none', (server) => {
   const temp = useTempDir();
   const verify = async (source: string) =>
     (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal))).result;

@@ -35,7 +35,7 @@ const oldest = natsServerVersions[0] ?? '';
 /** Of which archives are laid out by hand; of the bucket there is only the configuration. */
 const data = ['EVENTS', 'ORDERS'];
 
-describe('old backups', () => {
+describe('old backups @full', () => {
   const kept = keptTempDir();
   const original = new Map<string, ReadStream>();
   /** As the real old command line wrote it, from the oldest server. */

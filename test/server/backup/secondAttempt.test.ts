@@ -11,7 +11,7 @@ const megabyte = 1024 * 1024;
 /** Of 100 KB each: more than a server has under way when the first of them arrive. */
 const consumers = 120;
 
-describe('a snapshot that a server gives up', () => {
+describe('a snapshot that a server gives up @full', () => {
   const folder = useTempDir();
 
   it('because a consumer was deleted is taken once more, and that is told', async () => {

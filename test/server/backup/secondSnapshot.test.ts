@@ -6,7 +6,7 @@ import { startRelay } from '../../support/servers/relay';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { makeBigStream } from '../../support/streams/bigStream';
 
-describe('a backup of a stream of which another one is under way', () => {
+describe('a backup of a stream of which another one is under way @full', () => {
   const temp = useTempDir();
   const version = natsServerVersions.findLast((each) => !hasArchiveV2(each)) ?? '';
 

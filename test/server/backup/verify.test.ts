@@ -3,7 +3,7 @@ import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, writ
 import { join } from 'node:path';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import type { VerifyResult } from '../../../src/engine/results';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,
   finishRun,
@@ -49,7 +49,7 @@ function replaceIn(file: string, from: string | RegExp, to: string): void {
   writeFileSync(file, changed);
 }
 
-eachServer('verification', (server, version) => {
+eachServerTiered('verification', (server, version) => {
   const archive = hasArchiveV2(version) ? 'stream.arc.s2' : 'stream.tar.s2';
   const other = hasArchiveV2(version) ? 'stream.tar.s2' : 'stream.arc.s2';
   const made = keptTempDir();

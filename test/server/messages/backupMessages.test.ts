@@ -17,7 +17,7 @@ import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { keptTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
 import { withFault } from '../../support/faults/withFault';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -50,7 +50,7 @@ function comparable({ messages, hasOlder, hasNewer }: MessagePage): MessagePage 
   return { hasOlder, hasNewer, messages: messages.map((each) => ({ ...each, time: short(each.time) })) };
 }
 
-eachServer('a page of messages in a backup', (server, version) => {
+eachServerTiered('a page of messages in a backup', (server, version) => {
   const temp = keptTempDir();
   const reader = new BackupMessages(workerFile);
   let api: JetStreamApi;

@@ -21,7 +21,7 @@ import {
 } from '../../support/engine/engineRun';
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
@@ -29,7 +29,7 @@ const noMore: (js: JetStreamClient) => Promise<void> = () => Promise.resolve();
 const count = 100;
 const subjects = 5;
 
-eachServer('a restore that the server said yes to', (server, version) => {
+eachServerTiered('a restore that the server said yes to', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 

@@ -8,7 +8,7 @@ import {
   restoreRequest,
   runRestore,
 } from '../../../support/engine/engineRun';
-import { eachServer } from '../../../support/servers/eachServer';
+import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 
@@ -64,7 +64,7 @@ const restored = {
   },
 };
 
-eachServer('what a server refuses after the upload', (server, version) => {
+eachServerTiered('what a server refuses after the upload', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
 

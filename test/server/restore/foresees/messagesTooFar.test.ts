@@ -23,7 +23,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 const version = natsServerVersions.at(-1) ?? '';
 
 /** Archive V2 is stored message by message: one that the server does not take leaves those before it in a live stream. */
-describe(`a single message that nats-server ${version} does not restore`, () => {
+describe(`a single message that nats-server ${version} does not restore @full`, () => {
   const folder = useTempDir();
   let server: NatsServer;
   before(async () => {
