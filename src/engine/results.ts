@@ -107,7 +107,7 @@ export interface ReplacedStream {
   /**
    * `asItWas`: nothing was done to it. `replaced`: the restored one is there. `putBack`: the restore failed, and it is there
    * again. `onlyInBackup`: it is not on the server, but whole in `savedIn`. `unknown`: the server went away while it was
-   * deleted; it is there as it was, or only in `savedIn`.
+   * deleted; it is there as it was, or only in `savedIn`. `unknown` also if its subjects were swapped and could not be restored.
    */
   now: 'asItWas' | 'replaced' | 'putBack' | 'onlyInBackup' | 'unknown';
   /**
@@ -116,6 +116,10 @@ export interface ReplacedStream {
    */
   savedIn?: string;
   steps: ReplacementStep[];
+  /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
+  warnings?: string[];
+  /** True if the operation's record was kept, so that the user can finish it or roll it back. */
+  unfinished?: true;
 }
 
 /** What became of a stream of which something was to be deleted. */
@@ -127,6 +131,10 @@ export interface RemovedFrom {
   messages?: number;
   /** Absolute path of the backup set that was made of it before. */
   savedIn?: string;
+  /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
+  warnings?: string[];
+  /** True if the operation's record was kept, so that the user can finish it or roll it back. The stream may reject publishers. */
+  unfinished?: true;
   error?: PlainError;
 }
 
@@ -152,6 +160,8 @@ export interface StreamRestoreResult {
   leftBehind: LeftBehind;
   /** Present where a stream of this name was there and was to be replaced. */
   replaced?: ReplacedStream;
+  /** Warnings of the plan for a stream that was restored, such as the active outputs of a copy. Absent if there are none. */
+  warnings?: string[];
   error?: PlainError;
 }
 

@@ -1,0 +1,74 @@
+import { createPausedSubject, isPaused, pausedStreamError } from '../../../config/names/pausedSubject';
+import { toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import { refusalOf } from '../../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { unusedName } from '../../../nats/connection/readOnly';
+
+/** The err_code for an update whose subject and body name different streams. Servers validate the body first. */
+const streamMismatch = 10056;
+
+/**
+ * Returns the plan's warnings about messages that arrive while a stream is replaced or deleted. Changes nothing.
+ *
+ * @param config the configuration on the server
+ */
+export async function planIntakeWarnings(
+  api: JetStreamApi,
+  config: StreamConfig,
+  operation: 'replace' | 'delete' = 'replace',
+): Promise<string[]> {
+  if (isPaused(config)) return [pausedStreamError(config.name).message];
+  const copied = copiedMessageWarnings(config);
+  if (!acceptsPublishes(config)) return copied;
+  const refusal = await probePause(api, config);
+  if (refusal !== undefined) return [unpausedWarning(config.name, refusal)];
+  const publishers =
+    operation === 'replace'
+      ? 'Publishers get errors during the replace and must retry.'
+      : `Publishers to ${config.name} get errors as soon as its safety backup is complete.`;
+  return [...copied, publishers];
+}
+
+/** Returns whether clients can publish to the stream. Mirrors have no subjects, and sealed streams reject messages. */
+export function acceptsPublishes({ subjects = [], sealed }: StreamConfig): boolean {
+  return subjects.length > 0 && sealed !== true;
+}
+
+/** Returns the warning for a mirror or sourcing stream, which keeps copying messages after its subjects are swapped. */
+export function copiedMessageWarnings({ name, mirror, sources = [], sealed }: StreamConfig): string[] {
+  if (sealed === true || (mirror === undefined && sources.length === 0)) return [];
+  return [lateMessageWarning(name, `it copies from ${mirror === undefined ? 'its sources' : 'its origin'} until then`)];
+}
+
+/** Returns the warning for a stream whose subjects cannot be swapped. */
+export function unpausedWarning(stream: string, refusal: { code: string | number }): string {
+  const reason =
+    refusal.code === 'permissionDenied'
+      ? 'this user may not update the stream to stop publishers'
+      : `the server rejects the update that would stop publishers (${refusal.code})`;
+  return lateMessageWarning(stream, reason);
+}
+
+function lateMessageWarning(stream: string, reason: string): string {
+  return `A message that reaches ${stream} just before it is deleted may be lost, because ${reason}.`;
+}
+
+/**
+ * Sends the update that would swap the subjects, but with another name in its body, so that it cannot take effect.
+ * This tests both the user's permission and the configuration: 2.9 rejects the swap for most streams with `republish`.
+ */
+async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ code: string | number } | undefined> {
+  const body = { ...config, name: unusedName(), subjects: [createPausedSubject()] };
+  const what = `Checking whether stream ${config.name} can be updated`;
+  try {
+    const refusal = await refusalOf(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
+    return refusal?.code === streamMismatch ? undefined : refusal;
+  } catch (thrown) {
+    const error = toBackupError(thrown);
+    if (error.code === 'permissionDenied') return error;
+    // A read-only context can show a plan, but never runs it.
+    if (error.code === 'readOnlyContext') return undefined;
+    throw error;
+  }
+}

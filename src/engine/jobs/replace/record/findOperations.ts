@@ -1,0 +1,64 @@
+import { readdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { errorNumber, withFileErrors } from '../../../disk/fileError';
+import { isAbandoned } from '../../../disk/owner';
+import { ifExists, readJsonObject } from '../../../disk/readJson';
+import { BackupError, toBackupError } from '../../../errors';
+import { isWithin, parseRecord, type OperationRecord } from './operationRecord';
+import { operationsFolderName, recordFileName } from './recordedOperation';
+
+/** An operation that has a record in a backup location. */
+export interface UnfinishedOperation extends OperationRecord {
+  /** Absolute path of the record's folder. */
+  folder: string;
+  /** True while a process is still working on the operation. */
+  isRunning: boolean;
+}
+
+export interface FoundOperations {
+  /** Oldest first. */
+  operations: UnfinishedOperation[];
+  /** One error for each record that cannot be read. */
+  problems: BackupError[];
+}
+
+const maxRecordBytes = 16 * 1024 * 1024;
+
+/** Reads the operation records of a backup location. Never throws. */
+export async function findOperations(location: string): Promise<FoundOperations> {
+  const found: FoundOperations = { operations: [], problems: [] };
+  const parent = join(location, operationsFolderName);
+  const report = (thrown: unknown) => {
+    const { code, message, cause } = toBackupError(thrown);
+    // The operation has just ended, or has not written its record yet.
+    if (errorNumber(cause) === 'ENOENT') return;
+    const next = 'Check the stream that the record refers to, then delete the record.';
+    found.problems.push(new BackupError(code, `Cannot read the record of an unfinished operation. ${message} ${next}`));
+  };
+  const list = () => ifExists(readdir(parent, { withFileTypes: true }));
+  const entries = (await withFileErrors('list the folder', parent, list).catch(report)) ?? [];
+  for (const name of entries.flatMap((entry) => (entry.isDirectory() ? [entry.name] : [])).sort()) {
+    await readOperation(join(parent, name)).then((operation) => found.operations.push(operation), report);
+  }
+  return found;
+}
+
+/** Reads the record in an operation's folder. @throws BackupError `fileAccess`, `archiveDamaged` */
+export async function readOperation(folder: string): Promise<UnfinishedOperation> {
+  const file = join(folder, recordFileName);
+  const record = parseRecord(await readJsonObject(file, maxRecordBytes), dirname(dirname(folder)), file);
+  return { ...record, folder, isRunning: !record.isInterrupted && !(await isAbandoned(folder)) };
+}
+
+/**
+ * Returns the unfinished operation that needs a backup set to finish or roll back, if the set's location has one.
+ *
+ * @throws BackupError if a record of that location cannot be read, because it may refer to the set
+ */
+export async function findOperationNeeding(set: string): Promise<UnfinishedOperation | undefined> {
+  const { operations, problems } = await findOperations(dirname(dirname(set)));
+  if (problems[0] !== undefined) throw problems[0];
+  return operations.find(({ original, replacement }) =>
+    [original?.savedIn, replacement?.source].some((path) => path !== undefined && isWithin(set, path)),
+  );
+}

@@ -1,0 +1,111 @@
+import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { BackupError } from '../../../errors';
+import type { JsonObject, StreamConfig } from '../../../model';
+import { heldNameProblem } from '../../../util/heldName';
+import { isObject } from '../../../util/isObject';
+import { stringifyJson } from '../../../util/json/losslessJson';
+import type { RestoreOverrides } from '../../configuration/plan/overrides';
+import type { KnownServer } from '../../run/knownServer';
+
+/** Everything that is needed to finish or roll back the replace or deletion of one stream. Contains no secrets. */
+export interface OperationRecord {
+  kind: 'replace' | 'delete';
+  context: string;
+  stream: string;
+  /** RFC 3339, UTC. */
+  startedAt: string;
+  server: KnownServer;
+  /** The stream before the operation. Undefined for a lost stream, which cannot be backed up. */
+  original?: OriginalStream;
+  /** The backup that replaces the stream. Undefined for a deletion. */
+  replacement?: Replacement;
+  /** True once the server has confirmed the deletion. A stream of this name is then no longer the original. */
+  isDeleted: boolean;
+  /** True if the operation ended without finishing, although its process may still be running. */
+  isInterrupted: boolean;
+}
+
+export interface OriginalStream {
+  /** Creation time, as the server reports it. */
+  created: string;
+  config: StreamConfig;
+  /** Absolute path of the safety backup. */
+  savedIn: string;
+  /** The subject that temporarily replaces the stream's subjects. */
+  pausedSubject: string;
+}
+
+export interface Replacement {
+  /** Absolute path of the backup. */
+  source: string;
+  /** Name of the stream in the backup. */
+  stream: string;
+  overrides: RestoreOverrides;
+  /** True if the stream is restored as a copy without its outputs. */
+  inactive?: boolean;
+}
+
+const format = 1;
+
+/** Maximum number of streams that identify the server. An account can have tens of thousands. */
+const maxKnownStreams = 100;
+
+/** Returns the text of a record's file. Paths inside `location` are relative, so that the location can be moved. */
+export function serializeRecord(record: OperationRecord, location: string): string {
+  const created = [...record.server.created].filter(([name]) => name !== record.stream).slice(0, maxKnownStreams);
+  const stored = mapPaths(record, (path) => (isWithin(location, path) ? relative(location, path) : path));
+  return `${stringifyJson({ format, ...stored, server: { ...record.server, created } }, 2)}\n`;
+}
+
+/** @throws BackupError `archiveDamaged` if the content of `file` is not a record */
+export function parseRecord(json: JsonObject, location: string, file: string): OperationRecord {
+  if (!isRecord(json)) throw new BackupError('archiveDamaged', `${file} is not a valid operation record.`);
+  const stored = json as unknown as OperationRecord;
+  const server = { ...stored.server, created: new Map(stored.server.created) };
+  return mapPaths({ ...stored, server }, (path) => resolve(location, path));
+}
+
+/** Returns whether `path` is `folder` or lies inside it. */
+export function isWithin(folder: string, path: string): boolean {
+  const way = relative(folder, path);
+  return way.split(sep)[0] !== '..' && !isAbsolute(way);
+}
+
+function mapPaths(record: OperationRecord, map: (path: string) => string): OperationRecord {
+  const { original, replacement } = record;
+  return {
+    ...record,
+    ...(original && { original: { ...original, savedIn: map(original.savedIn) } }),
+    ...(replacement && { replacement: { ...replacement, source: map(replacement.source) } }),
+  };
+}
+
+function isRecord(json: JsonObject): boolean {
+  const { kind, stream, server, original, replacement } = json;
+  const isOriginal =
+    hasStrings(original, 'created', 'savedIn', 'pausedSubject') &&
+    isObject(original['config']) &&
+    isStrings(original['config']['subjects'] ?? []);
+  const isReplacement = hasStrings(replacement, 'source', 'stream') && isObject(replacement['overrides']);
+  return (
+    json['format'] === format &&
+    hasStrings(json, 'context', 'startedAt') &&
+    typeof stream === 'string' &&
+    heldNameProblem(stream) === undefined &&
+    hasStrings(server, 'apiPrefix', 'serverId') &&
+    isStrings(server['addresses']) &&
+    Array.isArray(server['created']) &&
+    server['created'].every(isStrings) &&
+    (kind === 'delete'
+      ? isOriginal && replacement === undefined
+      : kind === 'replace' && isReplacement && (original === undefined || isOriginal))
+  );
+}
+
+function hasStrings(value: unknown, ...keys: string[]): value is JsonObject {
+  return isObject(value) && keys.every((key) => typeof value[key] === 'string');
+}
+
+function isStrings(value: unknown): boolean {
+  return Array.isArray(value) && value.every((each) => typeof each === 'string');
+}

@@ -1,0 +1,80 @@
+import { randomBytes } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { setFolderName } from '../../../backupSet/layout/layout';
+import { withFileErrors } from '../../../disk/fileError';
+import { claimFolder, type Heartbeat } from '../../../disk/owner';
+import { flush, makePrivateFolder, writePrivateFile } from '../../../disk/privateFile';
+import { replaceFile } from '../../../disk/replaceFile';
+import { serializeRecord, type OperationRecord } from './operationRecord';
+
+/** The folder of a backup location that has one folder per operation. No context's folder starts with a dot. */
+export const operationsFolderName = '.operations';
+export const recordFileName = 'operation.json';
+
+/** The record on disk of an operation that this process is running. */
+export class RecordedOperation {
+  private constructor(
+    private readonly location: string,
+    private readonly folder: string,
+    private readonly heartbeat: Heartbeat,
+    private record: OperationRecord,
+  ) {}
+
+  /**
+   * Writes a record and flushes it, so that it survives a power failure. Call this before the first write to the server.
+   *
+   * @param location absolute path of the backup location
+   * @throws BackupError `fileAccess`, `diskFull`
+   */
+  static async begin(
+    location: string,
+    details: Omit<OperationRecord, 'startedAt' | 'isDeleted' | 'isInterrupted'>,
+  ): Promise<RecordedOperation> {
+    const now = new Date();
+    const folder = join(location, operationsFolderName, `${setFolderName(now)}-${randomBytes(4).toString('hex')}`);
+    const record = { ...details, startedAt: now.toISOString(), isDeleted: false, isInterrupted: false };
+    await makePrivateFolder(folder);
+    const operation = new RecordedOperation(location, folder, await claimFolder(folder), record);
+    try {
+      await writePrivateFile(join(folder, '.gitignore'), '*\n');
+      await operation.update({});
+      for (const parent of [dirname(folder), location]) await flush(parent, 'folder');
+      return operation;
+    } catch (error) {
+      await operation.end();
+      throw error;
+    }
+  }
+
+  /** Records that the server confirmed the deletion. Never throws: a full disk must not prevent the restore. */
+  async markDeleted(): Promise<void> {
+    await this.update({ isDeleted: true }).catch(() => undefined);
+  }
+
+  /** Keeps the record for the user to resolve. Never throws: without a heartbeat it counts as interrupted later. */
+  async interrupt(): Promise<void> {
+    await this.heartbeat.stop();
+    await this.update({ isInterrupted: true }).catch(() => undefined);
+  }
+
+  /** Removes the record. Never throws: a record that remains is reported later and can be dismissed. */
+  async end(): Promise<void> {
+    await this.heartbeat.stop();
+    await removeRecord(this.folder).catch(() => undefined);
+  }
+
+  private async update(change: Partial<OperationRecord>): Promise<void> {
+    this.record = { ...this.record, ...change };
+    await replaceFile(join(this.folder, recordFileName), serializeRecord(this.record, this.location));
+  }
+}
+
+/** Removes the folder of an operation. @throws BackupError `fileAccess` */
+export async function removeRecord(folder: string): Promise<void> {
+  await withFileErrors('remove the operation record', folder, async () => {
+    // The record goes first. Without its owner file, it would look like a running operation.
+    await rm(join(folder, recordFileName), { force: true });
+    await rm(folder, { recursive: true, force: true });
+  });
+}
