@@ -181,6 +181,8 @@ export interface ArchiveSummary {
   largest?: { seq: bigint; size: number };
   /** V2: the first message whose time to live no server can read, so that none restores the archive. */
   unreadableTtl?: { seq: bigint; ttl: string };
+  /** V2, for a restore: time of the newest message with a `Nats-Msg-Id`, in milliseconds since 1970. Absent if there is none. */
+  lastMessageIdTime?: number;
   consumers: ConsumerSnapshot[];
   /** V2: what its own `state.json` says of the stream, as far as the `backup.json` beside it must say the same. */
   declared?: JsonObject;

@@ -4,7 +4,10 @@ import { s2Header, storedS2Chunk } from './s2/writeS2';
 import { OlderIndex } from './v1/olderIndex';
 
 /** What a restore sends otherwise than it was saved. */
-export type SentOtherwise = Pick<ArchiveSummary, 'index' | 'ahead'>;
+export interface SentOtherwise extends Pick<ArchiveSummary, 'index' | 'ahead'> {
+  /** Whether push consumers get their inactive deliver subject; see `redirected`. */
+  redirectsConsumers?: true;
+}
 
 /** A file of the archive that is changed in the bytes that go by, and keeps its size. */
 interface ChangedFile {

@@ -1,6 +1,6 @@
 import type { Hash } from 'node:crypto';
 import { forServer } from '../archive/forServer';
-import { renamed } from '../archive/renamed';
+import { redirected, renamed } from '../archive/renamed';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
@@ -54,7 +54,7 @@ export async function openArchiveStream(
  * @throws as {@link openArchiveStream}
  */
 export async function openForServer(
-  { archivePath, identity, stream, changes, renamed: isRenamed }: RestoreTask,
+  { archivePath, identity, stream, format, changes, renamed: isRenamed }: RestoreTask,
   { streamIndexVersion }: ServerRules,
   hash: Hash,
   memory: ChunkMemory,
@@ -62,6 +62,7 @@ export async function openForServer(
 ): Promise<AsyncGenerator<Uint8Array, void>> {
   const archive = await openArchiveStream(archivePath, identity, signal, { allocate: memory.allocate });
   const chunks = forServer(hashed(archive.chunks, hash), stream, changes, streamIndexVersion);
+  if (changes.redirectsConsumers === true) return memory.follow(redirected(chunks, stream, format));
   return memory.follow(isRenamed === true ? renamed(chunks, stream) : chunks);
 }
 

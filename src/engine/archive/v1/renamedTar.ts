@@ -58,11 +58,13 @@ export class RenamedTar {
   /**
    * @param write is given memory that changes afterwards
    * @param changes none for the same stream under another name
+   * @param redirect returns a consumer's new deliver subject, or undefined to keep it
    */
   constructor(
     private readonly name: string,
     private readonly write: (bytes: Uint8Array) => void,
     private readonly changes?: StreamChanges,
+    private readonly redirect?: (config: ConsumerConfig) => string | undefined,
   ) {}
 
   /** May change the bytes. @throws BackupError `archiveDamaged`, `limitExceeded` */
@@ -119,11 +121,15 @@ export class RenamedTar {
   }
 
   private consumerMeta(bytes: Uint8Array): Uint8Array {
-    if (this.changes === undefined) return bytes;
+    if (this.changes === undefined && this.redirect === undefined) return bytes;
     const meta = parseObject(bytes, 'it', ['Name']);
-    const most = this.changes.config.num_replicas ?? 1;
-    if (Number(meta['num_replicas'] ?? 0) <= most) return bytes;
-    return Buffer.from(stringifyJson({ ...meta, num_replicas: most }));
+    const most = this.changes === undefined ? Infinity : (this.changes.config.num_replicas ?? 1);
+    const subject = this.redirect?.(meta);
+    const changed = {
+      ...(Number(meta['num_replicas'] ?? 0) > most ? { num_replicas: most } : {}),
+      ...(subject === undefined ? {} : { deliver_subject: subject }),
+    };
+    return Object.keys(changed).length === 0 ? bytes : Buffer.from(stringifyJson({ ...meta, ...changed }));
   }
 
   private addConsumer({ name, config, after }: AddedConsumer): void {

@@ -6,6 +6,7 @@ import type {
   SequencePair,
   StreamConfig,
 } from '../../model';
+import { hasMessageId } from '../../util/hasMessageId';
 import { wrongName } from '../../util/heldName';
 import { damaged, truncated } from '../bytes/failure';
 import { ItemReader } from '../bytes/itemReader';
@@ -71,6 +72,8 @@ export class NatsArchiveReader {
   private messages = 0;
   private expiring = 0;
   private oddMessages = 0;
+  /** Time of the newest message with an ID, in nanoseconds. */
+  private lastMessageIdTime = 0;
   private configurationBytes = 0;
   private bytes = 0;
   private firstSeq: bigint | undefined;
@@ -118,6 +121,7 @@ export class NatsArchiveReader {
       hasTombstones: false,
       ...(this.spread === undefined ? {} : { spread: this.spread.sum() }),
       ...(this.sources === undefined ? {} : { sources: this.sources.sum() }),
+      ...(this.lastMessageIdTime === 0 ? {} : { lastMessageIdTime: this.lastMessageIdTime / 1e6 }),
       declared: this.declared,
       consumers: [...this.consumers.values()],
       ...this.limiting.found(),
@@ -215,6 +219,9 @@ export class NatsArchiveReader {
     if (isToBeSeen) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
     // The time is in zig-zag form, and after 1970.
     const time = (r[5]! * word + r[4]!) / 2;
+    if (isToBeSeen && spread !== undefined && hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)) {
+      this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
+    }
     observer?.message(this.position, headersAt + headersSize + payloadSize, high, low, time);
     observer?.subject(bytes, start + headSize, start + headersAt);
     spread?.parts.add(high, low, size, time);

@@ -78,6 +78,8 @@ export interface ServerRules {
   evacuatesServers: boolean;
   /** A restore that fails on the way leaves the part of the stream that has arrived (2.15+). */
   restoresLeaveParts: boolean;
+  /** A restore of a V2 archive does not rebuild the duplicate window (seen on 2.15.2, fixed in 2.15.4 at the latest). */
+  v2RestoreForgetsMessageIds: boolean;
   /** What a running snapshot holds back, as a sentence for people. */
   snapshotHoldsBack: string;
 }
@@ -144,6 +146,7 @@ function rulesOf(version: string): ServerRules {
     rescuesMeta: since(15),
     evacuatesServers: since(15),
     restoresLeaveParts: since(15),
+    v2RestoreForgetsMessageIds: since(15) && !since(15, 4),
     restoreWindow: since(12, 6) ? newWindow : oldWindow,
     snapshotHoldsBack: heldBack(version),
   };
