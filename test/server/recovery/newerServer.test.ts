@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { hash64, hashKeys } from '../../../src/engine/archive/bytes/highwayHash';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { lookAtMirror } from '../../../src/engine/jobs/replace/lookAtMirror';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
+import { requireNewerServer } from '../../support/streams/keptOffline';
 import { withClient } from '../../support/streams/sampleStreams';
 
 for (const version of natsServerVersions.slice(1)) {
@@ -20,7 +18,7 @@ for (const version of natsServerVersions.slice(1)) {
       });
       server.signal('SIGTERM');
       await eventually(() => assert.throws(() => process.kill(server.pid, 0)));
-      askForMore(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'AHEAD'));
+      requireNewerServer(server, 'AHEAD');
       const again = await server.again();
       try {
         const request = { settings: plainSettings(again.url), backups: new Map() };
@@ -42,15 +40,4 @@ for (const version of natsServerVersions.slice(1)) {
       await server.stop();
     }
   });
-}
-
-/** As a server of the future would have written it. */
-function askForMore(folder: string): void {
-  const path = join(folder, 'meta.inf');
-  const changed = readFileSync(path, 'utf8').replace(/"_nats.req.level":"\d+"/, '"_nats.req.level":"99"');
-  writeFileSync(path, changed);
-  writeFileSync(
-    join(folder, 'meta.sum'),
-    Buffer.from(hash64(hashKeys.stream('AHEAD'), Buffer.from(changed))).toString('hex'),
-  );
 }

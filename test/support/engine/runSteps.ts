@@ -67,7 +67,7 @@ async function run(
     case 'promoteMirror': {
       const { stream, as } = command.options;
       const seen = (await finishRun(lookAtMirror({ settings, stream }, never))).result;
-      const wanted = { as, confirmed: [stream, seen.origin] };
+      const wanted = { as, confirmed: [stream, seen.origin], assumeLost: [seen.origin] };
       const promotion = decidePromotion(seen, wanted);
       if (promotion.way === 'copy') return await copy([stream], promotion.restore, places);
       return await withClient(`nats://${settings.servers[0]}`, async (nc) => {

@@ -2,23 +2,73 @@ import { BackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../util/abort';
 import { askPatiently } from '../restore/askPatiently';
+import { keptOfflineError, notKnownLostError } from '../restore/lostStreams';
+import {
+  awaitStreamLeader,
+  readAvailability,
+  type LossEvidence,
+  type StreamAvailability,
+} from '../restore/streamAvailability';
+
+/** The grounds on which a stream may be deleted without a safety backup. By default the cluster must report it as lost. */
+export interface LossBasis {
+  /** Evidence that a plan found after waiting for an election, and that the user accepted. */
+  lossEvidence?: LossEvidence;
+  /** Whether the user accepts any stream that has no leader after the wait. */
+  isAssumedLost?: boolean;
+}
 
 /**
- * Deletes a stream that no server answers for. Its assignment goes at once; who would answer to that is away (measured 2.9.10
- * and 2.14.9), so the names of the streams tell. A cancel is heard only before: after it nobody could say that the stream is
- * as it was.
+ * Deletes a lost stream without a safety backup, after checking again that it is lost. The cluster removes the assignment
+ * immediately, but the server that would reply is offline (measured on 2.9.10 and 2.14.9), so the stream names show the
+ * result. Cancellation is ignored once the request is sent.
  *
- * @throws BackupError `changedMeanwhile` where a server answers for it by now, `cancelled`; then nothing is deleted
+ * @throws BackupError before anything is deleted: `changedMeanwhile` if the stream is available again, `streamExists` if its
+ * server keeps it offline, `confirmationRequired` if the evidence is weaker than the user accepted, `cancelled`
  */
-export async function giveUp(api: JetStreamApi, stream: string, signal: AbortSignal): Promise<void> {
-  if ((await api.listStreams()).streams.some(({ config }) => config.name === stream)) {
-    const text = `Stream ${stream} answers again, and was left as it is. Look at it, and plan its restore anew.`;
-    throw new BackupError('changedMeanwhile', text);
-  }
+export async function giveUp(
+  api: JetStreamApi,
+  stream: string,
+  signal: AbortSignal,
+  basis: LossBasis = {},
+): Promise<void> {
+  const found = await checkAgain(api, stream, basis, signal);
+  if (found.kind === 'deleted') return;
+  assertLost(stream, found, basis);
   throwIfAborted(signal, `Deleting stream ${stream}`);
   void api.deleteStream(stream).catch(() => undefined);
   await askPatiently(api.connection, `Deleting stream ${stream}`, new AbortController().signal, async () => {
     if (!(await api.streamNames()).includes(stream)) return;
-    throw new BackupError('timeout', `Stream ${stream} is still there.`);
+    throw new BackupError('timeout', `The cluster still lists stream ${stream} after the request to delete it.`);
   });
+}
+
+/** Waits for an election, unless the plan has waited and the cluster still reports all peers offline. */
+async function checkAgain(
+  api: JetStreamApi,
+  stream: string,
+  { lossEvidence }: LossBasis,
+  signal: AbortSignal,
+): Promise<StreamAvailability> {
+  const found = lossEvidence === undefined ? undefined : await readAvailability(api, stream);
+  return found?.kind === 'peersOffline' ? found : await awaitStreamLeader(api, stream, signal);
+}
+
+function assertLost(
+  stream: string,
+  found: Exclude<StreamAvailability, { kind: 'deleted' }>,
+  { lossEvidence, isAssumedLost }: LossBasis,
+): void {
+  if (found.kind === 'keptOffline') throw keptOfflineError(stream, found.reason);
+  if (found.kind === 'available') {
+    throw new BackupError(
+      'changedMeanwhile',
+      `Stream ${stream} is available again and was not deleted. Check it first.`,
+    );
+  }
+  if (found.kind === 'peersOffline' || found.kind === lossEvidence) return;
+  if (lossEvidence === 'noQuorum' || isAssumedLost === true) return;
+  if (lossEvidence === undefined) throw notKnownLostError(stream, found);
+  const text = `Stream ${stream} was not deleted, because one of its servers may have returned since the plan was made. Plan the restore again.`;
+  throw new BackupError('changedMeanwhile', text);
 }

@@ -13,6 +13,8 @@ export interface WantedPromotion {
   subjects?: string[];
   /** Names that were typed, or repeated: of what is given up, and of the mirror where that itself is changed. */
   confirmed: string[];
+  /** Streams that may be deleted although the cluster does not report them as lost. */
+  assumeLost?: string[];
 }
 
 /** How a mirror takes the place of its origin. */
@@ -22,7 +24,9 @@ export type Promotion =
   /** It is backed up, and restored so. */
   | { way: 'copy'; restore: RestoreOfCopy };
 
-type RestoreOfCopy = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp'> & { existing: 'fail' | 'replace' };
+type RestoreOfCopy = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
+  existing: 'fail' | 'replace';
+};
 
 /** The names under which work can go on; the first one costs others the least. */
 export function namesToGoOn({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
@@ -64,6 +68,7 @@ export function decidePromotion(seen: SeenMirror, wanted: WantedPromotion): Prom
       existing: isReplaced ? 'replace' : 'fail',
       overrides: { config: ofItsOwn(seen, subjects) },
       cleanUp: [as],
+      ...(wanted.assumeLost && { assumeLost: wanted.assumeLost }),
     },
   };
 }
@@ -102,8 +107,7 @@ function assertNeeded({ name, origin, originIs, hearsOrigin, lag }: SeenMirror):
 }
 
 function notConfirmed({ name }: SeenMirror, stream: string): BackupError {
-  const what =
-    stream === name ? `ends the mirroring of ${name} for good` : `gives up what the servers of ${stream} have`;
-  const text = `To put mirror ${name} in the place of its origin ${what}, which needs the option "confirm" with ${stream}.`;
+  const what = stream === name ? `permanently stops its mirroring` : `deletes stream ${stream} without a safety backup`;
+  const text = `Promoting mirror ${name} ${what}. Name ${stream} in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -11,6 +11,7 @@ import { inTurns, Turns } from '../../util/turns';
 import { toStreamState } from '../../nats/api/replies';
 import { askAll, isAnswered, type ServerAnswers } from '../configuration/plan/askAbout';
 import { assertSpelling } from '../configuration/plan/overrides';
+import { findOperationWarnings } from '../replace/record/operationWarnings';
 import { checkAgainstServer } from './checks/checkAgainstServer';
 import { replicasByPlacement } from './checks/checkPlacement';
 import { configToSend } from './checks/configToSend';
@@ -20,7 +21,9 @@ import { warnOfDependents } from './dependents';
 import { interestAtRisk } from './interest';
 import { newNamesOf, renameWarnings, type NewNames } from './newNames';
 import { accountWithout, asReplacement, givingWay } from './replacement';
-import { assertGivenUp, instead } from './givenUp';
+import { listAfterElections } from './listAfterElections';
+import { planOverMissingStream } from './lostStreams';
+import { planOutputs } from './outputs';
 import {
   chooseStreams,
   refusedStream,
@@ -65,15 +68,17 @@ async function planWith(
   emit: Emit,
   signal: AbortSignal,
 ): Promise<RestorePlan> {
-  const { chosen, absent, warnings } = await chooseStreams(request);
+  const { chosen, absent, warnings, context } = await chooseStreams(request);
   const names = newNamesOf(request, chosen);
   const newName = ({ name }: SourceStream) => names.get(name) ?? name;
   const connection = await connectServer(request.settings, { purpose: 'shared', signal });
   try {
     const api = await JetStreamApi.open(connection);
-    const [account, listing] = await Promise.all([api.accountInfo(), api.listStreams()]);
+    const toReplace = new Set(request.existing === 'replace' ? chosen.map(newName) : []);
+    const found = await listAfterElections(api, toReplace, signal);
+    const { account, listing } = found;
     await api.hearLeaders(listing.streams);
-    const { going, staying } = givingWay(request, new Set(chosen.map(newName)), listing.streams);
+    const { going, staying } = givingWay(toReplace, listing.streams);
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
     const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
@@ -97,29 +102,41 @@ async function planWith(
       planned: before.map(bytesOf).reduce(sumOfBytes, { file: 0, memory: 0 }),
       now: new Date(),
     };
-    const toSend = await inTurns(verified, (each) => prepare(each, names, request, server));
+    const isOwnBackup = context === request.settings.context;
+    const toSend = await inTurns(verified, (each) => prepare(each, names, request, server, isOwnBackup));
     const answers = request.askServer === false ? server.answers : await askServer(api, toSend, server, signal);
     const judged = await planStreams(toSend, request, { ...server, answers });
     const warned = await warnOfDependents(api, judged, request.before ?? [], staying);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
     const planned = await inParallel(warned, requestsAtOnce, async (stream) => {
       const live = replaced.get(stream.name);
-      if (server.unanswered.has(stream.name)) return instead(stream, server);
-      return live === undefined ? stream : await asReplacement(api, stream, live);
+      if (server.unanswered.has(stream.name)) return planOverMissingStream(stream, request, found, server);
+      return live === undefined ? stream : await asReplacement(api, stream, live, listing.streams, request);
     });
     const streams = planned.map((stream) => ({ ...stream, warnings: [...warnings, ...stream.warnings] }));
     return {
       context: request.settings.context,
-      // Those that are replaced are made anew on the way.
-      server: knownServer(api, staying, going.length),
+      server: knownServer(api, listing.streams),
       source: request.source,
-      streams: [...streams, ...(update?.planned ?? []), ...absent],
+      streams: await withOperationWarnings([...streams, ...(update?.planned ?? []), ...absent], request),
       ...(api.restoresAlone && uploadsOf(streams).length > 0 ? { caution: restoresAlone } : {}),
       ...(update === undefined ? {} : { configuration: update.configuration }),
     };
   } finally {
     await connection.close();
   }
+}
+
+/** Adds a warning to each stream that has an unfinished replace or delete. */
+async function withOperationWarnings(
+  streams: PlannedStream[],
+  { safetyFolder, settings }: RestoreRequest,
+): Promise<PlannedStream[]> {
+  const found = await findOperationWarnings(safetyFolder, settings.context);
+  return streams.map((stream) => {
+    const unfinished = found.get(stream.name);
+    return unfinished === undefined ? stream : { ...stream, unfinished, warnings: [...unfinished, ...stream.warnings] };
+  });
 }
 
 function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
@@ -133,7 +150,7 @@ function bytesOf({ summary, config, source }: PlannedUpload): StoredBytes {
 }
 
 /** A stream with what would be sent of it. */
-interface Sendable {
+interface Sendable extends Pick<PlannedStream, 'outputs'> {
   name: string;
   renamedFrom?: string;
   upload: PlannedUpload;
@@ -143,7 +160,13 @@ interface Sendable {
 /** The same, or why nothing can be sent. */
 type Prepared = Sendable | (Pick<Sendable, 'name' | 'renamedFrom'> & { error: BackupError });
 
-function prepare(verified: Verified, names: NewNames, request: RestoreRequest, server: TargetServer): Prepared {
+function prepare(
+  verified: Verified,
+  names: NewNames,
+  request: RestoreRequest,
+  server: TargetServer,
+  isOwnBackup: boolean,
+): Prepared {
   const from = 'error' in verified ? verified.name : verified.source.name;
   const name = names.get(from) ?? from;
   const renamed = name === from ? {} : { renamedFrom: from };
@@ -151,8 +174,9 @@ function prepare(verified: Verified, names: NewNames, request: RestoreRequest, s
   const { source, found } = verified;
   const { summary, sha256, identity } = found;
   const { config, warnings } = configToSend({ ...source.config, name }, summary, request.overrides, server);
-  const upload = { source, summary, sha256, identity, config };
-  return { name, ...renamed, upload, warnings: [...renameWarnings(source.config, config, names), ...warnings] };
+  const planned = planOutputs({ source, summary, sha256, identity, config }, request, server, isOwnBackup);
+  const all = [...planned.warnings, ...renameWarnings(source.config, config, names), ...warnings];
+  return { name, ...renamed, ...planned, warnings: all };
 }
 
 /** What the server says to the configurations of streams that it does not have; nothing is made. */
@@ -208,7 +232,6 @@ async function planStream(
   if (exists && request.existing === 'skip') return { ...base, action: 'skip', warnings };
   try {
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exist`, { serverCode: 10058 });
-    assertGivenUp(name, request, server);
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
     const atRisk = interestAtRisk(upload);

@@ -1,15 +1,17 @@
-import type { AccountInfo, StreamInfo } from '../../model';
+import type { AccountInfo, StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { PlannedStream, RestoreRequest } from './restorePlan';
-import { groupDigits } from '../../util/groupDigits';
+import { planIntakeWarnings } from '../replace/intake/intakeWarnings';
+import { checkClusterSize } from './checks/checkClusterSize';
+import { whereOf } from './checks/checkPlacement';
+import { describeConsumerChanges } from './consumerChanges';
+import { describeMessagesLost, findNewerMessages } from './messagesLost';
+import { refusePlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /** The streams of a listing that are to give way to those of a backup, and the others. */
 export function givingWay(
-  { existing }: Pick<RestoreRequest, 'existing'>,
   names: ReadonlySet<string>,
   streams: readonly StreamInfo[],
 ): { going: StreamInfo[]; staying: StreamInfo[] } {
-  if (existing !== 'replace') return { going: [], staying: [...streams] };
   return {
     going: streams.filter(({ config }) => names.has(config.name)),
     staying: streams.filter(({ config }) => !names.has(config.name)),
@@ -30,35 +32,46 @@ export function accountWithout(account: AccountInfo, streams: readonly StreamInf
   };
 }
 
-/** A stream that can be restored, as one that replaces what is there; with what will be lost by it. */
+/**
+ * Turns a stream that can be restored into one that replaces `live`, with warnings about what that costs.
+ *
+ * @param listed all listed streams of the account
+ */
 export async function asReplacement(
   api: JetStreamApi,
   planned: PlannedStream,
   live: StreamInfo,
+  listed: readonly StreamInfo[],
+  { askServer, safetyFolder }: Pick<RestoreRequest, 'askServer' | 'safetyFolder'>,
 ): Promise<PlannedStream> {
-  if (planned.action !== 'restore' || planned.upload === undefined) return { ...planned, exists: true };
-  const { summary, source } = planned.upload;
-  const kept = new Set([...summary.consumers, ...source.missingConsumers].map(({ name }) => name));
-  const consumers = (await api.listConsumers(live.config.name)).filter(({ name }) => !kept.has(name));
-  const gone = consumers.length === 0 ? [] : [`Consumers that the backup does not have go: ${namesOf(consumers)}.`];
+  const { upload } = planned;
+  if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
+  const isProven = !api.clustered || provesPlacement(live, upload.config);
+  const tooSmall = isProven ? undefined : checkClusterSize(upload.config, api, listed);
+  if (tooSmall !== undefined) return refusePlanned(planned, tooSmall);
+  const newer = await findNewerMessages(api, live, upload);
+  const consumers = await api.consumerListing(live.config.name);
+  // The plan that only checks a safety backup is shown to no user.
+  const isInternal = askServer === false && safetyFolder === undefined;
+  const intake = isInternal ? [] : await planIntakeWarnings(api, live.config);
   return {
     ...planned,
     action: 'replace',
     exists: true,
-    warnings: [lossOf(live, summary.lastSeq), ...gone, ...planned.warnings],
+    ...(isProven ? {} : { needsPlacementProbe: true }),
+    warnings: [
+      describeMessagesLost(live, newer),
+      ...describeConsumerChanges(consumers, upload, newer.hasReusedSequences),
+      ...intake,
+      ...planned.warnings,
+    ],
   };
 }
 
-function lossOf({ state }: StreamInfo, backedUp: bigint): string {
-  const newer = Number(state.lastSeq - backedUp);
-  if (state.messages === 0 || newer <= 0) return 'What is there has no message that is newer than the backup.';
-  const most = Math.min(newer, state.messages);
-  const messages = most === 1 ? '1 message that is' : `up to ${groupDigits(most)} messages that are`;
-  return `What is there goes, with ${messages} newer than the backup, the last of ${state.lastTime}.`;
-}
-
-function namesOf(consumers: readonly { name: string }[]): string {
-  const names = consumers.slice(0, 5).map(({ name }) => name);
-  const more = consumers.length - names.length;
-  return more > 0 ? `${names.join(', ')} and ${more} more` : names.join(', ');
+/** Returns whether the servers that hold the existing stream are enough for the new configuration. */
+function provesPlacement({ config, cluster }: StreamInfo, wanted: StreamConfig): boolean {
+  const online = 1 + (cluster?.replicas.filter(({ offline }) => !offline).length ?? 0);
+  const isSameStorage = (wanted.storage ?? 'file') === (config.storage ?? 'file');
+  const isSamePlace = whereOf(wanted) === '' || whereOf(wanted) === whereOf(config);
+  return (wanted.num_replicas ?? 1) <= online && isSameStorage && isSamePlace;
 }

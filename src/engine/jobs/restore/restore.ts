@@ -93,7 +93,8 @@ async function restoreAll(
       const turn = turns.turnOf(`The restore of stream ${stream}`, onWait);
       const restoreIt = () => goOnReading(api, planned, (continued) => restorer.restore(continued, turn));
       const result = await unlessNotBegun(planned, server, emit, restoreIt).finally(() => turn.end());
-      tell(result);
+      const { warnings } = planned;
+      tell(result.outcome === 'restored' && warnings.length > 0 ? { ...result, warnings } : result);
       emit({ kind: 'progress', progress: meter.end(stream) });
       return result.outcome === 'restored';
     };

@@ -10,6 +10,7 @@ import type { ConfigurationPlan } from '../configuration/plan/plan';
 import type { RestoreOverrides } from '../configuration/plan/overrides';
 import type { KnownServer } from '../run/knownServer';
 import { noFigures } from '../verify/archiveFigures';
+import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;
@@ -32,8 +33,17 @@ export interface RestoreRequest {
    * configuration may delete messages.
    */
   cleanUp: string[];
+  /** Streams that `replace` may delete without a safety backup although the cluster does not report them as lost. */
+  assumeLost?: string[];
+  /**
+   * Whether streams are restored with their push consumers, `republish` and message schedules disabled.
+   * `copiesInSameAccount` applies to streams that get a new name in the account that they came from. Default: false.
+   */
+  inactive?: boolean | 'copiesInSameAccount';
   /** Absolute path of the folder that configuration is saved in before an update; needed for `update`. */
   undoFolder?: string;
+  /** Absolute path of the folder with safety backups. A plan reports the unfinished operations that are recorded there. */
+  safetyFolder?: string;
   /** Whether the server itself checks configurations before they are sent; yes where it is left out. */
   askServer?: boolean;
   /** Streams under way at once, from 1. */
@@ -54,11 +64,19 @@ export interface PlannedStream {
   action: 'restore' | 'replace' | 'update' | 'skip' | 'refused';
   /** Whether the server has a stream of this name. */
   exists: boolean;
-  /** It has one that no server answers for: to replace it is to give up what its servers have. */
+  /** Set if the existing stream has no leader, so that replacing it deletes it without a safety backup. */
   unanswered?: true;
+  /** Why the existing stream counts as lost. Present with `unanswered`. */
+  lossEvidence?: LossEvidence;
+  /** Set if nothing shows that the cluster can place the stream, so that `probePlacement` must run before the deletion. */
+  needsPlacementProbe?: true;
+  /** State of the outputs of a copy or an inactive stream. Absent if it has no push consumer, `republish` or schedules. */
+  outputs?: 'active' | 'inactive';
   expected: StreamFigures;
   /** What a person should know before the restore. */
   warnings: string[];
+  /** Those of `warnings` that report an unfinished replace or delete. They apply whatever the action is. */
+  unfinished?: string[];
   /** Limits of the configuration remove messages of the backup as soon as they are restored. */
   trimmed: boolean;
   /** Why it is refused. */
@@ -76,6 +94,8 @@ export interface PlannedUpload {
   sha256: string;
   identity: FileIdentity;
   config: StreamConfig;
+  /** Set if the archive's push consumers get other deliver subjects during the upload. `summary` already has these. */
+  redirectsConsumers?: true;
 }
 
 export interface RestorePlan {
@@ -131,6 +151,8 @@ export interface ChosenStreams {
   absent: PlannedStream[];
   /** What a person should know of every stream chosen. */
   warnings: string[];
+  /** The context that the backup was made from. Undefined without a manifest. */
+  context: string | undefined;
 }
 
 /** The streams of the source that the request is for. */
@@ -140,7 +162,8 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
     ...(source.problem === undefined ? [] : [withoutManifest(source.problem)]),
     ...withoutData(source.configurationOnly ?? []),
   ];
-  if (request.streams === undefined) return { chosen: inOrder(source.streams), absent: [], warnings };
+  const context = source.manifest?.context;
+  if (request.streams === undefined) return { chosen: inOrder(source.streams), absent: [], warnings, context };
   const asked = new Set(request.streams);
   const found = source.streams.filter((stream) => asked.has(stream.name));
   for (const stream of found) asked.delete(stream.name);
@@ -154,7 +177,7 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
     const text = `Stream ${name} is not in ${request.source}. It holds: ${held}.`;
     return refusedStream(name, new BackupError('streamNotFound', text));
   });
-  return { chosen: inOrder(found), absent, warnings };
+  return { chosen: inOrder(found), absent, warnings, context };
 }
 
 /** An archive proves itself; what only the manifest knows is lost with it. */
@@ -183,6 +206,11 @@ export function refusedStream(name: string, error: BackupError): PlannedStream {
     warnings: [],
     error: toPlainError(error),
   };
+}
+
+/** Rejects a planned stream because of the existing stream of its name. */
+export function refusePlanned(planned: PlannedStream, error: BackupError): PlannedStream {
+  return { ...planned, exists: true, action: 'refused', error: toPlainError(error) };
 }
 
 /** The result of a stream of a plan before anything is done. */

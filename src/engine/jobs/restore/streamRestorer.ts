@@ -80,7 +80,7 @@ export class StreamRestorer {
 
   private async send(planned: PlannedStream, upload: PlannedUpload, turn: ServerTurn): Promise<RestoreTaskResult> {
     const { name: stream } = planned;
-    const { source, config, sha256, identity, summary } = upload;
+    const { source, config, sha256, identity, summary, redirectsConsumers } = upload;
     const { archiveBytes, format, index, ahead } = summary;
     const { archivePath, state } = source;
     const { settings, idleTimeoutMs, cleanUp } = this.request;
@@ -88,7 +88,11 @@ export class StreamRestorer {
     const farewell = cleanUp.includes(stream) ? { farewellMs: cleanFarewellMs } : {};
     const { rules, clustered } = this.api;
     const to = { settings, serverVersion: rules.version, clustered, stream, config, state };
-    const changes = { ...(index === undefined ? {} : { index }), ...(ahead === undefined ? {} : { ahead }) };
+    const changes = {
+      ...(index && { index }),
+      ...(ahead && { ahead }),
+      ...(redirectsConsumers && { redirectsConsumers }),
+    };
     const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
     const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
     const alone = this.api.restoresAlone;

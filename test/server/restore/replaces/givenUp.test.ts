@@ -15,12 +15,18 @@ const never = new AbortController().signal;
 
 describe('a stream whose only server is gone', () => {
   const temp = useTempDir();
-  // Side by side: most of it is waiting for servers that do not answer.
-  it('is given up for its backup, once that is confirmed', async () => {
-    await Promise.all(natsServerVersions.map(giveUpOn));
+  it('is replaced with only its name confirmed if the cluster reports that server offline', async () => {
+    await replaceOn(natsServerVersions.at(-1) ?? '', true);
   });
 
-  const giveUpOn = async (version: string) => {
+  // The versions run concurrently, because most of the time is spent waiting for elections.
+  it('is replaced on every version, after a crash only if it is assumed lost @full', async () => {
+    await Promise.all(natsServerVersions.map((version) => replaceOn(version, false)));
+    await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceOn(version, true)));
+  });
+
+  /** @param isTold whether the server shuts down gracefully, so that the others report it offline immediately */
+  const replaceOn = async (version: string, isTold: boolean) => {
     const folder = (name: string) => temp(`${name}-${version}`);
     const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
     try {
@@ -32,8 +38,6 @@ describe('a stream whose only server is gone', () => {
       });
       const before = await readStream(cluster.url, 'LOST');
       const { result: saved } = await runBackup(backupRequest(settings, folder('sets'), { streams: ['LOST'] }));
-      // One that ends by itself tells the others, and they list what it had as offline, with its configuration.
-      const isTold = version !== natsServerVersions[0];
       await (isTold ? cluster.servers[2]?.end() : cluster.servers[2]?.stop());
       // It may have led the others.
       await eventually(() => withClient(cluster.url, (_, jsm) => jsm.getAccountInfo()));
@@ -42,17 +46,22 @@ describe('a stream whose only server is gone', () => {
 
       const source = saved.directory ?? '';
       const plan = async (more: Parameters<typeof restoreRequest>[2]) => {
-        const request = restoreRequest(settings, source, { cleanUp: ['LOST'], ...more });
+        const request = restoreRequest(settings, source, {
+          cleanUp: ['LOST'],
+          assumeLost: isTold ? [] : ['LOST'],
+          ...more,
+        });
         return { request, plan: (await finishRun(planRestore(request, never))).result };
       };
-      const left = await plan({});
-      assert.match(left.plan.streams[0]?.error?.message ?? '', /LOST is there, but no server that holds it answers/);
-      const same = await plan({ existing: 'replace' });
-      assert.match(same.plan.streams[0]?.error?.message ?? '', /not given up for a restore that may fail.*tags n3/);
-
       const overrides = { config: { placement: null } };
-      const { request, plan: made } = await plan({ existing: 'replace', overrides });
-      assert.match(made.streams[0]?.warnings[0] ?? '', /What they have is given up/);
+      const [left, same, { request, plan: made }] = await Promise.all([
+        plan({}),
+        plan({ existing: 'replace' }),
+        plan({ existing: 'replace', overrides }),
+      ]);
+      assert.match(left.plan.streams[0]?.error?.message ?? '', /LOST exists, but none of its servers replied/);
+      assert.match(same.plan.streams[0]?.error?.message ?? '', /not be deleted for a restore that may fail.*tags n3/);
+      assert.match(made.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
       const places = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
       const { result } = await finishRun(replaceStreams({ ...request, ...places }, made, never));
       const [stream] = result.streams;

@@ -7,6 +7,7 @@ import { checkAge } from './checkAge';
 import { describeOddMessages } from '../../verify/compareArchive';
 import { checkArchive, checkIndex } from './archiveChecks';
 import { checkConfiguration } from './checkConfiguration';
+import { checkMessageIds } from './checkMessageIds';
 import { checkPlacement } from './checkPlacement';
 import { checkQuota } from './checkQuota';
 import { checkSubjects } from './checkSubjects';
@@ -42,6 +43,7 @@ export async function checkAgainstServer(
     ...doubts,
     ...checkPlacement(config, server),
     ...deliveriesToStreams(config, consumers, server),
+    ...checkMessageIds(config, summary, server),
     ...checkIndex(config, summary, server.rules),
     ...announcedWarnings(summary, state, removalsByLimits(limited)),
     ...(summary.oddMessages === undefined ? [] : [`The archive ${describeOddMessages(summary.oddMessages)}`]),

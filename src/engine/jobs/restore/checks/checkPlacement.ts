@@ -27,7 +27,7 @@ export function checkPlacement(config: StreamConfig, { clustered, placements }: 
 }
 
 /** In words; nothing for a stream that may be anywhere. */
-function whereOf({ placement }: StreamConfig): string {
+export function whereOf({ placement }: StreamConfig): string {
   const { cluster = '', tags } = placement ?? {};
   const tagged = [...(tags ?? [])].sort().join(', ');
   return `${cluster === '' ? '' : ` in cluster ${cluster}`}${tagged === '' ? '' : ` with tags ${tagged}`}`;

@@ -1,0 +1,32 @@
+import { BackupError } from '../../../errors';
+import type { StreamConfig, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { countOf } from '../../../util/countOf';
+
+/**
+ * Returns an error if a stream needs more replicas than the connected cluster has servers. An account can only infer that
+ * number from the client URLs that the cluster advertises, so nothing is rejected if these are absent or contradict the
+ * listing, or if another cluster may take the stream. `probePlacement` covers those cases.
+ *
+ * @param streams all listed streams of the account
+ */
+export function checkClusterSize(
+  { name, num_replicas: replicas = 1, placement }: StreamConfig,
+  { server: { advertisedUrls, clusterName }, answersItself }: JetStreamApi & { server: { advertisedUrls?: number } },
+  streams: readonly StreamInfo[],
+): BackupError | undefined {
+  if (advertisedUrls === undefined || !answersItself || replicas <= advertisedUrls) return undefined;
+  const clusters = [placement?.cluster, ...streams.map(({ cluster }) => cluster?.name)];
+  if (clusters.some((each) => each !== undefined && each !== '' && each !== clusterName)) return undefined;
+  const peers = streams.flatMap(({ cluster }) => [
+    cluster?.leader,
+    ...(cluster?.replicas ?? []).map((each) => each.name),
+  ]);
+  const servers = new Set(peers.filter((peer) => peer !== undefined));
+  // Servers behind a load balancer all advertise the same URL.
+  if (advertisedUrls < Math.max(2, servers.size)) return undefined;
+  const text =
+    `Stream ${name} needs ${countOf(replicas, 'replica')}, but cluster ${clusterName} has only ` +
+    `${countOf(advertisedUrls, 'server')} online. Restore it with fewer replicas, or name a larger cluster.`;
+  return new BackupError('serverError', text, { option: 'replicas', serverCode: 10005 });
+}

@@ -1,0 +1,70 @@
+import type { ConsumerInfo, ConsumerListing, ConsumerSnapshot } from '../../model';
+import { countOf } from '../../util/countOf';
+import type { PlannedUpload } from './restorePlan';
+
+/** Maximum number of consumers that one warning names. */
+const maxNamed = 5;
+
+/**
+ * Returns the plan's warnings about what a replace does to the consumers of the existing stream.
+ *
+ * @param hasReusedSequences whether the same sequence is a different message in the stream and in the backup
+ */
+export function describeConsumerChanges(
+  { consumers, missing }: ConsumerListing,
+  { summary, source }: PlannedUpload,
+  hasReusedSequences: boolean,
+): string[] {
+  const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each]));
+  const deleted = [...consumers.map(({ name }) => name), ...missing].filter((name) => !saved.has(name));
+  const unknown = missing.filter((name) => saved.has(name));
+  const moves = consumers.flatMap((live) => {
+    const backedUp = saved.get(live.name);
+    if (backedUp === undefined) return [];
+    return hasReusedSequences ? describeReset(live, backedUp, summary) : describeMove(live, backedUp, summary);
+  });
+  const more = moves.length - maxNamed;
+  return [
+    ...moves.slice(0, maxNamed),
+    ...(more > 0 ? [`The position of ${countOf(more, 'more consumer')} changes too.`] : []),
+    ...(unknown.length > 0
+      ? [`Consumers that do not reply return to their position in the backup and may redeliver: ${listNames(unknown)}.`]
+      : []),
+    ...(deleted.length > 0 ? [`Consumers that are not in the backup will be deleted: ${listNames(deleted)}.`] : []),
+  ];
+}
+
+type Archive = PlannedUpload['summary'];
+
+function describeMove({ name, position }: ConsumerInfo, backedUp: ConsumerSnapshot, archive: Archive): string[] {
+  const [from, to] = [position.ackFloor.stream, backedUp.position.ackFloor.stream];
+  const move = `from ack floor ${from} to ${to}`;
+  if (from < to) {
+    const skipped = countBetween(archive, from, to);
+    if (skipped === 0) return [];
+    return [`Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`];
+  }
+  if (from === to) return [];
+  const repeated = countBetween(archive, to, from);
+  const effect = repeated === 0 ? '' : `: up to ${countOf(repeated, 'acknowledged message')} will be delivered again`;
+  return [`Consumer ${name} moves back ${move}${effect}.`];
+}
+
+/** The live ack floor refers to other messages, so any of the backup's unacknowledged messages may have been processed. */
+function describeReset({ name, position }: ConsumerInfo, backedUp: ConsumerSnapshot, archive: Archive): string[] {
+  const to = backedUp.position.ackFloor.stream;
+  const pending = countBetween(archive, to, archive.lastSeq);
+  const effect = pending === 0 ? '' : `: up to ${countOf(pending, 'message')} of the backup may be delivered again`;
+  return [`Consumer ${name} is reset from ack floor ${position.ackFloor.stream} to ${to}${effect}.`];
+}
+
+/** Returns an upper bound for the archive's messages with a sequence above `after` and up to `last`. */
+function countBetween({ messages, firstSeq, lastSeq }: Archive, after: bigint, last: bigint): number {
+  const range = (last < lastSeq ? last : lastSeq) - (after < firstSeq ? firstSeq - 1n : after);
+  return Math.max(0, Math.min(messages, Number(range)));
+}
+
+function listNames(names: readonly string[]): string {
+  const named = names.slice(0, maxNamed).join(', ');
+  return names.length > maxNamed ? `${named} and ${names.length - maxNamed} more` : named;
+}

@@ -1,0 +1,69 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { AccountInfo, StreamListing } from '../../model';
+import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { untilAborted } from '../../util/abort';
+import { inParallel } from '../../util/inParallel';
+import {
+  awaitStreamLeader,
+  electionTimeoutMs,
+  isMetaLeaderMissing,
+  isUnreachable,
+  type UnreachableStream,
+} from './streamAvailability';
+
+const retryDelayMs = 500;
+
+/** An account as a restore plan sees it. */
+export interface ListedAccount {
+  account: AccountInfo;
+  listing: StreamListing;
+  /** Streams to be replaced that still had no leader after the wait, by name. */
+  unreachable: ReadonlyMap<string, UnreachableStream>;
+}
+
+/**
+ * Lists an account, and waits for the elections of the streams that are to be replaced. A stream is listed under `missing`
+ * during an election although its replicas are running, so the listing alone must never lead to a deletion.
+ *
+ * @throws BackupError `cancelled`, and as `listStreams`
+ */
+export async function listAfterElections(
+  api: JetStreamApi,
+  toReplace: ReadonlySet<string>,
+  signal: AbortSignal,
+): Promise<ListedAccount> {
+  const [account, listing] = await listWithMetaLeader(api, api.clustered && toReplace.size > 0, signal);
+  const unreachable = new Map<string, UnreachableStream>();
+  const streams = [...listing.streams];
+  const keptOffline = { ...listing.keptOffline };
+  const resolved = new Set<string>();
+  const waiting = listing.missing.filter((name) => toReplace.has(name) && !Object.hasOwn(keptOffline, name));
+  const deadline = performance.now() + electionTimeoutMs;
+  await inParallel(waiting, requestsAtOnce, async (name) => {
+    const found = await awaitStreamLeader(api, name, signal, deadline);
+    if (isUnreachable(found)) unreachable.set(name, found);
+    else if (found.kind === 'keptOffline') keptOffline[name] = found.reason;
+    else resolved.add(name);
+    if (found.kind === 'available') streams.push(found.info);
+  });
+  const missing = listing.missing.filter((name) => !resolved.has(name));
+  const offline = listing.offline.filter(({ config }) => !resolved.has(config.name));
+  return { account, listing: { ...listing, streams, missing, offline, keptOffline }, unreachable };
+}
+
+/** The server that led a stream may have been the meta leader too, without which the account cannot be listed. */
+async function listWithMetaLeader(
+  api: JetStreamApi,
+  shouldWait: boolean,
+  signal: AbortSignal,
+): Promise<[AccountInfo, StreamListing]> {
+  const deadline = performance.now() + electionTimeoutMs;
+  for (;;) {
+    try {
+      return await Promise.all([api.accountInfo(), api.listStreams()]);
+    } catch (error) {
+      if (!shouldWait || !isMetaLeaderMissing(error) || performance.now() >= deadline) throw error;
+      await untilAborted(delay(retryDelayMs), signal, 'Listing the streams');
+    }
+  }
+}

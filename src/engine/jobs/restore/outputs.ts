@@ -1,0 +1,110 @@
+import { originsOf } from '../../config/names/feeds';
+import { republishedTo } from '../../config/verdict/server/publishedCommands';
+import type { ConsumerSnapshot, StreamConfig } from '../../model';
+import { inactiveSubject } from '../../util/inactiveSubject';
+import { foldName } from '../../util/json/repeatedName';
+import type { TargetServer } from './checks/targetServer';
+import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
+
+/** What a plan does about the outputs of a stream: its push consumers, `republish` and message schedules. */
+export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warnings'> {
+  upload: PlannedUpload;
+}
+
+/** Maximum number of push consumers that the warning about an inactive copy names. */
+const maxNamed = 5;
+
+/**
+ * Disables the outputs of a stream if the request asks for it. Otherwise warns about each output of a copy, which would act
+ * on the applications of the original stream.
+ *
+ * @param isFromTargetContext whether the backup was made from the context that it is restored into
+ */
+export function planOutputs(
+  upload: PlannedUpload,
+  { inactive = false }: Pick<RestoreRequest, 'inactive'>,
+  server: Pick<TargetServer, 'present' | 'streams'>,
+  isFromTargetContext: boolean,
+): PlannedOutputs {
+  const { config, source } = upload;
+  const isCopy = config.name !== source.name;
+  const isSameAccount = isFromTargetContext || server.present.has(source.name);
+  const isInactive = inactive === 'copiesInSameAccount' ? isCopy && isSameAccount : inactive;
+  if (!isCopy && !isInactive) return { upload, warnings: [] };
+  const inputs = describeWorkQueueInputs(config, server);
+  const active = describeActiveOutputs(upload);
+  if (active.length === 0) return { upload, warnings: inputs };
+  if (!isInactive) return { upload, outputs: 'active', warnings: [...active, ...inputs] };
+  return { upload: deactivate(upload), outputs: 'inactive', warnings: [describeDisabledOutputs(upload), ...inputs] };
+}
+
+/**
+ * Push consumers are redirected instead of left out: that keeps their positions, and an interest stream would drop the
+ * messages that no consumer needs.
+ */
+function deactivate(upload: PlannedUpload): PlannedUpload {
+  const { config, summary, source } = upload;
+  const redirect = (consumer: ConsumerSnapshot): ConsumerSnapshot => {
+    const subject = inactiveSubject(config.name, consumer.config);
+    return subject === undefined ? consumer : { ...consumer, config: { ...consumer.config, deliver_subject: subject } };
+  };
+  const kept = Object.entries(config).filter(
+    ([field]) => !['republish', 'allow_msg_schedules'].includes(foldName(field)),
+  );
+  return {
+    ...upload,
+    config: { ...Object.fromEntries(kept), name: config.name },
+    summary: { ...summary, consumers: summary.consumers.map(redirect) },
+    source: { ...source, missingConsumers: source.missingConsumers.map(redirect) },
+    ...(pushConsumersOf(summary.consumers).length > 0 ? { redirectsConsumers: true } : {}),
+  };
+}
+
+function describeActiveOutputs({ config, summary, source }: PlannedUpload): string[] {
+  const destination = republishedTo(config);
+  const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]).map(
+    ({ name, subject }) =>
+      `Push consumer ${name} of ${config.name} still delivers to ${subject}. Subscribers will receive messages that they ` +
+      `may have processed already, and their acknowledgments apply to ${config.name}.`,
+  );
+  return [
+    ...consumers,
+    ...(destination === undefined ? [] : [`${config.name} still republishes new messages to ${destination}.`]),
+    ...(hasSchedules(config)
+      ? [`Message schedules in ${config.name} will fire, even if they fired after the backup.`]
+      : []),
+  ];
+}
+
+function describeDisabledOutputs({ config, summary, source }: PlannedUpload): string {
+  const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]);
+  const named = consumers
+    .slice(0, maxNamed)
+    .map(({ name, subject }) => `push consumer ${name} does not deliver to ${subject}`);
+  const disabled = [
+    ...named,
+    ...(consumers.length > maxNamed
+      ? [`the other push consumers (${consumers.length - maxNamed}) do not deliver`]
+      : []),
+    ...(republishedTo(config) === undefined ? [] : ['republish is removed']),
+    ...(hasSchedules(config) ? ['message schedules are off'] : []),
+  ];
+  return `${config.name} is restored inactive: ${disabled.join(', ')}.`;
+}
+
+/** Reading from a work queue removes its messages, so such an input affects the live application too. */
+function describeWorkQueueInputs(config: StreamConfig, { streams }: Pick<TargetServer, 'streams'>): string[] {
+  return [...new Set(originsOf(config))]
+    .filter((origin) => streams.find(origin)?.retention === 'workqueue')
+    .map((origin) => `${config.name} still reads the work queue ${origin} and may remove messages from it.`);
+}
+
+function pushConsumersOf(consumers: readonly ConsumerSnapshot[]): { name: string; subject: string }[] {
+  return consumers.flatMap(({ name, config: { deliver_subject: subject } }) =>
+    typeof subject === 'string' && subject !== '' ? [{ name, subject }] : [],
+  );
+}
+
+function hasSchedules(config: StreamConfig): boolean {
+  return config['allow_msg_schedules'] === true;
+}

@@ -1,0 +1,89 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { toBackupError } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { apiRequest, serverCodes } from '../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { toStreamInfo } from '../../nats/api/replies';
+import { untilAborted } from '../../util/abort';
+
+/** Time to wait for a leader. An election takes up to 9 s, and a replica without a leader replies only after 10 s. */
+export const electionTimeoutMs = 12_000;
+const replyTimeoutMs = 2000;
+const pollIntervalMs = 500;
+
+/** The server reports all peers of the stream offline. */
+const allPeersOfflineCode = 10118;
+/** The server has the stream but does not load it, for example after a downgrade (2.12+). */
+const keptOfflineCode = 10194;
+
+/**
+ * What is known about a stream that has no leader. Only `peersOffline` (10118) shows that it is lost. `noReply` is also what
+ * an election, a network partition or a crash in the last four minutes looks like. With `noQuorum` a replica is running.
+ */
+export type LossEvidence = 'peersOffline' | 'noReply' | 'noQuorum';
+
+/** A stream that has no leader. */
+export type UnreachableStream = { kind: 'peersOffline' | 'noReply' } | { kind: 'noQuorum'; info: StreamInfo };
+
+/** Whether a stream can be read, and if not, why. */
+export type StreamAvailability =
+  | { kind: 'available'; info: StreamInfo }
+  | { kind: 'deleted' }
+  | { kind: 'keptOffline'; reason: string }
+  | UnreachableStream;
+
+/**
+ * Queries a stream until it has a leader or an election would have ended, and returns the last result.
+ *
+ * @param deadline end of the wait, as `performance.now()`; the stream is queried at least once
+ * @throws BackupError `cancelled`, and as `apiRequest` for errors that say nothing about the stream
+ */
+export async function awaitStreamLeader(
+  api: JetStreamApi,
+  stream: string,
+  signal: AbortSignal,
+  deadline = performance.now() + electionTimeoutMs,
+): Promise<StreamAvailability> {
+  const what = `Waiting for stream ${stream}`;
+  for (;;) {
+    const found = await untilAborted(readAvailability(api, stream), signal, what);
+    if (!isUnreachable(found) || performance.now() >= deadline) return found;
+    await untilAborted(delay(pollIntervalMs), signal, what);
+  }
+}
+
+export function isUnreachable(found: StreamAvailability): found is UnreachableStream {
+  return found.kind === 'peersOffline' || found.kind === 'noReply' || found.kind === 'noQuorum';
+}
+
+/** Queries a stream once. @throws BackupError as `apiRequest` for errors that say nothing about the stream */
+export async function readAvailability(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
+  try {
+    const tokens = ['STREAM', 'INFO', stream];
+    const reply = await apiRequest(api.connection, tokens, `Reading stream ${stream}`, undefined, replyTimeoutMs);
+    const info = toStreamInfo(reply);
+    return { kind: info.cluster !== undefined && info.cluster.leader === undefined ? 'noQuorum' : 'available', info };
+  } catch (thrown) {
+    const { code, serverCode, message } = toBackupError(thrown);
+    if (serverCode === allPeersOfflineCode) return { kind: 'peersOffline' };
+    if (serverCode === keptOfflineCode) return { kind: 'keptOffline', reason: reasonIn(message) };
+    if (isMetaLeaderMissing(thrown)) return { kind: 'noReply' };
+    if (code !== 'streamNotFound') throw thrown;
+    return await readAssignment(api, stream);
+  }
+}
+
+/** Returns whether an error is one that a cluster causes while it elects a meta leader. */
+export function isMetaLeaderMissing(thrown: unknown): boolean {
+  const { code, serverCode } = toBackupError(thrown);
+  return code === 'timeout' || serverCode === serverCodes.noMetaLeader;
+}
+
+/** A server also replies "not found" for an assigned stream that it is still loading or cannot open. */
+async function readAssignment(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
+  return { kind: (await api.streamNames()).includes(stream) ? 'noReply' : 'deleted' };
+}
+
+function reasonIn(message: string): string {
+  return /stream is offline: (.*) \(\d+\)\.$/s.exec(message)?.[1] ?? message;
+}

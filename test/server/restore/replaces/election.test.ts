@@ -1,0 +1,152 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { giveUp } from '../../../../src/engine/jobs/replace/giveUp';
+import { promoteInPlace } from '../../../../src/engine/jobs/replace/promoteInPlace';
+import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
+import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun, plainSettings, workerFile } from '../../../support/engine/engineRun';
+import { backUpForReplace } from '../../../support/engine/runReplace';
+import { eventually } from '../../../support/eventually';
+import { startCluster, type Cluster } from '../../../support/servers/cluster';
+import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { requireNewerServer } from '../../../support/streams/keptOffline';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+const publish = (url: string, from: number, to: number) =>
+  withClient(url, async (nc) => {
+    for (let id = from; id <= to; id += 1) {
+      await eventually(() => nc.jetstream().publish('orders', `order ${id}`, { msgID: String(id) }));
+    }
+  });
+const readInfo = (url: string) =>
+  eventually(() =>
+    withClient(url, async (nc) => {
+      const info = await (await nc.jetstreamManager({ timeout: 2000 })).streams.info('ORDERS');
+      assert.ok(info.cluster?.leader);
+      return info;
+    }),
+  );
+
+describe('replacing a stream that is listed as missing', () => {
+  const temp = useTempDir();
+  let started: (Cluster | NatsServer)[] = [];
+  afterEach(async () => {
+    for (const each of started.reverse()) await each.stop();
+    started = [];
+  });
+  const keep = <T extends Cluster | NatsServer>(each: T): T => (started.push(each), each);
+
+  /** Starts a cluster whose stream ORDERS has 100 messages and a backup of the first 10. */
+  async function prepare(version: string, replicas: number, size = 3) {
+    const config = (server: string) => `server_tags: [${server}, ${server <= 'n3' ? 'first' : 'last'}]`;
+    const cluster = keep(await startCluster({ version, size, config }));
+    const placement = { cluster: cluster.name, tags: [replicas === 1 ? 'n3' : 'first'] };
+    await withClient(cluster.url, (_, jsm) =>
+      jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: replicas, placement }),
+    );
+    await publish(cluster.url, 1, 10);
+    const planReplace = await backUpForReplace(cluster.url, 'ORDERS', temp());
+    await publish(cluster.url, 11, 100);
+    const leaderName = (await readInfo(cluster.url)).cluster?.leader;
+    const leader = cluster.servers.find((_, index) => `n${index + 1}` === leaderName);
+    const survivor = cluster.servers.findLast((server) => server !== leader);
+    assert.ok(leader && survivor);
+    const { url } = survivor;
+    const overrides = { replicas: 1, config: { placement: null } };
+    const plan: typeof planReplace = (more) => planReplace({ settings: plainSettings(url), overrides, ...more });
+    return { cluster, leader, url, plan };
+  }
+
+  for (const version of natsServerVersions) {
+    it(`waits for the election and takes a safety backup on nats-server ${version} @full`, async () => {
+      const { leader, plan } = await prepare(version, 3);
+      leader.signal('SIGKILL');
+      const { planned, run } = await plan();
+      assert.equal(planned.unanswered, undefined);
+      assert.match(planned.warnings[0] ?? '', /up to 90 messages that are newer than the backup/);
+      // The cluster may place a stream on the killed server for minutes, which is not the subject of this test.
+      keep(await leader.again());
+      const source = (await run()).replaced?.savedIn ?? '';
+      const { result } = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, never));
+      assert.equal(result.archives[0]?.messages, 100);
+    });
+
+    it(`keeps a stream that only does not reply on nats-server ${version} @full`, async () => {
+      const { leader, url, plan } = await prepare(version, 1);
+      leader.signal('SIGKILL');
+      const { error } = await (await plan()).run();
+      assert.deepEqual([error?.code, error?.option], ['confirmationRequired', 'assumeLost']);
+      keep(await leader.again());
+      assert.equal((await readInfo(url)).state.messages, 100);
+    });
+
+    it(`keeps a stream whose lost server returned and crashed after the plan on nats-server ${version} @full`, async () => {
+      const { leader, url, plan } = await prepare(version, 1);
+      await leader.end();
+      const { planned, run } = await plan();
+      assert.equal(planned.action, 'replace', planned.error?.message);
+      const returned = keep(await leader.again());
+      await publish(url, 101, 101);
+      returned.signal('SIGKILL');
+      const { error, replaced } = await run();
+      assert.equal(replaced?.now, 'asItWas');
+      assert.match(error?.message ?? '', /ORDERS was not deleted/);
+      keep(await returned.again());
+      assert.equal((await readInfo(url)).state.messages, 101);
+    });
+  }
+
+  const newest = natsServerVersions.at(-1) ?? '';
+
+  it('keeps a stream without a quorum whose last replica is running @full', async () => {
+    const { cluster, plan } = await prepare(newest, 3, 5);
+    for (const server of cluster.servers.slice(0, 2)) await server.end();
+    const { planned } = await plan();
+    assert.equal(planned.error?.option, 'assumeLost');
+    assert.match(planned.error.message, /a running replica still holds 100 messages/);
+  });
+
+  it('keeps the origin of a promoted mirror if it only does not reply @full', async () => {
+    const { cluster, leader, url } = await prepare(newest, 1);
+    const placement = { cluster: cluster.name, tags: ['n1'] };
+    await withClient(url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' }, placement }));
+    await leader.end();
+    const returned = keep(await leader.again());
+    await readInfo(url);
+    returned.signal('SIGKILL');
+    await eventually(() =>
+      withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
+    );
+    const wanted = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
+    const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...wanted }, never));
+    await assert.rejects(promoted, { code: 'confirmationRequired', option: 'assumeLost' });
+    keep(await returned.again());
+    assert.equal((await readInfo(url)).state.messages, 100);
+  });
+
+  for (const version of natsServerVersions.slice(1)) {
+    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost`, async () => {
+      const server = keep(await startNatsServer({ version }));
+      await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+      await publish(server.url, 1, 2);
+      const plan = await backUpForReplace(server.url, 'ORDERS', temp());
+      await server.end();
+      requireNewerServer(server, 'ORDERS');
+      keep(await server.again());
+      const { outcome, error } = await (await plan({ assumeLost: ['ORDERS'] })).run();
+      assert.equal(outcome, 'failed');
+      assert.match(error?.message ?? '', /keeps it offline: .*required API level: 99.*Upgrade the server/);
+      assert.ok(existsSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk')));
+
+      const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), never));
+      const deleted = giveUp(api, 'ORDERS', never, { isAssumedLost: true }).finally(() => api.connection.close());
+      await assert.rejects(deleted, /keeps it offline: .*required API level: 99/);
+    });
+  }
+});

@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { AckPolicy, headers, RetentionPolicy, type NatsConnection } from 'nats';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
+import { eventually } from '../../../support/eventually';
+import { eachCluster } from '../../../support/servers/cluster';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
+
+const body = (replicas: number) => (server: () => { url: string }, version: string) => {
+  const temp = useTempDir();
+  afterEach(async () => {
+    for (const stream of await withClient(server().url, (_, jsm) => jsm.streams.names().next())) {
+      await deleteStream(server().url, stream);
+    }
+  });
+
+  async function backUp() {
+    const settings = plainSettings(server().url);
+    const { directory = '' } = (await runBackup(backupRequest(settings, temp('sets')))).result;
+    return async (more: Partial<RestoreRequest>) => {
+      const copy = { renameTo: 'COPY', overrides: { config: { subjects: ['copy.>'] } } };
+      const [result] = (await runRestore(restoreRequest(settings, directory, { ...copy, ...more }))).result.streams;
+      assert.equal(result?.outcome, 'restored', result?.error?.message);
+      return result;
+    };
+  }
+
+  /** Backs up a stream with one job, which a worker then finishes. The worker stays subscribed. */
+  async function finishJob(nc: NatsConnection, retention = RetentionPolicy.Workqueue) {
+    const jsm = await nc.jetstreamManager();
+    await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention, num_replicas: replicas });
+    await jsm.consumers.add('JOBS', {
+      durable_name: 'WORKER',
+      deliver_subject: 'work',
+      ack_policy: AckPolicy.Explicit,
+    });
+    await nc.jetstream().publish('jobs.1', 'job');
+    const restoreCopy = await backUp();
+    const worker = nc.subscribe('work', { callback: (_, message) => void message.respond() });
+    await eventually(async () => assert.equal((await jsm.streams.info('JOBS')).state.messages, 0));
+    return { jsm, restoreCopy, worker };
+  }
+
+  for (const retention of [RetentionPolicy.Workqueue, RetentionPolicy.Interest]) {
+    it(`does not redeliver a finished job if it is inactive, with ${retention} retention`, async () => {
+      await withClient(server().url, async (nc) => {
+        const { jsm, restoreCopy, worker } = await finishJob(nc, retention);
+        const { compared, warnings } = await restoreCopy({ inactive: 'copiesInSameAccount' });
+        const { config, push_bound: isBound } = await jsm.consumers.info('COPY', 'WORKER');
+        assert.deepEqual([config.deliver_subject, isBound], ['_INACTIVE.COPY.work', undefined]);
+        assert.deepEqual([worker.getReceived(), (await jsm.streams.info('COPY')).state.messages], [1, 1]);
+        assert.equal(compared, 'equal');
+        assert.equal(warnings?.[0], 'COPY is restored inactive: push consumer WORKER does not deliver to work.');
+      });
+    });
+  }
+
+  it('keeps its push consumer by default, with a warning in the result', async () => {
+    await withClient(server().url, async (nc) => {
+      const { restoreCopy, worker } = await finishJob(nc);
+      const { warnings } = await restoreCopy({});
+      assert.match(warnings?.[0] ?? '', /Push consumer WORKER of COPY still delivers to work/);
+      await eventually(() => assert.equal(worker.getReceived(), 2));
+    });
+  });
+
+  it('keeps all messages and pull consumers of a large archive if it is inactive', async () => {
+    await withClient(server().url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], num_replicas: replicas });
+      await jsm.consumers.add('JOBS', { durable_name: 'PULL', ack_policy: AckPolicy.Explicit });
+      await jsm.consumers.add('JOBS', { durable_name: 'PUSH', deliver_subject: 'work', ack_policy: AckPolicy.All });
+      for (let id = 0; id < 8; id += 1) await nc.jetstream().publish(`jobs.${id}`, randomBytes(400_000));
+      const { compared } = await (await backUp())({ inactive: true });
+      assert.equal(compared, 'equal');
+      assert.deepEqual(
+        (await readStream(server().url, 'COPY')).messages,
+        (await readStream(server().url, 'JOBS')).messages,
+      );
+      assert.equal((await jsm.consumers.info('COPY', 'PULL')).config.deliver_subject, undefined);
+    });
+  });
+
+  it('fires and republishes a schedule again only if it is active @full', async function () {
+    if (version === natsServerVersions[0]) this.skip();
+    await withClient(server().url, async (nc, jsm) => {
+      const outputs = { allow_msg_schedules: true, republish: { src: '>', dest: 'out.>' } };
+      await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], num_replicas: replicas, ...outputs });
+      const schedule = headers();
+      schedule.set('Nats-Schedule', `@at ${new Date(Date.now() + 3000).toISOString()}`);
+      schedule.set('Nats-Schedule-Target', 'jobs.due');
+      await nc.jetstream().publish('jobs.schedule', 'job', { headers: schedule });
+      const fired = nc.subscribe('out.jobs.due', { callback: () => undefined });
+      const restoreCopy = await backUp();
+      await eventually(() => assert.equal(fired.getReceived(), 1));
+      // Without the original, a copy can keep the subjects that its schedule and republish refer to.
+      await deleteStream(server().url, 'JOBS');
+
+      const inactive = await restoreCopy({
+        inactive: 'copiesInSameAccount',
+        overrides: { config: { subjects: ['a.>'] } },
+      });
+      assert.match(inactive.warnings?.[0] ?? '', /inactive: republish is removed, message schedules are off/);
+      const active = await restoreCopy({ renameTo: 'ACTIVE', overrides: {} });
+      assert.match(
+        active.warnings?.join(' ') ?? '',
+        /republishes new messages to out\.>.*schedules in ACTIVE will fire/,
+      );
+      await eventually(() => assert.equal(fired.getReceived(), 2));
+      const { config, state } = await jsm.streams.info('COPY');
+      assert.deepEqual([config.republish, state.messages, state.last_seq], [undefined, 1, 1]);
+    });
+  });
+};
+
+eachServerTiered('a copy under a new name', body(1));
+describe('with three replicas @full', () => eachCluster('a copy under a new name', body(3)));

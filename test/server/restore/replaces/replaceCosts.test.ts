@@ -1,0 +1,102 @@
+import assert from 'node:assert/strict';
+import { AckPolicy } from 'nats';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { backUpForReplace } from '../../../support/engine/runReplace';
+import { eventually } from '../../../support/eventually';
+import { eachCluster } from '../../../support/servers/cluster';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+
+const create = (url: string, replicas = 1) =>
+  withClient(url, async (_, jsm) => {
+    await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: replicas });
+    await jsm.consumers.add('ORDERS', { durable_name: 'BILLING', ack_policy: AckPolicy.All });
+  });
+const publish = (url: string, count: number) =>
+  withClient(url, (nc) => Promise.all(Array.from({ length: count }, () => nc.jetstream().publish('orders', 'order'))));
+const acknowledge = (url: string, count: number) =>
+  withClient(url, async (nc, jsm) => {
+    const consumer = await nc.jetstream().consumers.get('ORDERS', 'BILLING');
+    const messages = [];
+    for await (const message of await consumer.fetch({ max_messages: count })) messages.push(message);
+    await messages.at(-1)?.ackAck();
+    await eventually(async () => assert.equal((await jsm.consumers.info('ORDERS', 'BILLING')).num_ack_pending, 0));
+  });
+
+eachServerTiered('the plan of a replace', (server) => {
+  const temp = useTempDir();
+  beforeEach(async () => {
+    await create(server().url);
+    await publish(server().url, 300);
+    await acknowledge(server().url, 150);
+  });
+  afterEach(() => deleteStream(server().url, 'ORDERS'));
+  const backUp = () => backUpForReplace(server().url, 'ORDERS', temp());
+
+  it('counts the messages of a recreated stream as newer than the backup', async () => {
+    const plan = await backUp();
+    await deleteStream(server().url, 'ORDERS');
+    await create(server().url);
+    await publish(server().url, 200);
+    const [messages, consumer] = (await plan()).planned.warnings;
+    assert.match(messages ?? '', /up to 200 messages that are newer than the backup.*recreated or rewound/);
+    assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
+  });
+
+  it('counts every message that a stream got after it was rewound', async () => {
+    const planOlder = await backUp();
+    await publish(server().url, 100);
+    const planNewer = await backUp();
+    assert.equal((await (await planOlder()).run()).outcome, 'restored');
+    await publish(server().url, 130);
+    assert.match((await planNewer()).planned.warnings[0] ?? '', /its 430 messages, including up to 130 messages/);
+  });
+
+  it('reports a consumer that moves back, and one that is deleted', async () => {
+    const plan = await backUp();
+    await acknowledge(server().url, 100);
+    await withClient(server().url, (_, jsm) =>
+      jsm.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit }),
+    );
+    assert.deepEqual((await plan()).planned.warnings.slice(0, 3), [
+      'The existing stream will be deleted with its 300 messages. None is newer than the backup.',
+      'Consumer BILLING moves back from ack floor 250 to 150: up to 100 acknowledged messages will be delivered again.',
+      'Consumers that are not in the backup will be deleted: NEW.',
+    ]);
+  });
+
+  it('does not mention a consumer that keeps its position', async () => {
+    const plan = await backUp();
+    await publish(server().url, 1);
+    const warnings = (await plan()).planned.warnings.join(' ');
+    assert.match(warnings, /including 1 message that is newer than the backup/);
+    assert.doesNotMatch(warnings, /BILLING|rewound/);
+  });
+});
+
+eachCluster('a replace with a placement that does not fit', (cluster) => {
+  const temp = useTempDir();
+  beforeEach(() => create(cluster().url, 3));
+  afterEach(() => deleteStream(cluster().url, 'ORDERS'));
+
+  it('is rejected by the plan if it needs more servers than the cluster has', async () => {
+    const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
+    const { planned } = await plan({ overrides: { replicas: 5 } });
+    assert.equal(planned.action, 'refused');
+    assert.match(planned.error?.message ?? '', /needs 5 replicas, but cluster \S+ has only 3 servers online/);
+  });
+
+  it('fails before the deletion if only the cluster can know', async () => {
+    const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
+    const { error, replaced } = await (await plan({ overrides: { tags: ['nowhere'] } })).run();
+    assert.deepEqual([error?.serverCode, replaced?.now], [10005, 'asItWas']);
+  });
+
+  it('leaves no other stream behind if the placement fits after all', async () => {
+    const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
+    const { planned, run } = await plan({ overrides: { cluster: cluster().name } });
+    assert.equal(planned.needsPlacementProbe, true);
+    assert.equal((await run()).outcome, 'restored');
+    assert.deepEqual(await withClient(cluster().url, (_, jsm) => jsm.streams.names().next()), ['ORDERS']);
+  });
+});

@@ -1,0 +1,14 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { hash64, hashKeys } from '../../../src/engine/archive/bytes/highwayHash';
+import type { NatsServer } from '../servers/natsServer';
+
+/** Makes a stream of a stopped standalone server (2.12+) require a newer server, as after a downgrade. */
+export function requireNewerServer({ storeDirectory }: NatsServer, stream: string): void {
+  const folder = join(storeDirectory, 'jetstream', '$G', 'streams', stream);
+  const path = join(folder, 'meta.inf');
+  const changed = readFileSync(path, 'utf8').replace(/"_nats.req.level":"\d+"/, '"_nats.req.level":"99"');
+  writeFileSync(path, changed);
+  const sum = hash64(hashKeys.stream(stream), Buffer.from(changed));
+  writeFileSync(join(folder, 'meta.sum'), Buffer.from(sum).toString('hex'));
+}
