@@ -154,9 +154,21 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    * What becomes of a stream that exists; `fail` unless told. `update` brings its configuration, and that of its durable
    * consumers, to the backup's by the plan of `restoreConfiguration`; its messages stay as they are. `replace` backs it up
    * and verifies that, deletes it, and restores the backup's; if that fails, it is put back. `replaced` of the result tells
-   * each step. Wants `confirm`.
+   * each step. Wants `confirm`. A stream without a leader is waited for. If the cluster then reports all its servers offline
+   * (10118), it is replaced without a safety backup; otherwise see `assumeLost`.
    */
   existing?: 'fail' | 'skip' | 'update' | 'replace';
+  /**
+   * Names of streams that `replace` may delete without a safety backup although the cluster does not report them as lost:
+   * they do not reply, or have no quorum. Requires `confirm` too. A stream that its server keeps offline is never replaced.
+   */
+  assumeLost?: string | string[];
+  /**
+   * Whether to disable the outputs of the restored streams: push consumers deliver to `_INACTIVE.<stream>.<subject>`, and
+   * `republish` and `allow_msg_schedules` are removed. Default: false. The result's `warnings` then list each output of a
+   * stream that gets a new name.
+   */
+  inactive?: boolean;
   /** 1 to 5, instead of the backup's. */
   replicas?: number;
   /** Placement, instead of the backup's. */
@@ -186,6 +198,10 @@ export interface CopyStreamOptions extends Cancellable, Writing {
   streams: string | string[];
   /** What becomes of a stream that `to` has; `fail` unless told. `replace` as in {@link RestoreStreamOptions.existing}. */
   existing?: 'fail' | 'replace';
+  /** See {@link RestoreStreamOptions.assumeLost}. */
+  assumeLost?: string | string[];
+  /** See {@link RestoreStreamOptions.inactive}. */
+  inactive?: boolean;
   /** As {@link RestoreStreamOptions.renameTo}. */
   renameTo?: string | Record<string, string>;
   /** 1 to 5, instead of the stream's own. */
@@ -216,6 +232,8 @@ export interface PromoteMirrorOptions extends Cancellable, Writing {
    * where that becomes the stream.
    */
   confirm?: string | string[];
+  /** The name of the origin, to delete it although the cluster does not report it as lost; see {@link RestoreStreamOptions.assumeLost}. */
+  assumeLost?: string | string[];
 }
 
 /** `jetstream.backupConfiguration`: configuration files only, rewritten in place in a folder that is kept in git. */

@@ -63,10 +63,10 @@ describe('backup and restore in the workbench', () => {
     await beginRestore('EVENTS');
     await vscode.pickQuickPick('local');
     await vscode.pickQuickPick('Replace it…');
-    await vscode.dialog(/with 1 message that is newer than the backup/);
+    await vscode.dialog(/including 1 message that is newer than the backup/);
     await vscode.screenshot('replace-plan');
-    await vscode.answerDialog('Restore');
-    await vscode.inputPrompt(/EVENTS is replaced\. Type its name to confirm/);
+    await vscode.answerDialog('Delete and Replace');
+    await vscode.inputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
     await vscode.typeInput('EVENTS');
     await vscode.notification(/The EVENTS that was there is kept in jetstream-backups\//);
     await vscode.screenshot('replace-done');

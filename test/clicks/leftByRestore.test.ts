@@ -39,10 +39,10 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.treeRow('Recovery', /^shop1 perhaps left by a failed restore · 1 healthy/);
 
     await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
-    await vscode.pickQuickPick('Give it up, and restore the backup…');
-    await vscode.dialog(/Restore SAVED into shop\?/);
+    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
+    await vscode.dialog(/Restore SAVED into shop\?.*after a safety backup/);
     await vscode.screenshot('left-by-restore-restore');
-    await vscode.answerDialog('Restore');
+    await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
     await vscode.notification(/Restored SAVED into shop: 60 messages/);
     assert.deepEqual(await withClient(cluster.url, (_, jsm) => jsm.streams.names().next()), ['ORDERS', 'SAVED']);

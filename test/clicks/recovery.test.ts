@@ -95,12 +95,12 @@ describe('Recovery view in the workbench', () => {
     await lens('Back Up ORDERS').click();
 
     await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
-    await vscode.quickPickRow('Give it up, and restore the backup…').waitFor();
+    await vscode.quickPickRow('Delete the lost stream and restore from backup…').waitFor();
     await vscode.screenshotInBothThemes('recovery-give-up');
-    await vscode.pickQuickPick('Give it up, and restore the backup…');
-    await vscode.dialog(/Restore SAVED into shop\?/);
+    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
+    await vscode.dialog(/Restore SAVED into shop\?.*No backup will be taken/);
     await vscode.screenshot('recovery-restore');
-    await vscode.answerDialog('Restore');
+    await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
     await vscode.notification(/Restored SAVED into shop: 1 message.*was given up/);
     await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
@@ -139,7 +139,7 @@ describe('Recovery view in the workbench', () => {
     await vscode.typeInput('COPIED');
     await vscode.dialog(/Restore COPY as COPIED into shop\?/);
     await vscode.screenshot('promotion-restore');
-    await vscode.answerDialog('Restore');
+    await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('COPIED');
     await vscode.notification(/Restored COPIED into shop: 1 message.*was given up/);
     await vscode.clickNotification(/step 2 of \d is done/, 'Next Step…');

@@ -52,9 +52,9 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.dialog(/Remove n3 from the cluster\?.*2 streams may lose messages/);
     await vscode.screenshot('remove-server');
     await vscode.answerDialog('Restore Them First…');
-    await vscode.pickQuickPick('Give it up, and restore the backup…');
-    await vscode.dialog(/Restore SAVED into shop\?/);
-    await vscode.answerDialog('Restore');
+    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
+    await vscode.dialog(/Restore SAVED into shop\?.*No backup will be taken/);
+    await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
     await vscode.notification(/Restored SAVED into shop/);
 

@@ -46,8 +46,8 @@ describe('the prompts of a mirror promotion', () => {
     await prompts.answerDialog(/Restore MIRROR as LOST into failback\?/, 'Restore');
     await prompts.notification(/Go back from MIRROR to LOST: step 2 of \d is done/, 'Next Step…');
     await prompts.pick('3. Make MIRROR a mirror of LOST again.');
-    await prompts.answerDialog(/Restore LOST as MIRROR into failback\?/, 'Restore');
-    await prompts.type(/MIRROR is replaced/, 'MIRROR');
+    await prompts.answerDialog(/Restore LOST as MIRROR into failback\?/, 'Delete and Replace');
+    await prompts.type(/MIRROR will be deleted and replaced/, 'MIRROR');
     await prompts.notification(/Restored MIRROR into failback/);
 
     await withClient(url, async (nc, jsm) => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { AckPolicy } from 'nats';
 import { commands, Range, window, workspace } from 'vscode';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { eventually } from '../support/eventually';
@@ -58,6 +59,29 @@ describe('the prompts of a restore', () => {
     await command;
     assert.deepEqual(await readStream(origin, 'BEFORE'), await readStream(origin, 'CACHE'));
   });
+
+  for (const isKept of [false, true]) {
+    it(`${isKept ? 'keep' : 'disable'} the push consumer of a copy ${isKept ? 'on request' : 'by default'}`, async () => {
+      await withClient(origin, async (_, jsm) => {
+        await jsm.consumers.add('CACHE', { durable_name: 'PUSH', deliver_subject: 'work', ack_policy: AckPolicy.All });
+      });
+      const saved = await commands.executeCommand<{ directory: string }>('jetstream.backupStream', {
+        context: 'origin',
+        streams: 'CACHE',
+      });
+      const command = prompts.run('restoreStream', streamRow(saved.directory, 'CACHE'));
+      await prompts.pick('origin');
+      await prompts.pick('Restore it beside, under another name…');
+      await prompts.type(/The name that CACHE gets in origin/, 'COPY');
+      await prompts.pick('With the new name in front');
+      await prompts.answerDialog(/COPY is restored inactive/, isKept ? 'Keep Outputs Active…' : 'Restore');
+      if (isKept) await prompts.answerDialog(/PUSH of COPY still delivers to work/, 'Restore');
+      await prompts.notification(/Restored COPY into origin/);
+      await command;
+      const { config } = await withClient(origin, (_, jsm) => jsm.consumers.info('COPY', 'PUSH'));
+      assert.equal(config.deliver_subject, isKept ? 'work' : '_INACTIVE.COPY.work');
+    });
+  }
 
   it('restore a stream with the configuration from an editor, then close that editor', async () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));

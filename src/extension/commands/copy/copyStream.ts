@@ -4,6 +4,7 @@ import { t } from '../../ui/l10n';
 import { checkedStreams, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
+  flag,
   invalidOption,
   optionalText,
   optionalTexts,
@@ -22,6 +23,8 @@ const known = [
   'streams',
   'existing',
   'renameTo',
+  'assumeLost',
+  'inactive',
   ...placementOptions,
   'config',
   'confirm',
@@ -43,6 +46,8 @@ export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPro
         existing: readExistingOfCopy(raw),
         overrides: readOverrides(raw),
         cleanUp: optionalTexts(raw, 'confirm') ?? [],
+        assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
+        inactive: flag(raw, 'inactive', false),
         ...(renameTo === undefined ? {} : { renameTo }),
       };
       return await copies.copy(readPermit(guard, options, 'to'), request, readToken(options));

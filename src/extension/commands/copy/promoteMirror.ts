@@ -6,7 +6,7 @@ import { optionalText, optionalTexts, rawOptions, refuseOthers, requiredText } f
 import { readPermit } from '../options/readPermit';
 import type { PromotionPrompts } from './promotionPrompts';
 
-const known = ['context', 'stream', 'as', 'subjects', 'confirm', 'confirmContext'];
+const known = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeLost', 'confirmContext'];
 
 /** Has work go on with the mirror of a stream that is lost, and guides back. */
 export function promoteMirror(
@@ -25,6 +25,7 @@ export function promoteMirror(
       const wanted = {
         as: optionalText(raw, 'as') ?? seen.origin,
         confirmed: optionalTexts(raw, 'confirm') ?? [],
+        assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
         ...(subjects === undefined ? {} : { subjects }),
       };
       return await promotions.promote(permit, seen, wanted, token);

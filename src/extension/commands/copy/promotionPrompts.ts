@@ -9,7 +9,9 @@ import {
   type RestoreConfigurationResult,
   type SeenMirror,
   type StreamInfo,
+  type WantedPromotion,
 } from '../../../engine';
+import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
 import { askSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
@@ -20,6 +22,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { onlyContext, type Selection } from '../options/selection';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
+import { confirmAssumedLost } from '../restore/confirmAssumedLost';
 import { otherSubjectsStep } from '../restore/restoreChanges';
 import type { CopyPrompts } from './copyPrompts';
 import { guide } from './guide';
@@ -144,7 +147,9 @@ export class PromotionPrompts {
     const asked: Step[] = [otherSubjectsStep(subjects, (chosen) => (subjects = chosen), askForSubjects(seen))];
     if (way === 'update') {
       if (originIs === 'lost') {
-        asked.push(typedName(origin, t('What the servers of {0} have is given up. Type {0} to confirm.', origin)));
+        asked.push(
+          typedName(origin, t('{0} will be deleted. No backup will be taken. Type its name to confirm.', origin)),
+        );
       }
       asked.push(
         typedName(name, t('{0} stops mirroring for good, and takes messages. Type its name to confirm.', name)),
@@ -160,13 +165,25 @@ export class PromotionPrompts {
     } else {
       const permit = await this.writes.permit(context, t('Put {0} in the place of {1}', name, origin));
       if (permit === undefined) return false;
-      await this.promotions.promote(permit, seen, wanted);
+      if (!(await this.promoteInPlace(permit, seen, wanted))) return false;
     }
     const past = { context, as, mirror: { ...seen, subjects } };
     if (as === name || originIs === 'elsewhere') await this.promotions.remember(past);
     if (promotion.way === 'update') {
       const text = t('{0} of {1} is no mirror any more, and takes {2}.', name, context, subjects.join(', '));
       this.notifier.info(text, { title: t('How to Go Back'), run: () => this.goBack(past) });
+    }
+    return true;
+  }
+
+  /** Promotes a mirror, and asks first if the cluster does not report its origin as lost. Returns whether it was promoted. */
+  private async promoteInPlace(permit: WritePermit, seen: SeenMirror, wanted: WantedPromotion): Promise<boolean> {
+    try {
+      await this.promotions.promote(permit, seen, wanted);
+    } catch (error) {
+      if (!(error instanceof BackupError) || error.option !== 'assumeLost') throw error;
+      if (!(await confirmAssumedLost(permit.context, [seen.origin]))) return false;
+      await this.promotions.promote(permit, seen, { ...wanted, assumeLost: [seen.origin] });
     }
     return true;
   }

@@ -4,6 +4,7 @@ import { isObject, type JsonObject, type RestoreOverrides, type RestoreRequest }
 import { t } from '../../ui/l10n';
 import { checkedStreams } from './backupOptions';
 import {
+  flag,
   invalidOption,
   optionalInteger,
   optionalText,
@@ -24,6 +25,8 @@ const known = [
   ...placementOptions,
   'config',
   'renameTo',
+  'assumeLost',
+  'inactive',
   'confirm',
   'confirmContext',
 ];
@@ -40,6 +43,8 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
     existing: readExisting(raw),
     overrides: readOverrides(raw),
     cleanUp: optionalTexts(raw, 'confirm') ?? [],
+    assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
+    inactive: flag(raw, 'inactive', false),
     ...(streams === undefined ? {} : { streams }),
     ...(renameTo === undefined ? {} : { renameTo }),
   };

@@ -53,11 +53,12 @@ export class ExistingStreams {
     const existing = streams.filter((name) => listed.names.has(name));
     const missing = streams.filter((name) => !listed.names.has(name));
     if (existing.length === 0) return { ...from, missing, existing, then: 'leave' };
-    const isLost = existing.every((name) => listed.unanswered.includes(name));
+    const lost = existing.filter((name) => listed.unanswered.includes(name));
+    const isLost = lost.length === existing.length;
     const answer = await pickOne(
       t('Restore from {0}', title),
       isLost ? lostQuestion(context, existing) : questionOf(context, existing),
-      isLost ? lostChoices(existing) : choicesOf(from, existing, missing),
+      isLost ? lostChoices(existing) : choicesOf(from, existing, missing, lost),
     );
     if (answer === 'compare') {
       await commands.executeCommand(commandId('compareWithLive'), { context, source, streams: existing });
@@ -80,17 +81,17 @@ function questionOf(context: string, existing: readonly string[]): string {
 }
 
 function lostQuestion(context: string, lost: readonly string[]): string {
-  return t('No server of {0} that holds {1} answers', context, nameOrCount(lost));
+  return t('No server of {0} replies for {1}', context, nameOrCount(lost));
 }
 
 function lostChoices(lost: readonly string[]): Choice<Answer>[] {
   const isOne = lost.length === 1;
   return [
     {
-      label: isOne ? t('Give it up, and restore the backup…') : t('Give them up, and restore the backup…'),
-      detail: isOne
-        ? t('If the data of its servers is lost. If not, start these servers instead.')
-        : t('If the data of their servers is lost. If not, start these servers instead.'),
+      label: isOne
+        ? t('Delete the lost stream and restore from backup…')
+        : t('Delete the lost streams and restore from backup…'),
+      detail: t('No backup will be taken first. If the servers still have their data, start them instead.'),
       value: 'replace',
     },
     {
@@ -107,6 +108,7 @@ function choicesOf(
   { passing }: RestoreSource,
   existing: readonly string[],
   missing: readonly string[],
+  lost: readonly string[],
 ): Choice<Answer>[] {
   const leave: Choice<Answer> = {
     label: existing.length === 1 ? t('Leave it as it is') : t('Leave them as they are'),
@@ -121,9 +123,14 @@ function choicesOf(
   const replace: Choice<Answer> = {
     label: existing.length === 1 ? t('Replace it…') : t('Replace them…'),
     detail:
-      existing.length === 1
-        ? t('Backed up and verified first, then deleted and restored. If that fails, it is put back.')
-        : t('Backed up and verified first, then deleted and restored. If that fails, they are put back.'),
+      lost.length > 0
+        ? t(
+            'No backup will be taken of {0}, for which no server replies. The others are backed up first.',
+            nameOrCount(lost),
+          )
+        : existing.length === 1
+          ? t('Backed up and verified first, then deleted and restored. If that fails, it is put back.')
+          : t('Backed up and verified first, then deleted and restored. If that fails, they are put back.'),
     value: 'replace',
   };
   const beside: Choice<Answer> = {

@@ -14,6 +14,8 @@ export interface RestoreQuestion {
   text: string;
   detail: string;
   restorable: boolean;
+  /** Whether the restore deletes an existing stream. */
+  deletes: boolean;
 }
 
 /** Lines of a plan that a dialog can hold; the rest is counted. */
@@ -26,7 +28,7 @@ export function restoreQuestion(context: string, parts: readonly RestorePart[]):
     streams.filter(({ action }) => action === 'restore' || action === 'replace'),
   );
   if (restorable.length === 0)
-    return { text: t('Nothing can be restored into {0}.', context), detail, restorable: false };
+    return { text: t('Nothing can be restored into {0}.', context), detail, restorable: false, deletes: false };
   const what = nameOrCount(restorable.map(nameOf));
   const messages = restorable.reduce((sum, { expected }) => sum + expected.messages, 0);
   const bytes = restorable.reduce((sum, { expected }) => sum + expected.bytes, 0);
@@ -39,7 +41,21 @@ export function restoreQuestion(context: string, parts: readonly RestorePart[]):
     formatBytes(bytes),
     verified,
   );
-  return { text, detail, restorable: true };
+  const deletions = describeDeletions(restorable);
+  return { text: [text, ...deletions].join(' '), detail, restorable: true, deletes: deletions.length > 0 };
+}
+
+/** The dialog's detail may leave streams out, so its question names every deletion. */
+function describeDeletions(streams: readonly PlannedStream[]): string[] {
+  const replaced = streams.filter(({ action }) => action === 'replace');
+  const saved = replaced.filter(({ unanswered }) => unanswered !== true).map(({ name }) => name);
+  const unsaved = replaced.filter(({ unanswered }) => unanswered === true).map(({ name }) => name);
+  return [
+    ...(saved.length === 0 ? [] : [t('This deletes {0} on the server, after a safety backup.', nameOrCount(saved))]),
+    ...(unsaved.length === 0
+      ? []
+      : [t('This deletes {0} on the server. No backup will be taken.', nameOrCount(unsaved))]),
+  ];
 }
 
 function describePart({ from, streams }: RestorePart, most: number): string {
@@ -58,19 +74,19 @@ function nameOf({ name, renamedFrom }: PlannedStream): string {
 
 /** One line of the plan: `✓ ORDERS: 500 messages, 143 KiB`, with what to know or why not. */
 function describePlanned(planned: PlannedStream): string {
-  const { action, expected, warnings, error } = planned;
+  const { action, expected, warnings, unfinished = [], error } = planned;
   const name = nameOf(planned);
   const figures = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}`;
   switch (action) {
     case 'restore':
       return warnings.length === 0 ? `✓ ${name}: ${figures}` : `✓ ${name}: ${figures}. ${warnings.join(' ')}`;
     case 'replace':
-      return t('✓ {0}: {1}, instead of the one that is there. {2}', name, figures, warnings.join(' '));
+      return t('⚠ {0}: {1} in the backup. {2}', name, figures, warnings.join(' '));
     case 'update':
       return [t('✓ {0}: exists, its configuration is updated', name), ...warnings].join('. ');
     case 'skip':
-      return t('– {0}: exists, is left as it is', name);
+      return [t('– {0}: exists, is left as it is', name), ...unfinished].join('. ');
     case 'refused':
-      return `✗ ${error?.message ?? name}`;
+      return [`✗ ${error?.message ?? name}`, ...unfinished].join(' ');
   }
 }

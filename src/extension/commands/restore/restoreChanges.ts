@@ -26,11 +26,13 @@ export interface RestoreChange {
   overrides: RestoreOverrides;
   /** Of the only stream. */
   renameTo?: string;
+  /** Whether outputs are disabled. By default they are for a copy in the account that it came from. */
+  inactive?: boolean;
 }
 
 export const unchanged: RestoreChange = { overrides: {} };
 
-type What = 'name' | 'placement' | 'configuration';
+type What = 'name' | 'placement' | 'configuration' | 'disableOutputs';
 
 /** Where a restore would go, and of what. */
 export interface ChangeableRestore {
@@ -62,14 +64,18 @@ export class RestoreChanges {
     const what = await pickOne<What>(t('Restore into {0}', restore.context), t('What is to be changed?'), [
       ...(single === undefined ? [] : [nameChoice]),
       placementChoice,
+      ...(restore.streams.some(({ outputs }) => outputs === 'active') ? [disableOutputsChoice] : []),
       ...(single === undefined || restore.choices.some(({ passing }) => passing) ? [] : [configurationChoice]),
     ]);
     if (what === undefined) return undefined;
+    if (what === 'disableOutputs') return { ...restore.change, inactive: true };
     if (what === 'placement') return await this.askPlacement(restore);
     if (single?.upload === undefined) return undefined;
     const { source, config } = single.upload;
     if (what === 'name') return await this.askName(restore.context, source.config, restore.change);
-    await this.edit(restore, source.config, config);
+    // Outputs that are only disabled stay in the draft, so that the next plan can still offer to keep them.
+    const outputs = single.outputs === 'inactive' ? outputsOf(source.config, restore.change) : {};
+    await this.edit(restore, source.config, { ...config, ...outputs });
     return undefined;
   }
 
@@ -202,6 +208,12 @@ const placementChoice: Choice<What> = {
   value: 'placement',
 };
 
+const disableOutputsChoice: Choice<What> = {
+  label: t('Disable outputs'),
+  detail: t('Push consumers, republish and message schedules of the copy will not reach any application.'),
+  value: 'disableOutputs',
+};
+
 const configurationChoice: Choice<What> = {
   label: t('The configuration, in an editor…'),
   detail: t('Limits, subjects and all else, beside those of the backup.'),
@@ -261,6 +273,12 @@ function changeOf(backedUp: StreamConfig, { name, ...edited }: JsonObject): Rest
   const config = { ...edited, ...Object.fromEntries(gone.map((field) => [field, null])) };
   const renamed = typeof name === 'string' && name !== backedUp.name ? { renameTo: name } : {};
   return { overrides: { config }, ...renamed };
+}
+
+function outputsOf(backedUp: StreamConfig, { overrides }: RestoreChange): JsonObject {
+  const wanted: JsonObject = { ...backedUp, ...overrides.config };
+  const fields = ['republish', 'allow_msg_schedules'].filter((field) => (wanted[field] ?? null) !== null);
+  return Object.fromEntries(fields.map((field) => [field, wanted[field]]));
 }
 
 function clustersOf(streams: readonly StreamInfo[]): string[] {

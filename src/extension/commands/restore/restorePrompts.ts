@@ -21,6 +21,7 @@ import { typedNames } from '../../ui/questions/typedName';
 import { withWayBack } from '../../ui/questions/wayBack';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
+import { confirmAssumedLost } from './confirmAssumedLost';
 import type { ExistingChoice, ExistingStreams } from './existingStreams';
 import { restoreQuestion, type RestorePart } from './question';
 import { chooseRestoreSources, type RestoreSource } from './chooseSources';
@@ -88,7 +89,10 @@ export class RestorePrompts {
     const names = [...streams.map(({ config }) => config.name), ...missing];
     const existing = names.includes(change.renameTo) ? [change.renameTo] : [];
     const then = existing.length === 0 ? 'leave' : 'replace';
-    return await this.restoreFrom(context, [{ ...source, missing: [], existing, then }], change);
+    return await this.restoreFrom(context, [{ ...source, missing: [], existing, then }], {
+      inactive: false,
+      ...change,
+    });
   }
 
   /** @returns undefined where a person did not want it */
@@ -120,6 +124,7 @@ export class RestorePrompts {
     if (first === undefined || !isWanted()) return undefined;
     const parts = planned.map(({ from, plan }) => ({ from, streams: plan.streams }));
     const answer = await decide(context, parts, first.plan);
+    if (answer === 'keepOutputs') return await this.restoreFrom(context, choices, { ...change, inactive: false });
     if (answer === 'change') {
       const { source } = first.request;
       const streams = parts.flatMap(({ streams: ofPart }) => ofPart);
@@ -127,9 +132,10 @@ export class RestorePrompts {
       return wanted === undefined ? undefined : await this.restoreFrom(context, choices, wanted);
     }
     if (answer === undefined) return undefined;
+    const plan = { ...first.plan, streams: parts.flatMap(({ streams }) => streams) };
+    if (!(await confirmAssumedLost(context, assumedLost(plan.streams)))) return undefined;
     const permit = await this.writes.permit(context, t('Restore streams'));
     if (permit === undefined) return undefined;
-    const plan = { ...first.plan, streams: parts.flatMap(({ streams }) => streams) };
     if (!(await confirmReplaced(context, plan.streams))) return undefined;
     const request = { ...first.request, cleanUp: planned.flatMap(({ request: { cleanUp } }) => cleanUp) };
     const result = await this.transfers.restore(permit, request, plan);
@@ -140,7 +146,7 @@ export class RestorePrompts {
   private async plan(
     context: string,
     choices: readonly ExistingChoice[],
-    { overrides, renameTo }: RestoreChange,
+    { overrides, renameTo, inactive }: RestoreChange,
   ): Promise<{ request: ContextRequest<RestoreRequest>; from: string; plan: RestorePlan }[]> {
     const planned: { request: ContextRequest<RestoreRequest>; from: string; plan: RestorePlan }[] = [];
     for (const { source, name: from, streams: all, missing, existing, then } of choices) {
@@ -154,6 +160,9 @@ export class RestorePrompts {
         existing: then === 'replace' ? 'replace' : then === 'beside' ? 'fail' : 'skip',
         overrides,
         cleanUp: then === 'replace' ? existing : [],
+        // The user is asked once the plan shows which streams need it; see `confirmAssumedLost`.
+        assumeLost: existing,
+        inactive: inactive ?? 'copiesInSameAccount',
         ...(renameTo === undefined ? {} : { renameTo }),
       };
       planned.push({ request, from, plan: await this.transfers.planRestore(request) });
@@ -166,7 +175,7 @@ export class RestorePrompts {
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
     const trouble = [
       ...result.streams.filter((stream) => stream.error !== undefined || stream.differences.length > 0),
-      ...restored.filter((stream) => stream.compared === 'notCompared'),
+      ...restored.filter((stream) => stream.compared === 'notCompared' || stream.replaced?.warnings !== undefined),
     ];
     const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
     const show = page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
@@ -183,22 +192,44 @@ async function decide(
   context: string,
   parts: readonly RestorePart[],
   { server, caution }: RestorePlan,
-): Promise<'restore' | 'change' | undefined> {
-  const { text, detail: from, restorable } = restoreQuestion(context, parts);
+): Promise<'restore' | 'change' | 'keepOutputs' | undefined> {
+  const { text, detail: from, restorable, deletes } = restoreQuestion(context, parts);
   const into = t('Into {0}.', visible(describeKnownServer(server)));
   const detail = [from, caution === undefined ? into : `${into} ${caution}`].join('\n\n');
-  const [restoreIt, change] = [t('Restore'), t('Change…')];
+  const [restoreIt, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
+  const keepOutputs = t('Keep Outputs Active…');
+  const isInactive = parts.some(({ streams }) => streams.some(({ outputs }) => outputs === 'inactive'));
   // Of what cannot be read nothing can be changed either.
   const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
-  const buttons = [...(restorable ? [restoreIt] : []), ...(isChangeable ? [change] : [])];
-  const answer = await showModal(restorable ? 'information' : 'warning', text, detail, ...buttons);
+  const buttons = [
+    ...(restorable ? [restoreIt] : []),
+    ...(isInactive ? [keepOutputs] : []),
+    ...(isChangeable ? [change] : []),
+  ];
+  const answer = await showModal(restorable && !deletes ? 'information' : 'warning', text, detail, ...buttons);
+  if (answer === keepOutputs) return 'keepOutputs';
   return answer === restoreIt ? 'restore' : answer === change ? 'change' : undefined;
+}
+
+/** Returns the names of the streams that would be deleted although the cluster does not report them as lost. */
+function assumedLost(streams: readonly PlannedStream[]): string[] {
+  return streams.flatMap(({ name, lossEvidence }) =>
+    lossEvidence === undefined || lossEvidence === 'peersOffline' ? [] : [name],
+  );
 }
 
 /** Has a person type the names of the streams that are deleted on the way, or their number. @returns whether they did */
 async function confirmReplaced(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
   const replaced = streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
-  const promptOf = (name: string) => t('{0} is replaced. Type its name to confirm.', visible(name));
-  const steps = typedNames(replaced, promptOf, t('{0} are replaced.', countOf(replaced.length, 'stream')));
+  const isUnsaved = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
+  const promptOf = (name: string) =>
+    isUnsaved(name)
+      ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', visible(name))
+      : t('{0} will be deleted and replaced. Type its name to confirm.', visible(name));
+  const steps = typedNames(
+    replaced,
+    promptOf,
+    t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream')),
+  );
   return steps.length === 0 || (await askSteps(t('Replace streams of {0}', context), () => steps));
 }

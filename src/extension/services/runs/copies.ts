@@ -15,7 +15,10 @@ import type { UndoPlaces } from './undoPlaces';
 import { nameOrCount } from '../../ui/format';
 
 /** What is copied from one context into another, and how. */
-export interface CopyRequest extends Pick<RestoreRequest, 'overrides' | 'cleanUp' | 'renameTo'> {
+export interface CopyRequest extends Pick<
+  RestoreRequest,
+  'overrides' | 'cleanUp' | 'renameTo' | 'assumeLost' | 'inactive'
+> {
   from: string;
   streams: string[];
   /** What becomes of a stream that is there; `replace` backs it up, deletes it, and restores the copy. */
