@@ -55,6 +55,8 @@ export interface StreamAtStake {
 /** What the removal of a server from the cluster would do. */
 export interface ServerRemovalPlan {
   peer: string;
+  /** Ids of the cluster's servers that were online. The removal is sent only if it still reaches one of them. */
+  serverIds: string[];
   /** Whether it answers. */
   online: boolean;
   /** Servers that the meta group counts on, how many of them answer, and how many must; before and after. */

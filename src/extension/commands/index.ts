@@ -166,7 +166,7 @@ export function createCommands(services: CommandServices): {
     notifier,
   );
   const { recoveries, peers } = services;
-  const systems = new SystemContexts(services.settings, services.access, contextPrompts);
+  const systems = new SystemContexts(services.settings, services.access, contextPrompts, peers);
   const removals = new RemovalPrompts(peers, recoveries, contextPrompts, systems, writes, restorePrompts, notifier);
   const table: CommandTable = {
     addContext: addContext(contextTools),

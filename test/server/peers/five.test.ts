@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
-import { planServerRemoval } from '../../../src/engine/jobs/peers/planServerRemoval';
 import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
 import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
 import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
@@ -45,7 +44,7 @@ describe('a cluster of five @full', () => {
     const healed = (await finishRun(removePeer({ settings, peer: lost, streams: streams.slice(1) }, never))).result;
     assert.deepEqual(healed.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
 
-    const plan = planServerRemoval(await cluster.assess(), [], { peer: lost, accounts: [] });
+    const plan = await cluster.planRemoval(lost);
     assert.deepEqual([plan.atStake, plan.shrunk], [[], ['FIVE']]);
     const removed = (await finishRun(removeServer({ settings, systemSettings, plan }, never))).result;
     assert.deepEqual(

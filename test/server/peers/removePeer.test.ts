@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
-import { planServerRemoval } from '../../../src/engine/jobs/peers/planServerRemoval';
 import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
 import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
 import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
@@ -15,7 +14,6 @@ import { withClient } from '../../support/streams/sampleStreams';
 import { fullTierUnlessNewest } from '../../support/tiers';
 
 const never = new AbortController().signal;
-const accounts = ['APP', 'BILLING'];
 
 for (const version of natsServerVersions) {
   describe(`a server that is gone from a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
@@ -44,7 +42,10 @@ for (const version of natsServerVersions) {
         await assert.rejects(chosen, /elects the next leader itself/);
         await assert.rejects(stepDown({ settings: systemSettings, preferred }, never), /elects the next leader itself/);
       }
-      for (const group of [{ settings, stream: 'LED', consumer: 'READER' }, { settings: systemSettings }]) {
+      for (const group of [
+        { settings, stream: 'LED', consumer: 'READER' },
+        { settings, systemSettings },
+      ]) {
         const { from, to } = await stepDown(group, never);
         assert.match(from, /^n[123]$/);
         assert.match(to ?? '', /^n[123]$/);
@@ -93,7 +94,7 @@ for (const version of natsServerVersions) {
       assert.match(result.streams[2]?.error?.message ?? '', /no other server can take its place/);
       assert.equal(await cluster.messagesOf('PAIR'), placedMessages);
 
-      const plan = planServerRemoval(await cluster.assess(), [], { peer: 'n3', accounts });
+      const plan = await cluster.planRemoval('n3');
       assert.deepEqual(
         plan.atStake.map(({ name }) => name),
         ['BUSY', 'ONE'],

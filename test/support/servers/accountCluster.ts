@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { connect, type StreamConfig } from 'nats';
+import { planServerRemoval, type ServerRemovalRequest } from '../../../src/engine/jobs/peers/planServerRemoval';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import type { ConnectionSettings } from '../../../src/engine/model';
+import type { ServerRemovalPlan } from '../../../src/engine/peerResults';
 import type { RecoveryReport, VerifiedBackup } from '../../../src/engine/recoveryResults';
 import { finishRun, plainSettings } from '../engine/engineRun';
 import { eventually } from '../eventually';
@@ -75,6 +77,11 @@ export class AccountCluster {
   async assess(settings = this.settings, backups = new Map<string, VerifiedBackup>()): Promise<RecoveryReport> {
     const request = { settings, backups, systemSettings: this.systemSettings };
     return (await finishRun(assessRecovery(request, never))).result;
+  }
+
+  async planRemoval(peer: string, more: Partial<ServerRemovalRequest> = {}): Promise<ServerRemovalPlan> {
+    const { settings, systemSettings } = this;
+    return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...more }, never);
   }
 
   async messagesOf(stream: string): Promise<number> {

@@ -20,6 +20,7 @@ export interface Operator {
   /** For the server's configuration file. */
   config: string;
   makeUser(name: string, options?: UserOptions): OperatorUser;
+  makeSystemUser(): OperatorUser;
 }
 
 const unlimited = { subs: -1, data: -1, payload: -1 };
@@ -43,7 +44,11 @@ export function makeOperator(tiers?: TieredLimits): Operator {
     system_account: ${system.getPublicKey()}
     resolver: MEMORY
     resolver_preload: { ${system.getPublicKey()}: ${systemJwt}, ${account.getPublicKey()}: ${accountJwt} }`;
-  return { config, makeUser: (name, options = {}) => makeUser(account, name, options) };
+  return {
+    config,
+    makeUser: (name, options = {}) => makeUser(account, name, options),
+    makeSystemUser: () => makeUser(system, 'sys', {}),
+  };
 }
 
 function makeUser(account: KeyPair, name: string, { expires, bearer }: UserOptions): OperatorUser {

@@ -3,7 +3,7 @@ import { removalDetail } from '../../../src/extension/commands/recovery/describe
 import { restorable } from '../../../src/extension/commands/recovery/restorable';
 
 const counts = { size: 3, online: 2, needed: 2 };
-const common = { online: false, before: counts, after: counts, moved: [] };
+const common = { online: false, before: counts, after: counts, moved: [], serverIds: [] };
 
 describe('what is told before a server is removed', () => {
   it('has no line that a name made up', () => {

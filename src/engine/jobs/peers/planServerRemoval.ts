@@ -1,112 +1,77 @@
-import { BackupError } from '../../errors';
-import { serverRules } from '../../nats/api/serverRules';
-import type { ServerRemovalPlan, StreamAtStake } from '../../peerResults';
-import type { RecoveryReport, StreamRecovery } from '../../recoveryResults';
-import { isOffline, quorumOf } from '../recovery/conditions';
+import { BackupError, isBackupError } from '../../errors';
+import type { ConnectionSettings } from '../../model';
+import type { ServerRemovalPlan } from '../../peerResults';
+import type { RecoveryReport } from '../../recoveryResults';
+import { assessRecovery } from '../recovery/assessRecovery';
+import type { RecoveryRequest } from '../recovery/recoveryRequest';
+import { follow } from '../run/follow';
+import { buildRemovalPlan } from './buildRemovalPlan';
+import { serverAccounts, type ServerAccounts } from './serverAccounts';
 
-export interface ServerRemoval {
-  /** Name of the server, or its id where no server knows its name any more. */
+type AccountRequest = Omit<RecoveryRequest, 'systemSettings'>;
+
+export interface ServerRemovalRequest extends AccountRequest {
+  systemSettings: ConnectionSettings;
+  /** Contexts of other accounts on the same servers, whose streams are checked too. */
+  others?: readonly AccountRequest[];
+  /** Name of the server, or its id if no server knows its name anymore. */
   peer: string;
-  /** Also where it answers. */
+  /** Allows removing a server that is online. Default: false. */
   force?: boolean;
-  /** Names of all accounts that have JetStream there, as servers name them. */
-  accounts: readonly string[];
+  /** An earlier plan that the user confirmed. Planning fails if the consequences have changed since. */
+  confirmed?: ServerRemovalPlan;
 }
 
 /**
- * What is lost, and what heals, once a server is taken out of the meta group. Nobody is asked.
+ * Plans the removal of a server from its cluster, across all accounts. Changes nothing.
  *
- * @param report of the context that it is removed for, with what a system account told
- * @param others of contexts whose accounts have streams on the same servers
- * @throws BackupError `invalidOption` for a server that is not in the group; `notSupported` where it may not be removed
+ * @throws BackupError `invalidOption` if the contexts do not all reach the same servers; `changedMeanwhile` if the plan
+ *   differs from the confirmed one; otherwise as {@link buildRemovalPlan}
  */
-export function planServerRemoval(
-  report: RecoveryReport,
-  others: readonly RecoveryReport[],
-  { peer, force = false, accounts }: ServerRemoval,
-): ServerRemovalPlan {
-  const { size, peers } = groupOf(report);
-  const removed = peers.find(({ server }) => server === peer);
-  if (removed === undefined) {
-    const names = peers.map(({ server }) => server).join(', ');
-    throw new BackupError('invalidOption', `The cluster has no server ${peer}, only ${names}.`, { option: 'peer' });
-  }
-  const online = !isOffline(removed);
-  if (online && !force) {
-    const text = `${peer} answers: removed, it would lose all that is on it. Stop it first, or use the option "force".`;
-    throw new BackupError('notSupported', text, { option: 'force' });
-  }
-  const answering = peers.filter((each) => !isOffline(each)).length;
-  const left = answering - (online ? 1 : 0);
-  const needed = quorumOf(size - 1);
-  // Without one that is gone already there are as many as before, also in a group that was rescued.
-  if (online && left < needed) {
-    const text = `${peer} is not removed: without ${peer} ${left} of ${size - 1} servers would answer, and ${needed} are needed.`;
-    throw new BackupError('notSupported', `${text} Start the others first, or remove one that is gone.`);
-  }
-  const changed = report.streams.filter(
-    (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
-  );
-  const isStuck = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
-  return {
-    peer,
-    online,
-    before: { size, online: answering, needed: quorumOf(size) },
-    after: { size: size - 1, online: left, needed },
-    atStake: [report, ...others].flatMap(({ context, streams }) =>
-      streams.flatMap((stream) => atStake(context, stream, peer) ?? []),
-    ),
-    moved: changed.filter((stream) => !isStuck(stream)).map(({ name }) => name),
-    shrunk: changed.filter(isStuck).map(({ name }) => name),
-    notSeen: notSeen([report, ...others], accounts),
+export async function planServerRemoval(
+  request: ServerRemovalRequest,
+  signal: AbortSignal,
+): Promise<ServerRemovalPlan> {
+  const { systemSettings, others = [], peer, force = false, confirmed } = request;
+  const cluster = await serverAccounts(request, signal);
+  const assess = async (each: AccountRequest, { account }: ServerAccounts): Promise<RecoveryReport> => {
+    const report = await follow(assessRecovery({ ...each, systemSettings }, signal), () => undefined);
+    // Recovery may have guessed the account from stream names. A guess must not suppress the warning about an account.
+    delete report.account;
+    return account === undefined ? report : { ...report, account };
   };
+  const [report, ...otherReports] = await Promise.all([
+    assess(request, cluster),
+    ...others.map(async (other) => assess(other, await verifySameCluster(request, cluster, other, signal))),
+  ]);
+  const plan = buildRemovalPlan(report, otherReports, { peer, force, ...cluster });
+  if (confirmed !== undefined) assertAsConfirmed(confirmed, plan);
+  return plan;
 }
 
-/** @throws BackupError `notSupported` where nothing can be removed; `invalidOption` without a system account */
-function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
-  const refuse = (text: string) => new BackupError('notSupported', `No server is removed: ${text}`);
-  if (!clustered || meta === undefined) throw refuse('there is no cluster.');
-  const { size, peers, others = [], held } = meta;
-  if (size === undefined || peers === undefined) {
-    const text = `Only a user of the system account can remove a server from a cluster. ${notKnown[0] ?? ''}`;
-    throw new BackupError('invalidOption', text.trim(), { option: 'systemContext' });
-  }
-  if (others.length > 0) {
-    throw refuse(
-      `beside its cluster ${others.join(', ')} answers the same system account, and any of them could take the request. ` +
-        'Use a system account that only this cluster has, or stop the others.',
-    );
-  }
-  if (!held) {
-    const rescue = serverRules(serverVersion).rescuesMeta ? ' Or rescue the group first; the runbook tells how.' : '';
-    throw refuse(`the meta group has lost its quorum. Start enough of its servers again.${rescue}`);
-  }
-  return { size, peers };
+/** Rejects a context of another cluster, where an account of the same name would hide the one that is at risk. */
+async function verifySameCluster(
+  request: ServerRemovalRequest,
+  { serverIds }: ServerAccounts,
+  { settings }: AccountRequest,
+  signal: AbortSignal,
+): Promise<ServerAccounts> {
+  const found = await serverAccounts({ settings, systemSettings: request.systemSettings }, signal).catch(
+    (error: unknown) => {
+      if (!isBackupError(error) || error.option !== 'systemContext') throw error;
+    },
+  );
+  if (found?.serverIds.some((id) => serverIds.includes(id))) return found;
+  const text = `Cannot check the streams of context "${settings.context}": its server ids do not match those of context "${request.settings.context}". Choose only contexts of the same cluster.`;
+  throw new BackupError('invalidOption', text, { option: 'contexts' });
 }
 
-function atStake(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
-  const { name, peers, lastVerifiedBackup: backup, needsNewerServer } = stream;
-  const lost = (loses: StreamAtStake['loses']) => ({
-    ...{ context, name, loses },
-    ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),
-  });
-  if (peers.length === 0) return needsNewerServer === undefined ? lost('notKnown') : undefined;
-  if (peers.every(({ server }) => server !== peer)) return undefined;
-  if (peers.length === 1) return lost('everything');
-  const left = peers.filter((each) => each.server !== peer && !isOffline(each)).length;
-  if (left === 0) return lost('notKnown');
-  return left < quorumOf(peers.length) ? lost('newest') : undefined;
-}
-
-function notSeen(reports: readonly RecoveryReport[], accounts: readonly string[]): string[] {
-  const seen = new Set(reports.flatMap(({ account }) => account ?? []));
-  // Of one whose name nobody tells (before 2.10) it is not known which of these it is.
-  const others = accounts.filter((name) => !seen.has(name));
-  const unnamed = reports.length - seen.size;
-  if (others.length <= unnamed) return [];
-  const which = others.length === 1 ? `account ${others[0]}` : `accounts ${others.join(', ')}`;
-  const unless = unnamed === 0 ? '' : `, except for ${unnamed} that ${unnamed === 1 ? 'was' : 'were'} looked at`;
-  return [
-    `The streams of ${which} cannot be seen from here${unless}: what they have on that server alone is lost too.`,
-  ];
+function assertAsConfirmed(confirmed: ServerRemovalPlan, current: ServerRemovalPlan): void {
+  const risksOf = ({ atStake, notSeen }: ServerRemovalPlan) =>
+    JSON.stringify([atStake.map(({ context, name, loses }) => [context, name, loses]), notSeen]);
+  const isSameCluster = current.serverIds.some((id) => confirmed.serverIds.includes(id));
+  if (isSameCluster && risksOf(confirmed) === risksOf(current)) return;
+  const change = isSameCluster ? 'the streams or accounts at risk have changed' : 'the server ids have changed';
+  const text = `${current.peer} was not removed because ${change} since you confirmed. Start the removal again to review the new plan.`;
+  throw new BackupError('changedMeanwhile', text);
 }

@@ -10,6 +10,8 @@ export interface StreamRemoval {
   cautions: string[];
   /** The server is there, and is taken out all the same. */
   answers?: true;
+  /** Creation time of the planned stream, which distinguishes it from a stream of the same name on another cluster. */
+  created?: string;
   error?: BackupError;
 }
 
@@ -31,7 +33,8 @@ export function planStreamRemoval(
         : whyNot(stream, peer, report, force);
     if (error !== undefined || stream === undefined) return { name, cautions: [], ...(error && { error }) };
     const answers = stream.peers.some((each) => each.server === peer && !isOffline(each));
-    return { name, cautions: cautionsOf(stream, peer), ...(answers && { answers }) };
+    const { created } = stream;
+    return { name, cautions: cautionsOf(stream, peer), ...(answers && { answers }), ...(created ? { created } : {}) };
   });
 }
 

@@ -43,12 +43,13 @@ export function removePeer(
       // These may be through all the same: then their replicas tell.
       const unanswered = new Map<string, ReplicaOutcome>();
       // One after the other: each gives the cluster copying to do.
-      for (const { name, error, cautions, answers = false } of streams) {
+      for (const planned of streams) {
+        const { name, error, cautions } = planned;
         for (const text of cautions) emit({ kind: 'message', level: 'warning', text });
         try {
           if (error !== undefined) throw error;
           await watch.reachable(`Taking ${peer} out of stream ${name}`);
-          if (!answers) await assertAway(api, name, peer);
+          await assertAsPlanned(api, planned, peer);
           await removeStreamPeer(watch.connection, name, peer);
           emit({ kind: 'message', level: 'info', text: `${peer} was taken out of stream ${name}.` });
         } catch (thrown) {
@@ -76,10 +77,17 @@ export function removePeer(
   });
 }
 
-/** Since the plan was made somebody may have started it again, or it was only slow to answer. */
-async function assertAway(api: JetStreamApi, stream: string, peer: string): Promise<void> {
+/** Checks that the stream is the planned one, and that a peer that was offline has not come back. */
+async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: string): Promise<void> {
+  const { name: stream, created, answers } = planned;
   const info = await askReplica(api, stream);
-  const { leader, replicas = [] } = (typeof info === 'object' && info.cluster) || {};
+  if (typeof info !== 'object') return;
+  if (created !== undefined && info.created !== created) {
+    const text = `${peer} was not removed from stream ${stream} because the stream's creation time differs from the plan. The stream was recreated, or the context now reaches another cluster. Plan the removal again.`;
+    throw new BackupError('changedMeanwhile', text);
+  }
+  if (answers) return;
+  const { leader, replicas = [] } = info.cluster ?? {};
   // Without a leader nobody hears the others.
   if (leader === undefined) return;
   if (leader !== peer && !replicas.some((replica) => serverNameOf(replica) === peer && isHeardReplica(replica))) return;

@@ -1,5 +1,4 @@
 import { BackupError, isBackupError } from '../../errors';
-import type { ConnectionSettings } from '../../model';
 import { removeServer as askToRemove } from '../../nats/api/clusterRequests';
 import { JetStreamApi, requestsAtOnce } from '../../nats/api/jetstreamApi';
 import { readServers, type ServerReport } from '../../nats/api/serverReports';
@@ -8,20 +7,18 @@ import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { RemovePeerResult, ReplicaOutcome, ServerRemovalPlan } from '../../peerResults';
 import type { RunEvent } from '../../progress';
+import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { serverNameOf } from '../recovery/seenServers';
-import { connectForRun } from '../run/connectForRun';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { followReplicas } from './followReplicas';
+import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 
 /** A server's clock and this machine's may differ so much. */
 const clocksDifferMs = 2000;
 
-export interface RemoveServerRequest {
-  settings: ConnectionSettings;
-  /** Of a user of the system account of the same servers. */
-  systemSettings: ConnectionSettings;
+export interface RemoveServerRequest extends PairedSettings {
   /** As a person agreed to. */
   plan: ServerRemovalPlan;
 }
@@ -44,8 +41,7 @@ export function removeServer(
     try {
       const api = await JetStreamApi.open(watch.connection);
       await watch.reachable(`Removing ${plan.peer}`);
-      const removedAt = Date.now();
-      await removeAsPlanned(systemSettings, plan, signal);
+      const removedAt = await removeAsPlanned(request, signal);
       emit({ kind: 'message', level: 'info', text: `${plan.peer} was removed from the cluster.` });
       const own = plan.atStake.filter(({ context }) => context === settings.context);
       const atStake = new Map(own.map(({ name, loses }) => [name, loses]));
@@ -77,27 +73,32 @@ function emptied({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
   return { name, outcome: 'empty', replicas, current, why };
 }
 
-async function removeAsPlanned(
-  settings: ConnectionSettings,
-  { peer, online }: ServerRemovalPlan,
-  signal: AbortSignal,
-): Promise<void> {
-  const connection = await connectForRun(settings, signal);
-  try {
-    const servers = await readServers(connection);
+/** Sends the removal if the cluster is still the planned one. Returns when it was sent, in milliseconds since 1970. */
+async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal): Promise<number> {
+  const { peer, online, serverIds } = request.plan;
+  return await withSystemConnection(request, signal, async (connection, { own: servers, reports }) => {
+    if (!servers.some(({ id }) => serverIds.includes(id))) {
+      const text = `${peer} was not removed because context "${request.settings.context}" no longer reaches any server that the plan was created for. Check the context, then plan the removal again.`;
+      throw new BackupError('changedMeanwhile', text);
+    }
+    if (reports.length > servers.length) {
+      const text = `${peer} was not removed because system context "${request.systemSettings.context}" now also reaches servers outside the cluster, which could handle the request. Plan the removal again.`;
+      throw new BackupError('changedMeanwhile', text);
+    }
     if (!online && isThere(servers, peer)) {
       const text = `${peer} answers again, and was not removed: its streams are back with it. Assess the recovery anew.`;
       throw new BackupError('changedMeanwhile', text);
     }
     const known = servers.flatMap(({ meta }) => meta?.replicas ?? []).some(({ name }) => name === peer);
     const isId = !known && !servers.some(({ name }) => name === peer);
+    throwIfAborted(signal, `Removing ${peer}`);
+    const sentAt = Date.now();
     await askToRemove(connection, peer, isId).catch(async (error: unknown) => {
       // An answer may be lost; the group tells.
       if (!isBackupError(error) || error.code !== 'timeout' || !(await isRemoved(connection, peer))) throw error;
     });
-  } finally {
-    await connection.close();
-  }
+    return sentAt;
+  });
 }
 
 /** A server that is too busy to answer in time is still heard by the leader of its group, and has all of its streams. */

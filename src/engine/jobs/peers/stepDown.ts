@@ -4,20 +4,22 @@ import type { ClusterInfo, ConnectionSettings } from '../../model';
 import { stepDown as askToStepDown, type LedGroup } from '../../nats/api/clusterRequests';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { serverRules } from '../../nats/api/serverRules';
-import { readServers } from '../../nats/api/serverReports';
+import { readServers, type ServerReport } from '../../nats/api/serverReports';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { StepDownResult } from '../../peerResults';
 import { groupsOf, nameOfGroup } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
+import { withSystemConnection } from './withSystemConnection';
 
 /** An election takes up to ten seconds where nobody is in a hurry. */
 const electedWithinMs = 15_000;
 const pauseMs = 250;
 
 export interface StepDownRequest extends LedGroup {
-  /** Of the stream's account; of a user of the system account where the leader of the meta group steps down. */
   settings: ConnectionSettings;
+  /** System context that sends the request for the meta group. Default: `settings`. */
+  systemSettings?: ConnectionSettings;
   /** Name of the server that shall lead (2.11+). */
   preferred?: string;
 }
@@ -28,28 +30,42 @@ export interface StepDownRequest extends LedGroup {
  * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContext`, `timeout` where nobody leads, what the server refuses
  */
 export async function stepDown(request: StepDownRequest, signal: AbortSignal): Promise<StepDownResult> {
-  assertWritable(request.settings);
-  const connection = await connectForRun(request.settings, signal);
+  const { settings, systemSettings = settings, preferred } = request;
+  if (request.stream === undefined) {
+    assertWritable(systemSettings);
+    return await withSystemConnection({ settings, systemSettings }, signal, (system, { reports }) => {
+      const before = metaGroup(reports, preferred);
+      return moveLeader(system, request, before, async () => metaGroup(await readServers(system)), signal);
+    });
+  }
+  assertWritable(settings);
+  const connection = await connectForRun(settings, signal);
   try {
-    const read =
-      request.stream === undefined
-        ? () => metaGroup(connection, request.preferred)
-        : await groupReader(connection, request);
-    const before = await read();
-    const from = assertMovable(before, request);
-    await askToStepDown(connection, request, request.preferred);
-    const deadline = performance.now() + electedWithinMs;
-    let leader: string | undefined;
-    // The old one is told for a moment longer; it may also be elected again.
-    while (performance.now() < deadline && !signal.aborted) {
-      leader = (await read().catch(() => undefined))?.leader ?? leader;
-      if (leader !== undefined && leader !== from) break;
-      await delay(pauseMs);
-    }
-    return { from, ...(leader === undefined ? {} : { to: leader }) };
+    const read = await groupReader(connection, request);
+    return await moveLeader(connection, request, await read(), read, signal);
   } finally {
     await connection.close();
   }
+}
+
+async function moveLeader(
+  connection: ServerConnection,
+  request: StepDownRequest,
+  before: ClusterInfo | undefined,
+  read: () => Promise<ClusterInfo | undefined>,
+  signal: AbortSignal,
+): Promise<StepDownResult> {
+  const from = assertMovable(before, request);
+  await askToStepDown(connection, request, request.preferred);
+  const deadline = performance.now() + electedWithinMs;
+  let leader: string | undefined;
+  // The previous leader is still reported for a moment, and it can be elected again.
+  while (performance.now() < deadline && !signal.aborted) {
+    leader = (await read().catch(() => undefined))?.leader ?? leader;
+    if (leader !== undefined && leader !== from) break;
+    await delay(pauseMs);
+  }
+  return { from, ...(leader === undefined ? {} : { to: leader }) };
 }
 
 async function groupReader(
@@ -66,8 +82,7 @@ async function groupReader(
   };
 }
 
-async function metaGroup(connection: ServerConnection, preferred?: string): Promise<ClusterInfo | undefined> {
-  const reports = await readServers(connection);
+function metaGroup(reports: readonly ServerReport[], preferred?: string): ClusterInfo | undefined {
   const groups = groupsOf(reports).filter(([first]) => first?.meta !== undefined);
   if (groups.length > 1) {
     const names = groups.map(nameOfGroup).join(' and ');
@@ -75,12 +90,8 @@ async function metaGroup(connection: ServerConnection, preferred?: string): Prom
     throw new BackupError('notSupported', text, { option: 'systemContext' });
   }
   const leading = reports.find(({ name, meta }) => meta?.leader === name) ?? reports[0];
-  if (leading !== undefined) {
-    assertChooses(leading.version, preferred);
-    return leading.meta;
-  }
-  const text = `Context "${connection.settings.context}" is not of the system account, which alone moves the leader of the meta group.`;
-  throw new BackupError('invalidOption', text, { option: 'systemContext' });
+  if (leading !== undefined) assertChooses(leading.version, preferred);
+  return leading?.meta;
 }
 
 /** @returns who leads now */

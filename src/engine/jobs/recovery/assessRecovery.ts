@@ -1,7 +1,7 @@
 import { isBackupError, isCancelled } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
 import { compareNames, JetStreamApi } from '../../nats/api/jetstreamApi';
-import { accountOfUser, type ServerReport } from '../../nats/api/serverReports';
+import type { ServerReport } from '../../nats/api/serverReports';
 import type { RunEvent } from '../../progress';
 import type {
   LeftByRestore,
@@ -48,15 +48,15 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
   try {
     const at = new Date();
     const api = await JetStreamApi.open(watch.connection);
-    const account = request.systemSettings && (await accountOfUser(api.connection));
-    asking = askSystem(request.systemSettings, account, signal);
+    asking = askSystem(api, request.systemSettings, signal);
     const [listing, system] = await Promise.all([listingOf(api), asking]);
     throwIfAborted(signal, 'The assessment');
     const names = new Set(listing === undefined ? backups.keys() : assigned(listing).map(({ config }) => config.name));
-    const ownOf = (reports: readonly ServerReport[]) => ownGroup(reports, api, account, names);
+    const { account } = system;
+    const ownOf = (reports: readonly ServerReport[]) => ownGroup(reports, system, names);
     const groups = ownOf(system.reports);
     const { own } = groups;
-    // Before 2.10 nothing but its streams tells whose they are.
+    // If no server confirms the account, only its streams identify it.
     const isAnonymous = own.length > 0 && own.every(({ accounts }) => accounts.length === 0) && account === undefined;
     let latest = own;
     const differing = await differingReplicas(own, async () => (latest = ownOf(await system.again()).own));
@@ -76,7 +76,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     const leftByRestores = await leftIn(api, listing && { listing, servers }, serversAt, request, signal);
     const meta = metaQuorumOf(groups, servers);
     const clustered = api.clustered || meta !== undefined;
-    const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.name;
+    const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
     const gone = listing === undefined ? [] : onlyInBackups(listing, listed.streams, backups);
     const picture: RecoveryPicture = {
       context: settings.context,
@@ -151,7 +151,7 @@ function leftOut(listing: StreamListing | undefined, notAsked: readonly string[]
   const unsure = 'Streams came and went while they were listed: one may be left out.';
   const many = `${countOf(notAsked.length, 'stream')} without an answer were not asked for one by one. A system account tells of all.`;
   const others = isAnonymous
-    ? 'Those without a backup are left out, as servers before 2.10 do not tell whose streams they have.'
+    ? 'Streams without a backup are omitted, because the account of this context could not be determined.'
     : 'Those without a backup and without a replica on a server that answers are left out.';
   const unlisted = `The meta group has no leader, so that nobody lists the streams. ${others}`;
   return [

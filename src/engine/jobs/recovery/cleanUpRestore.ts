@@ -47,10 +47,10 @@ async function cleanUp(
   let system: SystemAccount | undefined;
   try {
     const api = await JetStreamApi.open(watch.connection);
-    system = await askSystem(systemSettings, undefined, signal);
-    const { reports } = system;
+    system = await askSystem(api, systemSettings, signal);
+    const { own } = system;
     const wanted = { failures, ...(streams && { names: new Set(streams) }) };
-    const look = () => lookAtAccount(api, reports);
+    const look = () => lookAtAccount(api, own);
     const found = api.clustered
       ? await findLeftByRestores(api, await look(), look, wanted, signal)
       : new Map<string, LeftByRestore>();

@@ -1,4 +1,3 @@
-import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { ServerReport } from '../../nats/api/serverReports';
 import type { MetaQuorum } from '../../recoveryResults';
 import { isOffline, quorumOf } from './conditions';
@@ -12,29 +11,26 @@ export interface ServerGroups {
 }
 
 /**
- * One system account may have several meta groups, such as those of leaf nodes with a domain of their own: finds that of the
- * context.
+ * Selects the context's meta group and account from the replies. One system account can span several meta groups, such as
+ * those of leaf nodes with their own domains.
  *
- * @param account the context's, where it is known: else the one with most of its streams
- * @param streams names of the streams that the context has
+ * @param pairing the context's verified servers and account. If the account is unknown, the one that has most of `streams`
+ *   is assumed
+ * @param streams names of the context's streams
  */
 export function ownGroup(
   reports: readonly ServerReport[],
-  { server, answersItself, connection }: JetStreamApi,
-  account: string | undefined,
+  pairing: { own: readonly ServerReport[]; account: string | undefined },
   streams: ReadonlySet<string>,
 ): ServerGroups {
   const all = groupsOf(reports);
-  const domain = /^\$JS\.(.+)\.API$/.exec(connection.settings.apiPrefix)?.[1] ?? server.domain ?? '';
-  const ofDomain = all.filter(([first]) => first?.domain === domain);
-  const connected = all.find((group) => group.some(({ id }) => id === server.serverId));
-  const common = (group: readonly ServerReport[]) => Math.max(0, ...inCommon(group, streams).values());
-  const own = (answersItself ? connected : undefined) ?? ofDomain.sort((a, b) => common(b) - common(a))[0] ?? [];
+  const serverIds = new Set(pairing.own.map(({ id }) => id));
+  const own = all.find((group) => group.some(({ id }) => serverIds.has(id))) ?? [];
   const [best] = [...inCommon(own, streams)].sort(([, a], [, b]) => b - a);
-  const name = account ?? best?.[0];
+  const account = pairing.account ?? best?.[0];
   const ofAccount = own.map((report) => ({
     ...report,
-    accounts: report.accounts.filter((each) => each.name === name),
+    accounts: report.accounts.filter((each) => each.id === account),
   }));
   return { own: ofAccount, others: all.filter((group) => group !== own).map(nameOfGroup) };
 }
@@ -58,9 +54,9 @@ function isOneGroup(a: ServerReport, b: ServerReport): boolean {
 /** How many replicas of these streams each account has. */
 function inCommon(group: readonly ServerReport[], streams: ReadonlySet<string>): Map<string, number> {
   const counts = new Map<string, number>();
-  for (const { name, streams: held } of group.flatMap(({ accounts }) => accounts)) {
+  for (const { id, streams: held } of group.flatMap(({ accounts }) => accounts)) {
     const count = held.filter(({ config }) => streams.has(config.name)).length;
-    if (count > 0) counts.set(name, (counts.get(name) ?? 0) + count);
+    if (count > 0) counts.set(id, (counts.get(id) ?? 0) + count);
   }
   return counts;
 }

@@ -34,8 +34,8 @@ export interface ServerReport {
   storage: { used: number; limit: number };
   /** The meta group as this server sees it; absent without a cluster. Up to 2.14 only the leader names the others. */
   meta?: ClusterInfo & MetaSize;
-  /** Replicas of streams that it has itself, by account, each with its own state. */
-  accounts: { name: string; streams: StreamInfo[] }[];
+  /** The server's own replicas, by account. In operator mode `id` is the public key and `name` is only a display name. */
+  accounts: { id: string; name: string; streams: StreamInfo[] }[];
 }
 
 /**
@@ -80,7 +80,7 @@ export async function readServers(connection: ServerConnection): Promise<ServerR
 async function collectReports(connection: ServerConnection, wanted: JsonObject): Promise<ServerReport[]> {
   const options = { config: true, raft: true, ...wanted };
   const reports: ServerReport[] = [];
-  const answers = collect(connection, '$SYS.REQ.SERVER.PING.JSZ', options, () => isWhole(reports));
+  const answers = collectReplies(connection, '$SYS.REQ.SERVER.PING.JSZ', options, () => isWhole(reports));
   for await (const answer of answers) {
     const report = toReport(answer);
     if (report !== undefined) reports.push(report);
@@ -116,6 +116,7 @@ function toReport({ server, data }: JsonObject): ServerReport | undefined {
     accounts: listOf(jetstream['account_details']).map((each) => {
       const detail = objectOf(each);
       return {
+        id: textOf(detail['id']),
         name: textOf(detail['name']),
         streams: listOf(detail['stream_detail']).map((each) => toReplica(objectOf(each), name)),
       };
@@ -147,8 +148,8 @@ function withItself({ leader, replicas, ...rest }: ClusterInfo, server: string):
   return { ...rest, leader, replicas: [itself, ...replicas.filter(({ name }) => name !== leader)] };
 }
 
-/** One request that many answer. Ends when `isComplete` has held for a moment, and at the latest after some seconds. */
-async function* collect(
+/** Yields all replies to one request. Ends shortly after `isComplete` returns true, or after 5 seconds. */
+export async function* collectReplies(
   connection: ServerConnection,
   subject: string,
   body: JsonObject,

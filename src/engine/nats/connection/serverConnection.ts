@@ -24,6 +24,10 @@ export interface ServerFacts {
   /** The JetStream domain of the server. */
   domain?: string;
   clientIp?: string;
+  /** Id of this connection on the server. */
+  clientId?: number;
+  /** Number of client URLs that the cluster advertises. A server may advertise several or none. Absent if there are none. */
+  advertisedUrls?: number;
 }
 
 /** What happens to a connection after it was made. */
@@ -95,6 +99,8 @@ export class ServerConnection {
       jetstream: info.jetstream === true,
       ...(info.cluster ? { clusterName: info.cluster } : {}),
       ...(info.domain ? { domain: info.domain } : {}),
+      ...(info.client_id ? { clientId: info.client_id } : {}),
+      ...(info.connect_urls ? { advertisedUrls: info.connect_urls.length } : {}),
       ...(info.client_ip ? { clientIp: info.client_ip } : {}),
     };
   }

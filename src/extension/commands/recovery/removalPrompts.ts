@@ -91,8 +91,8 @@ export class RemovalPrompts {
     this.writes.assertWritable(system);
     const others = await this.systems.chooseOthers(context, system);
     if (others === undefined) return;
-    const look = () =>
-      withViewProgress(viewIds.recovery, () => this.peers.planServer({ context, system, peer, others }));
+    const look = (earlier: { confirmed?: ServerRemovalPlan } = {}) =>
+      withViewProgress(viewIds.recovery, () => this.peers.planServer({ context, system, peer, others, ...earlier }));
     const plan = await look();
     const written = [context, system, ...othersAtStake(context, plan)];
     for (const each of written) this.writes.assertWritable(each);
@@ -112,8 +112,7 @@ export class RemovalPrompts {
     const [own, ofSystem, ...ofOthers] = permits;
     if (own === undefined || ofSystem === undefined) return;
     // Reading and typing take minutes, in which another server may be lost.
-    const now = await look();
-    assertAsAgreed(plan, now);
+    const now = await look({ confirmed: plan });
     this.tell((await this.peers.removeServer(own, ofSystem, ofOthers, now)).streams, peer);
   }
 
@@ -165,18 +164,6 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
     t('What is to be done?'),
     free.length === 0 ? choices.slice(1) : choices,
   );
-}
-
-/** @throws BackupError `changedMeanwhile` where other streams are at stake than a person agreed to */
-function assertAsAgreed(agreed: ServerRemovalPlan, now: ServerRemovalPlan): void {
-  const lost = ({ atStake }: ServerRemovalPlan) =>
-    JSON.stringify(atStake.map(({ context, name, loses }) => [context, name, loses]));
-  if (lost(agreed) === lost(now)) return;
-  const text = t(
-    '{0} It was otherwise when you were asked: nothing was removed. Look at it again.',
-    describeAtStake(now),
-  );
-  throw new BackupError('changedMeanwhile', text);
 }
 
 /** The server's name, and where something is lost how many streams it concerns. */

@@ -41,7 +41,7 @@ export function stepDown(
         ...(consumer === undefined ? {} : { consumer }),
         ...(preferred === undefined ? {} : { preferred }),
       };
-      return await peers.stepDown(permit, request, readToken(options));
+      return await peers.stepDown(permit, { context, ...request }, readToken(options));
     },
     prompt: async (selection) => {
       const context = await ui.contexts.contextToUse(onlyContext(selection), t('Move a leader of which context?'));
@@ -62,7 +62,7 @@ export function stepDown(
       const permit = await ui.writes.permit(of, t('Move the leader of {0}', led));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
-      const { from, to } = await peers.stepDown(permit, request);
+      const { from, to } = await peers.stepDown(permit, { context, ...request });
       if (to === undefined) ui.notifier.warn(t('{0} gave up leading {1}. No other server leads it yet.', from, group));
       else if (to === from) ui.notifier.info(t('{0} was elected again to lead {1}.', from, group));
       else ui.notifier.info(t('{0} leads {1} now, instead of {2}.', to, group, from));

@@ -1,7 +1,10 @@
+import { viewIds } from '../../ids';
+import type { Peers } from '../../services/recovery/peers';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import type { Settings } from '../../services/settings';
 import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
+import { withViewProgress } from '../../ui/progress';
 import { endWayBack } from '../../ui/questions/wayBack';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 
@@ -11,17 +14,23 @@ export class SystemContexts {
     private readonly settings: Settings,
     private readonly access: ContextAccess,
     private readonly contexts: ContextPrompts,
+    private readonly peers: Peers,
   ) {}
 
-  /** The one that was chosen before; else a person chooses, and it is kept. */
+  /** Returns the verified system context of a context, and prompts for one if none is saved. */
   async find(context: string): Promise<string | undefined> {
-    return this.settings.systemContextOf(context) ?? (await this.choose(context));
+    const saved = this.settings.systemContextOf(context);
+    if (saved === undefined) return await this.choose(context);
+    await this.verify(context, saved);
+    return saved;
   }
 
+  /** Prompts for a system context, and saves it only if it reaches the same servers. */
   async choose(context: string): Promise<string | undefined> {
-    const title = t('Which context is of the system account of the servers of {0}?', context);
+    const title = t('Choose the system context of {0}', context);
     const system = await this.contexts.contextToUse(undefined, title);
     if (system === undefined) return undefined;
+    await this.verify(context, system);
     await this.settings.setSystemContext(context, system);
     // It would not be asked again.
     endWayBack();
@@ -43,5 +52,9 @@ export class SystemContexts {
       },
     ]);
     return isAnswered ? others : undefined;
+  }
+
+  private async verify(context: string, system: string): Promise<void> {
+    await withViewProgress(viewIds.recovery, () => this.peers.verifySystemContext(context, system));
   }
 }

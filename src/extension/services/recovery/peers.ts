@@ -25,6 +25,13 @@ import type { ResolveSettings } from '../runs/transfers';
 import type { Settings } from '../settings';
 import type { Recoveries } from './recoveries';
 
+interface ServerRemoval extends Pick<Parameters<typeof planServerRemoval>[0], 'peer' | 'force' | 'confirmed'> {
+  context: string;
+  system?: string;
+  /** Contexts of other accounts on the same servers. */
+  others: readonly string[];
+}
+
 /** What is done with the servers of a cluster: who holds a stream, and who leads. */
 export class Peers {
   constructor(
@@ -59,21 +66,24 @@ export class Peers {
   /**
    * What the removal of a server from the cluster would do. Nothing is changed.
    *
-   * @param others contexts of other accounts on the same servers
    * @throws BackupError `invalidOption` without a system account; `notSupported` where it may not be removed
    */
   async planServer(
-    removal: { context: string; system?: string; peer: string; force?: boolean; others: readonly string[] },
+    { context, system, others, ...removal }: ServerRemoval,
     token?: CancellationToken,
   ): Promise<ServerRemovalPlan> {
-    const { context, peer, force = false, others } = removal;
-    const system = this.systemOf(context, removal.system);
-    const [report, ...rest] = await Promise.all([
-      this.recoveries.assess(context, system, token),
-      ...others.map((other) => this.recoveries.assess(other, system, token)),
+    const [systemSettings, own, ...rest] = await Promise.all([
+      this.resolve(this.systemOf(context, system)),
+      this.recoveries.requestFor(context, token),
+      ...others.map((other) => this.recoveries.requestFor(other, token)),
     ]);
-    const accounts = await serverAccounts(await this.resolve(system), signalOf(token));
-    return planServerRemoval(report, rest, { peer, force, accounts });
+    return await planServerRemoval({ ...own, ...removal, systemSettings, others: rest }, signalOf(token));
+  }
+
+  /** @throws BackupError `invalidOption` unless `system` is a system context that reaches the servers of `context` */
+  async verifySystemContext(context: string, system: string): Promise<void> {
+    const [settings, systemSettings] = await Promise.all([this.resolve(context), this.resolve(system)]);
+    await serverAccounts({ settings, systemSettings }, signalOf(undefined));
   }
 
   /**
@@ -106,13 +116,18 @@ export class Peers {
     return result;
   }
 
-  /** Moves a leader; that of the meta group with a permit for its system context. */
+  /** Steps down a leader in `context`. The permit is for its system context if the request names no stream. */
   async stepDown(
-    { context }: WritePermit,
-    request: Omit<ContextRequest<StepDownRequest>, 'context'>,
+    permit: WritePermit,
+    { context, ...group }: Omit<ContextRequest<StepDownRequest>, 'systemSettings'>,
     token?: CancellationToken,
   ): Promise<StepDownResult> {
-    const result = await stepDown({ ...request, settings: await this.resolve(context) }, signalOf(token));
+    const permitted = await this.resolve(permit.context);
+    const contexts =
+      group.stream === undefined
+        ? { settings: await this.resolve(context), systemSettings: permitted }
+        : { settings: permitted };
+    const result = await stepDown({ ...group, ...contexts }, signalOf(token));
     this.requests.request({ context });
     return result;
   }

@@ -6,6 +6,7 @@ import {
   withoutServers,
   type ConnectionSettings,
   type RecoveryReport,
+  type RecoveryRequest,
   type VerifiedBackup,
 } from '../../../engine';
 import { backupAge } from '../../ui/backupAge';
@@ -55,13 +56,18 @@ export class Recoveries implements Disposable {
   async assess(context: string, system?: string, token?: CancellationToken): Promise<RecoveryReport> {
     const signal = signalOf(token);
     const chosen = system ?? this.settings.systemContextOf(context);
-    const [settings, backups] = await Promise.all([this.resolve(context), this.verifiedBackups(context, token)]);
+    const request = await this.requestFor(context, token);
     const systemSettings = chosen === undefined ? {} : { systemSettings: await this.resolve(chosen) };
-    const failures = this.failedRestores.of(context);
-    for await (const event of assessRecovery({ settings, backups, failures, ...systemSettings }, signal)) {
+    for await (const event of assessRecovery({ ...request, ...systemSettings }, signal)) {
       if (event.kind === 'finished') return event.result;
     }
     throw new BackupError('internal', t('The assessment ended without a report.'));
+  }
+
+  /** Collects the settings, backups and failed restores of a context for an assessment. */
+  async requestFor(context: string, token?: CancellationToken): Promise<RecoveryRequest> {
+    const [settings, backups] = await Promise.all([this.resolve(context), this.verifiedBackups(context, token)]);
+    return { settings, backups, failures: this.failedRestores.of(context) };
   }
 
   /** The newest verified backup of each stream of a context, in the workspace and in opened folders. No server is asked. */

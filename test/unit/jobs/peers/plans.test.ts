@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isBackupError } from '../../../../src/engine/errors';
-import { planServerRemoval } from '../../../../src/engine/jobs/peers/planServerRemoval';
+import { buildRemovalPlan } from '../../../../src/engine/jobs/peers/buildRemovalPlan';
 import { planStreamRemoval } from '../../../../src/engine/jobs/peers/planStreamRemoval';
 import { judgeStreams } from '../../../../src/engine/jobs/recovery/verdict';
 import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/recoveryResults';
@@ -49,7 +49,7 @@ describe('a server that is to be taken out of a stream', () => {
 
 describe('a server that is to be removed from a cluster', () => {
   const plan = (report: RecoveryReport, accounts: string[] = [], others: RecoveryReport[] = []) =>
-    planServerRemoval(report, others, { peer: 'n3', accounts });
+    buildRemovalPlan(report, others, { peer: 'n3', accounts, serverIds: [] });
   const refusal = async (around: RecoveryPicture) => {
     try {
       plan(await reportOf(around));
@@ -80,6 +80,27 @@ describe('a server that is to be removed from a cluster', () => {
     assert.match(planned.notSeen.join(), /^The streams of account SHOP cannot be seen/);
   });
 
+  it('warns about other accounts if the account of a context is unknown', async () => {
+    const known = await reportOf({ ...picture('n1 n2 n3-'), account: 'APP' });
+    const unknown = await reportOf({ ...picture('n1 n2 n3-'), context: 'edge' });
+    assert.match(
+      plan(known, ['APP', 'BILLING'], [unknown]).notSeen.join(' '),
+      /account BILLING cannot be seen.*account of context "edge" could not be determined/,
+    );
+  });
+
+  it('lists a stream once, with its newest backup, if two contexts belong to its account', async () => {
+    const backup = { messages: 1, firstSeq: '1', lastSeq: '1', replicas: 1, takenAt: '2025-01-01T00:00:00Z' };
+    const saved = { ...stream('n3-'), lastVerifiedBackup: { ...backup, directory: '/second' } };
+    const around = { ...picture('n1 n2 n3-'), account: 'APP' };
+    const second = await reportOf({ ...around, context: 'second' }, saved);
+    const { atStake } = plan(await reportOf(around, stream('n3-')), ['APP'], [second]);
+    assert.deepEqual(
+      atStake.map(({ context, lastVerifiedBackup }) => [context, lastVerifiedBackup?.directory]),
+      [['test', '/second']],
+    );
+  });
+
   it('stays where more than its own group could take the request, where nobody can, and where it answers', async () => {
     const gone = picture('n1 n2 n3-');
     const meta = gone.quorumOfMeta;
@@ -100,7 +121,7 @@ describe('a server that is to be removed from a cluster', () => {
 
   it('stays where the others would have no majority without it, also if that is forced', async () => {
     const report = await reportOf(picture('n1 n2- n3'));
-    const forced = () => planServerRemoval(report, [], { peer: 'n3', force: true, accounts: [] });
+    const forced = () => buildRemovalPlan(report, [], { peer: 'n3', force: true, accounts: [], serverIds: [] });
     assert.throws(forced, /without n3 1 of 2 servers would answer, and 2 are needed/);
   });
 });

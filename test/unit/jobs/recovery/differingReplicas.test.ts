@@ -12,7 +12,7 @@ function reports(...held: [lastSeq: number, messages: number][]): ServerReport[]
       state: { messages, first_seq: 1, last_seq },
       cluster: { name: 'C', leader: 'n1', replicas: index === 0 ? others : [] },
     });
-    const [name, accounts] = [`n${index + 1}`, [{ name: 'APP', streams: [stream] }]];
+    const [name, accounts] = [`n${index + 1}`, [{ id: 'APP', name: 'APP', streams: [stream] }]];
     return { name, id: name, version: '2.15.2', domain: '', tags: [], storage: { used: 0, limit: 1 }, accounts };
   });
 }

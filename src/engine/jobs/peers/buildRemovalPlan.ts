@@ -1,0 +1,131 @@
+import { BackupError } from '../../errors';
+import { serverRules } from '../../nats/api/serverRules';
+import type { ServerRemovalPlan, StreamAtStake } from '../../peerResults';
+import type { RecoveryReport, StreamRecovery } from '../../recoveryResults';
+import { isOffline, quorumOf } from '../recovery/conditions';
+
+export interface ServerRemoval {
+  /** Name of the server, or its id where no server knows its name any more. */
+  peer: string;
+  /** Also where it answers. */
+  force?: boolean;
+  /** All accounts that have JetStream on the cluster, spelled like the `account` of the reports. */
+  accounts: readonly string[];
+  /** Whether `accounts` may be incomplete. Default: false. */
+  mayOmitAccounts?: boolean;
+  serverIds: readonly string[];
+}
+
+const omittedAccountsWarning =
+  'In operator mode, an account that used only this server may be unknown to the others. Its streams would lose all their messages.';
+
+/**
+ * Works out which streams lose data and which recover if a server is removed from the meta group. Sends no requests.
+ *
+ * @param report assessment of the main context, made with a system context
+ * @param others assessments of further contexts on the same servers
+ * @throws BackupError `invalidOption` if the server is not in the group; `notSupported` if it must not be removed
+ */
+export function buildRemovalPlan(
+  report: RecoveryReport,
+  others: readonly RecoveryReport[],
+  { peer, force = false, accounts, mayOmitAccounts = false, serverIds }: ServerRemoval,
+): ServerRemovalPlan {
+  const { size, peers } = groupOf(report);
+  const removed = peers.find(({ server }) => server === peer);
+  if (removed === undefined) {
+    const names = peers.map(({ server }) => server).join(', ');
+    throw new BackupError('invalidOption', `The cluster has no server ${peer}, only ${names}.`, { option: 'peer' });
+  }
+  const online = !isOffline(removed);
+  if (online && !force) {
+    const text = `${peer} answers: removed, it would lose all that is on it. Stop it first, or use the option "force".`;
+    throw new BackupError('notSupported', text, { option: 'force' });
+  }
+  const answering = peers.filter((each) => !isOffline(each)).length;
+  const left = answering - (online ? 1 : 0);
+  const needed = quorumOf(size - 1);
+  // Without one that is gone already there are as many as before, also in a group that was rescued.
+  if (online && left < needed) {
+    const text = `${peer} is not removed: without ${peer} ${left} of ${size - 1} servers would answer, and ${needed} are needed.`;
+    throw new BackupError('notSupported', `${text} Start the others first, or remove one that is gone.`);
+  }
+  const changed = report.streams.filter(
+    (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
+  );
+  const isStuck = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
+  return {
+    peer,
+    serverIds: [...serverIds],
+    online,
+    before: { size, online: answering, needed: quorumOf(size) },
+    after: { size: size - 1, online: left, needed },
+    atStake: streamsAtRisk([report, ...others], peer),
+    moved: changed.filter((stream) => !isStuck(stream)).map(({ name }) => name),
+    shrunk: changed.filter(isStuck).map(({ name }) => name),
+    notSeen: [...notSeen([report, ...others], accounts), ...(mayOmitAccounts ? [omittedAccountsWarning] : [])],
+  };
+}
+
+/** @throws BackupError `notSupported` where nothing can be removed; `invalidOption` without a system account */
+function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
+  const refuse = (text: string) => new BackupError('notSupported', `No server is removed: ${text}`);
+  if (!clustered || meta === undefined) throw refuse('there is no cluster.');
+  const { size, peers, others = [], held } = meta;
+  if (size === undefined || peers === undefined) {
+    const text = `Only a user of the system account can remove a server from a cluster. ${notKnown[0] ?? ''}`;
+    throw new BackupError('invalidOption', text.trim(), { option: 'systemContext' });
+  }
+  if (others.length > 0) {
+    throw refuse(
+      `beside its cluster ${others.join(', ')} answers the same system account, and any of them could take the request. ` +
+        'Use a system account that only this cluster has, or stop the others.',
+    );
+  }
+  if (!held) {
+    const rescue = serverRules(serverVersion).rescuesMeta ? ' Or rescue the group first; the runbook tells how.' : '';
+    throw refuse(`the meta group has lost its quorum. Start enough of its servers again.${rescue}`);
+  }
+  return { size, peers };
+}
+
+/** Lists each stream once, with its newest backup, even if several contexts belong to its account. */
+function streamsAtRisk(reports: readonly RecoveryReport[], peer: string): StreamAtStake[] {
+  const found = new Map<string, StreamAtStake>();
+  const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;
+  for (const { context, account, streams } of reports) {
+    for (const stream of streams.flatMap((each) => atStake(context, each, peer) ?? [])) {
+      const key = JSON.stringify([account ?? { context }, stream.name]);
+      const first = found.get(key);
+      if (first === undefined) found.set(key, stream);
+      else if (backupTime(stream) > backupTime(first)) found.set(key, { ...stream, context: first.context });
+    }
+  }
+  return [...found.values()];
+}
+
+function atStake(context: string, stream: StreamRecovery, peer: string): StreamAtStake | undefined {
+  const { name, peers, lastVerifiedBackup: backup, needsNewerServer } = stream;
+  const lost = (loses: StreamAtStake['loses']) => ({
+    ...{ context, name, loses },
+    ...(backup === undefined ? {} : { lastVerifiedBackup: backup }),
+  });
+  if (peers.length === 0) return needsNewerServer === undefined ? lost('notKnown') : undefined;
+  if (peers.every(({ server }) => server !== peer)) return undefined;
+  if (peers.length === 1) return lost('everything');
+  const left = peers.filter((each) => each.server !== peer && !isOffline(each)).length;
+  if (left === 0) return lost('notKnown');
+  return left < quorumOf(peers.length) ? lost('newest') : undefined;
+}
+
+/** Warns about every account that no context is known to belong to. */
+function notSeen(reports: readonly RecoveryReport[], accounts: readonly string[]): string[] {
+  const unchecked = accounts.filter((name) => reports.every(({ account }) => account !== name));
+  if (unchecked.length === 0) return [];
+  const which = `${unchecked.length === 1 ? 'account' : 'accounts'} ${unchecked.join(', ')}`;
+  const unidentified = new Set(reports.flatMap(({ context, account }) => (account === undefined ? [context] : [])));
+  return [
+    `The streams of ${which} cannot be seen from the chosen contexts. Any that exist only on this server will lose all their messages.`,
+    ...[...unidentified].map((context) => `The account of context "${context}" could not be determined.`),
+  ];
+}

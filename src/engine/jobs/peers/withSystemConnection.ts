@@ -1,0 +1,34 @@
+import type { ConnectionSettings } from '../../model';
+import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { readServers } from '../../nats/api/serverReports';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { verifyPairing, type SystemPairing } from '../recovery/systemPairing';
+import { connectForRun } from '../run/connectForRun';
+
+/** A context and the system context that is paired with it. */
+export interface PairedSettings {
+  settings: ConnectionSettings;
+  systemSettings: ConnectionSettings;
+}
+
+/**
+ * Runs `body` with a connection of the system context, after verifying on that connection that it reaches the servers of
+ * the context. Every request that changes a cluster through the system account must be sent this way.
+ *
+ * @throws BackupError as {@link verifyPairing}, or if either context cannot connect
+ */
+export async function withSystemConnection<T>(
+  { settings, systemSettings }: PairedSettings,
+  signal: AbortSignal,
+  body: (system: ServerConnection, pairing: SystemPairing) => T | Promise<T>,
+): Promise<T> {
+  const connection = await connectForRun(settings, signal);
+  let system: ServerConnection | undefined;
+  try {
+    const api = await JetStreamApi.open(connection);
+    const open = (system = await connectForRun(systemSettings, signal));
+    return await body(open, await verifyPairing(api, open, () => readServers(open)));
+  } finally {
+    await Promise.all([connection.close(), system?.close()]);
+  }
+}

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { serverAccounts } from '../../../src/engine/jobs/peers/serverAccounts';
+import type { ConnectionSettings } from '../../../src/engine/model';
+import { useCleanUp } from '../../support/disk/cleanUp';
+import { plainSettings } from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
+import { makeOperator, type OperatorUser } from '../../support/servers/operator';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+const refused = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
+
+const restricted = '{ user: restricted, password: restricted, permissions: { publish: { deny: "$SYS.>" } } }';
+const config = `
+  server_name: n1
+  leafnodes { listen: "127.0.0.1:-1" }
+  accounts {
+    APP {
+      jetstream: enabled
+      users: [{ user: app, password: app }, ${restricted}]
+      exports: [{ service: "$JS.API.>" }]
+    }
+    BILLING {
+      jetstream: enabled
+      users: [{ user: billing, password: billing }]
+      imports: [{ service: { account: APP, subject: "$JS.API.>" }, to: "JS.app.API.>" }]
+    }
+    SYS { users: [{ user: sys, password: sys }] }
+  }
+  system_account: SYS`;
+
+function settingsOf({ url }: NatsServer, user: string, apiPrefix = '$JS.API'): ConnectionSettings {
+  return { ...plainSettings(url, user), credentials: { user, password: user }, apiPrefix };
+}
+
+eachServerTiered(
+  'pairing a context with a system context',
+  (server, version) => {
+    const cleanUp = useCleanUp();
+    const start = async (options: Omit<NatsServerOptions, 'version'>) =>
+      cleanUp(await startNatsServer({ version, ...options }), (each) => each.stop());
+    const pair = (settings: ConnectionSettings, system = server()) =>
+      serverAccounts({ settings, systemSettings: settingsOf(system, 'sys') }, never);
+
+    /** Starts a leaf node whose account BILLING is connected to the hub's account APP. */
+    const startLeaf = async (sharesSystemAccount: boolean) => {
+      const address = /leafnode connections on (\S+)/.exec(server().log())?.[1] ?? '';
+      const remote = (user: string, account: string) =>
+        `{ url: "nats-leaf://${user}:${user}@${address}", account: ${account} }`;
+      const leaf = await start({
+        domain: 'leaf',
+        config: `
+          server_name: leaf-${crypto.randomUUID()}
+          leafnodes { remotes: [${remote('app', 'BILLING')}, ${sharesSystemAccount ? remote('sys', 'SYS') : ''}] }
+          accounts {
+            BILLING { jetstream: enabled, users: [{ user: app, password: app }, ${restricted}] }
+            SYS { users: [{ user: sys, password: sys }] }
+          }
+          system_account: SYS`,
+      });
+      const user = { user: 'app', pass: 'app' };
+      await eventually(() => withClient(leaf.url, (nc) => nc.request('$JS.hub.API.INFO'), user));
+      return leaf;
+    };
+
+    it('identifies the account of a user who may not publish to $SYS', async () => {
+      const { accounts, account } = await pair(settingsOf(server(), 'restricted'));
+      assert.deepEqual([accounts, account], [['APP', 'BILLING'], 'APP']);
+    });
+
+    it('rejects the system context of another server with the same name and domain', async () => {
+      await assert.rejects(pair(settingsOf(server(), 'app'), await start({ config, domain: 'hub' })), refused);
+    });
+
+    it("does not attribute an imported JetStream API to the user's account", async () => {
+      assert.equal((await pair(settingsOf(server(), 'billing', 'JS.app.API'))).account, undefined);
+    });
+
+    it('identifies the account on the hub for a context behind a leaf node @full', async () => {
+      const leaf = await startLeaf(false);
+      assert.equal((await pair(settingsOf(leaf, 'app', '$JS.hub.API'))).account, 'APP');
+    });
+
+    it('rejects another hub with the same domain for a context behind a leaf node @full', async () => {
+      const [leaf, otherHub] = [await startLeaf(false), await start({ config, domain: 'hub' })];
+      for (const user of ['app', 'restricted']) {
+        await assert.rejects(pair(settingsOf(leaf, user, '$JS.hub.API'), otherHub), refused);
+      }
+    });
+
+    it("rejects the hub's system context for the leaf node's own JetStream @full", async () => {
+      await assert.rejects(pair(settingsOf(await startLeaf(false), 'app')), refused);
+    });
+
+    it('accepts a restricted user behind a leaf node that shares the system account @full', async () => {
+      const leaf = await startLeaf(true);
+      await eventually(() => pair(settingsOf(leaf, 'app')));
+      const { accounts, account } = await pair(settingsOf(leaf, 'restricted', '$JS.hub.API'));
+      assert.deepEqual([accounts, account], [['APP', 'BILLING'], undefined]);
+    });
+
+    it('identifies an account by its public key in operator mode @full', async () => {
+      const operator = makeOperator();
+      const { url } = await start({ config: operator.config });
+      const as = ({ jwt, seed }: OperatorUser) => ({ ...plainSettings(url), credentials: { jwt, seed } });
+      const paired = { settings: as(operator.makeUser('app')), systemSettings: as(operator.makeSystemUser()) };
+      const { account = '', mayOmitAccounts } = await serverAccounts(paired, never);
+      assert.match(account, /A[A-Z2-7]{55}/);
+      assert.equal(mayOmitAccounts, !version.startsWith('2.9.'));
+    });
+  },
+  { config, domain: 'hub' },
+);
