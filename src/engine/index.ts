@@ -62,7 +62,7 @@ export {
 } from './jobs/configuration/plan/plan';
 export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
 export { planConfiguration } from './jobs/configuration/plan/planSource';
-export { describeKnownServer } from './jobs/run/knownServer';
+export { assertSameAsPlanned, describeKnownServer, type KnownServer } from './jobs/run/knownServer';
 export { describeLeft } from './jobs/restore/leftOvers';
 export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
@@ -81,7 +81,7 @@ export { describeLeftByRestore } from './jobs/recovery/leftByRestores';
 export { findVerifiedBackups, VerifiedBackupsReader } from './jobs/recovery/verifiedBackups';
 export { failBackSteps, mirrorInReport, promotionSteps } from './jobs/recovery/promotionSteps';
 export { withoutServers } from './jobs/recovery/withoutServers';
-export { lookAtMirror, type MirrorRequest } from './jobs/replace/lookAtMirror';
+export { lookAtMirror, type MirrorOnServer, type MirrorRequest } from './jobs/replace/lookAtMirror';
 export { promoteInPlace } from './jobs/replace/promoteInPlace';
 export {
   assertStillLost,
@@ -146,6 +146,12 @@ export { isServerTime } from './util/serverTime';
 export { isSubjectFilter } from './util/subjectFilter';
 export { readLiveMessages } from './jobs/messages/liveMessages';
 export { removeFromStreams, type Removal, type RemoveRequest } from './jobs/replace/removeFromStreams';
+export { dismissOperation } from './jobs/replace/dismissOperation';
+export { planRemoval, type RemovalPlan } from './jobs/replace/planRemoval';
+export { findOperations, type UnfinishedOperation } from './jobs/replace/record/findOperations';
+export { describeOperation } from './jobs/replace/record/operationWarnings';
+export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } from './jobs/replace/planResolution';
+export { resolveOperation, type ResolutionResult } from './jobs/replace/resolveOperation';
 export { fileStamp } from './disk/fileStamp';
 export { makePrivateFolder } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';

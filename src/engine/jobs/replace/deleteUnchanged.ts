@@ -1,125 +1,105 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, toBackupError } from '../../errors';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { stringifyJson } from '../../util/json/losslessJson';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
-import { giveUp } from './giveUp';
-import type { RestoreRequest } from '../restore/restorePlan';
+import { throwIfAborted } from '../../util/abort';
+import { withoutStream } from '../run/knownServer';
 import { ServerTurns } from '../run/serverTurns';
-import { ServerWatch } from '../run/serverWatch';
+import { leaderless } from '../run/unanswered';
+import type { IntakePause } from './intake/intakePause';
+import { isSameStream, readFingerprint, type StreamFingerprint } from './streamFingerprint';
 import { untilAnswered } from './untilAnswered';
+import { withApi, type Target } from './withApi';
 
-/** Whose stream it is. */
-type Asked = Pick<RestoreRequest, 'settings' | 'serverAwayMs'>;
+type Emit = (event: RunEvent<never>) => void;
 
-/** A stream may be deleted, and nobody answers who could tell. */
+/** A delete was sent, and the server could not be asked whether it took effect. */
 export class DeletionUnknown extends BackupError {}
 
 /**
- * What of a stream must be the same when it is deleted as it was before its backup: which one it is, its last message, its
- * configuration and that of its durable consumers.
- *
- * @throws BackupError `streamNotFound`, and why the server cannot be asked
+ * How long the last sequence must be stable after the subjects are swapped. The server still stores and acknowledges
+ * the messages that were in its queue or its Raft log at that moment.
  */
-export async function lookAt(request: Asked, stream: string, signal: AbortSignal): Promise<string> {
-  return await withApi(request, signal, (api) => describe(api, stream));
-}
-
-async function describe(api: JetStreamApi, stream: string): Promise<string> {
-  const consumers = (await api.listConsumers(stream)).map(({ config }) => config);
-  const durable = consumers
-    .filter(({ durable_name: name }) => name !== undefined)
-    .map((config) => stringifyJson(config));
-  // Last, so that no message comes unseen while consumers are listed.
-  const { created, config, state } = await api.streamInfo(stream);
-  return [created, String(state.lastSeq), stringifyJson(config), ...durable.sort()].join('\n');
-}
+const settleDelayMs = 250;
 
 /**
- * Deletes a stream if it is as it was.
+ * Stops intake and deletes a stream if it still matches `before`. If the stream is not deleted, the caller must resume intake.
  *
- * @param before what {@link lookAt} said of it; undefined where it is to go however it is by now
- * @returns false where it was changed, and is still there
- * @throws BackupError where the stream is still there, {@link DeletionUnknown} where nobody can tell; never once it is deleted
+ * @returns false if the stream has changed
+ * @throws BackupError if the stream still exists, {@link DeletionUnknown} if that is unknown; never once it is deleted
  */
 export async function deleteUnchanged(
-  request: Asked,
-  stream: string,
-  before: string | undefined,
-  emit: (event: RunEvent<never>) => void,
+  target: Target,
+  before: StreamFingerprint,
+  pause: IntakePause,
+  emit: Emit,
   signal: AbortSignal,
 ): Promise<boolean> {
-  return await withApi(request, signal, async (api) => {
-    const turns = new ServerTurns(api, emit, signal);
-    return await turns.take(
+  const { name } = before.info.config;
+  return await withDeleteLock(target, name, emit, signal, async (api) => {
+    // The swap sends the whole configuration, so it would undo a change made since the backup.
+    if (!isSameStream(before.info, await api.streamInfo(name))) return false;
+    throwIfAborted(signal, `Deleting stream ${name}`);
+    await pause.start(api);
+    if (pause.state === 'paused') await delay(settleDelayMs);
+    const now = await readFingerprint(api, name);
+    // A replica without a leader may report an old sequence.
+    const noLeader = leaderless(now.info);
+    if (noLeader !== undefined) throw noLeader;
+    const expected = { ...before.info, config: pause.config };
+    if (now.consumers !== before.consumers || !isSameStream(expected, now.info)) return false;
+    throwIfAborted(signal, `Deleting stream ${name}`);
+    await deleteStream(api, target, name, emit);
+    return true;
+  });
+}
+
+/** Runs `work` on a new connection, while no other process of this machine restores a stream on a standalone server. */
+export async function withDeleteLock<T>(
+  target: Target,
+  stream: string,
+  emit: Emit,
+  signal: AbortSignal,
+  work: (api: JetStreamApi) => Promise<T>,
+): Promise<T> {
+  return await withApi(target, signal, (api) =>
+    new ServerTurns(api, emit, signal).take(
       `Deleting stream ${stream}`,
       () => undefined,
-      async () => {
-        if (before !== undefined && (await describe(api, stream)) !== before) return false;
-        await remove(api, request, stream, emit);
-        return true;
-      },
-    );
-  });
+      () => work(api),
+    ),
+  );
 }
 
 /**
- * Deletes a stream that no server answers for; see {@link giveUp}.
+ * Deletes a stream. A request without a reply may have taken effect, so the server is then polled, even after a cancel.
  *
- * @throws BackupError where it is still there
+ * @throws BackupError if the stream still exists, {@link DeletionUnknown} if that is unknown
  */
-export async function deleteUnanswered(
-  request: Asked,
-  stream: string,
-  emit: (event: RunEvent<never>) => void,
-  signal: AbortSignal,
-): Promise<void> {
-  await withApi(request, signal, async (api) => {
-    const turns = new ServerTurns(api, emit, signal);
-    await turns.take(
-      `Deleting stream ${stream}`,
-      () => undefined,
-      () => giveUp(api, stream, signal),
-    );
-  });
-}
-
-/** What is not answered may be done all the same: the server is asked for the stream until it says, also after a cancel. */
-async function remove(
-  api: JetStreamApi,
-  request: Asked,
-  stream: string,
-  emit: (event: RunEvent<never>) => void,
-): Promise<void> {
+export async function deleteStream(api: JetStreamApi, target: Target, stream: string, emit: Emit): Promise<void> {
   try {
     await api.deleteStream(stream);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (await isThere(request, stream, emit)) throw new BackupError(error.code, error.message, error);
+    if (await exists(afterFirstWrite(target, stream), stream, emit)) {
+      throw new BackupError(error.code, error.message, error);
+    }
   }
 }
 
-async function isThere(request: Asked, stream: string, emit: (event: RunEvent<never>) => void): Promise<boolean> {
+/** Returns the target for the connections that follow the first write, when the stream may no longer exist. */
+export function afterFirstWrite<T extends Target>(target: T, stream: string): T {
+  return target.server === undefined ? target : { ...target, server: withoutStream(target.server, stream) };
+}
+
+async function exists(target: Target, stream: string, emit: Emit): Promise<boolean> {
   const never = new AbortController().signal;
-  const ask = () => withApi(request, never, async (api) => (await api.findStream(stream)) !== undefined);
+  const ask = () => withApi(target, never, async (api) => (await api.findStream(stream)) !== undefined);
   try {
-    return await untilAnswered(request, `Whether stream ${stream} is deleted is known`, emit, ask);
+    return await untilAnswered(target, `Whether stream ${stream} is deleted is known`, emit, ask);
   } catch (thrown) {
     const { code, message } = toBackupError(thrown);
-    const text = `Nobody answers whether stream ${stream} was deleted. Look at it once the server is back. ${message}`;
+    const text = `Could not determine whether stream ${stream} was deleted. Check it when the server is back. ${message}`;
     throw new DeletionUnknown(code, text, { cause: thrown });
-  }
-}
-
-/** Asks and changes something over a connection of its own. */
-export async function withApi<T>(
-  request: Asked,
-  signal: AbortSignal,
-  ask: (api: JetStreamApi) => Promise<T>,
-): Promise<T> {
-  const watch = await ServerWatch.connect(request, signal, { changes: true });
-  try {
-    return await ask(await JetStreamApi.open(watch.connection));
-  } finally {
-    await watch.close();
   }
 }

@@ -7,6 +7,7 @@ import { readMirror } from '../../nats/api/mirrorState';
 import { textOf } from '../../nats/api/replies';
 import type { RunEvent } from '../../progress';
 import type { SeenMirror } from '../../recoveryResults';
+import { knownServer, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { assigned } from '../run/unanswered';
@@ -17,17 +18,24 @@ export interface MirrorRequest {
   stream: string;
 }
 
+/** A mirror, and the server on which it was inspected. */
+export type MirrorOnServer = SeenMirror & { server?: KnownServer };
+
 /**
  * Finds out what has to be known before a mirror takes the place of its origin. Nothing is changed.
  *
  * @throws BackupError `invalidOption` where the stream is no mirror, and why it cannot be read
  */
-export function lookAtMirror(request: MirrorRequest, signal: AbortSignal): AsyncGenerator<RunEvent<SeenMirror>, void> {
+export function lookAtMirror(
+  request: MirrorRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<MirrorOnServer>, void> {
   return runEvents(async () => {
     const watch = await ServerWatch.connect(request, signal);
     try {
       const api = await JetStreamApi.open(watch.connection);
-      return await seeMirror(api, request.stream, await api.listStreams());
+      const listing = await api.listStreams();
+      return { ...(await seeMirror(api, request.stream, listing)), server: knownServer(api, assigned(listing)) };
     } finally {
       await watch.close();
     }

@@ -2,10 +2,13 @@ import { toPlainError, type ErrorCode } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemovedFrom, RemoveResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
+import { knownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { deleteUnchanged, DeletionUnknown, withApi } from './deleteUnchanged';
+import { deleteStream, DeletionUnknown, withDeleteLock } from './deleteUnchanged';
 import { removeWithin, type RemovalWithin } from './removeWithin';
-import { saveAndDelete, type SaveRequest } from './saveFirst';
+import { SafeDeletion } from './safeDeletion';
+import type { SaveRequest } from './saveFirst';
+import { withApi } from './withApi';
 
 /** What of a stream is to go: all of it, its messages, one of them, or a consumer. */
 export type Removal = { kind: 'stream' } | RemovalWithin;
@@ -36,27 +39,37 @@ export function removeFromStreams(
 }
 
 async function removeOne(request: RemoveRequest, name: string, emit: Emit, signal: AbortSignal): Promise<RemovedFrom> {
-  let savedIn = '';
-  const saved = (directory: string) => (savedIn = directory);
-  const done = (rest: Omit<RemovedFrom, 'name'>) => ({ name, ...rest, ...(savedIn === '' ? {} : { savedIn }) });
+  const { removal, backUpFirst } = request;
+  let saved: { savedIn?: string } = {};
+  let deletion: SafeDeletion | undefined;
   try {
     throwIfAborted(signal, `Deleting in stream ${name}`);
-    const { removal, backUpFirst } = request;
     if (removal.kind !== 'stream') {
-      return done({ outcome: 'removed', ...(await removeWithin({ ...request, removal }, name, saved, emit, signal)) });
+      const onSaved = (savedIn: string) => (saved = { savedIn });
+      const removed = await removeWithin({ ...request, removal }, name, onSaved, emit, signal);
+      return { name, outcome: 'removed', ...removed, ...saved };
     }
-    // A stream that is not there would count as deleted.
-    await withApi(request, signal, (api) => api.streamInfo(name));
-    if (backUpFirst) await saveAndDelete(request, name, (_, work) => work(), saved, emit, signal);
-    else await deleteUnchanged(request, name, undefined, emit, signal);
-    return done({ outcome: 'removed' });
+    if (!backUpFirst) {
+      await withDeleteLock(request, name, emit, signal, async (api) => {
+        // Otherwise a stream that does not exist would count as deleted.
+        await api.streamInfo(name);
+        await deleteStream(api, request, name, emit);
+      });
+      return { name, outcome: 'removed' };
+    }
+    const server =
+      request.server ?? (await withApi(request, signal, async (api) => knownServer(api, [await api.streamInfo(name)])));
+    deletion = new SafeDeletion({ ...request, server }, name, undefined, emit, signal);
+    await deletion.backUpAndDelete();
+    await deletion.end();
+    return { name, outcome: 'removed', ...deletion.report };
   } catch (thrown) {
     const isKnown = !(thrown instanceof DeletionUnknown);
     const told = toPlainError(thrown);
     const error = isKnown ? { ...told, message: `${told.message} ${asItWas(name, told.code)}` } : told;
     emit({ kind: 'message', level: 'error', text: error.message });
-    if (!isKnown) return done({ outcome: 'unknown', error });
-    return done({ outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error });
+    const outcome = !isKnown ? 'unknown' : error.code === 'cancelled' ? 'cancelled' : 'failed';
+    return { name, outcome, error, ...saved, ...deletion?.report };
   }
 }
 

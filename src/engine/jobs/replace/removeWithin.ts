@@ -4,9 +4,10 @@ import { nextMessage } from '../../nats/api/storedMessages';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { DeletionUnknown, withApi } from './deleteUnchanged';
+import { DeletionUnknown } from './deleteUnchanged';
 import { save, type SaveRequest } from './saveFirst';
 import { assertWayBack } from './wayBack';
+import { withApi } from './withApi';
 
 /** What is to go of a stream that stays. */
 export type RemovalWithin =

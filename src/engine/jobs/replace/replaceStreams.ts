@@ -1,16 +1,21 @@
 import { whileRead } from '../../backupSet/manifest/readSigns';
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { ReplacementStep, RestoreResult, StreamRestoreResult } from '../../results';
+import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results';
+import { probePlacement } from '../restore/probePlacement';
 import { restore } from '../restore/restore';
 import { notRestored, type PlannedStream, type RestorePlan, type RestoreRequest } from '../restore/restorePlan';
 import { follow } from '../run/follow';
+import { ServerMismatch, withoutStream } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { deleteUnanswered, DeletionUnknown } from './deleteUnchanged';
-import { saveAndDelete, type SaveRequest } from './saveFirst';
+import { afterFirstWrite } from './deleteUnchanged';
+import { isWithin, type Replacement } from './record/operationRecord';
+import { SafeDeletion } from './safeDeletion';
+import type { SaveRequest } from './saveFirst';
 import { putBack } from './wayBack';
+import { withApi } from './withApi';
 
-export type ReplaceRequest = RestoreRequest & SaveRequest;
+export type ReplaceRequest = RestoreRequest & Omit<SaveRequest, 'server'>;
 
 type Emit = (event: RunEvent<RestoreResult>) => void;
 
@@ -40,20 +45,19 @@ async function carryOut(
 ): Promise<RestoreResult> {
   const begin = performance.now();
   const streams: StreamRestoreResult[] = [];
-  const planned = { ...plan, server: withoutReplaced(plan) };
+  let { server } = plan;
   // In the plan's order, so that origins are there before what reads them.
   for (const part of partsOf(plan.streams)) {
     const [first] = part;
-    if (first?.action === 'replace') streams.push(await replaceOne(request, planned, first, emit, signal));
-    else streams.push(...(await follow(restore(request, { ...planned, streams: part }, signal), emit)).streams);
+    if (first?.action !== 'replace') {
+      streams.push(...(await follow(restore(request, { ...plan, server, streams: part }, signal), emit)).streams);
+      continue;
+    }
+    const result = await replaceOne(request, { ...plan, server }, first, emit, signal);
+    streams.push(result);
+    if (result.replaced?.now !== 'asItWas') server = withoutStream(server, first.name);
   }
   return { streams, seconds: (performance.now() - begin) / 1000 };
-}
-
-/** A server is not known again by streams that are made anew on the way. */
-function withoutReplaced({ server, streams }: RestorePlan): RestorePlan['server'] {
-  const replaced = new Set(streams.flatMap(({ action, name }) => (action === 'replace' ? [name] : [])));
-  return { ...server, created: new Map([...server.created].filter(([name]) => !replaced.has(name))) };
 }
 
 /** Each stream that replaces one by itself, the others together as they follow each other. */
@@ -75,48 +79,59 @@ async function replaceOne(
   signal: AbortSignal,
 ): Promise<StreamRestoreResult> {
   const { name } = planned;
-  const steps: ReplacementStep[] = [];
-  const step = async <T>(what: ReplacementStep['step'], work: () => Promise<T>): Promise<T> => {
-    try {
-      const result = await work();
-      steps.push({ step: what });
-      return result;
-    } catch (thrown) {
-      steps.push({ step: what, error: toPlainError(thrown) });
-      throw thrown;
-    }
-  };
-  let savedIn = '';
+  const target = { ...request, server: plan.server };
+  const deletion = new SafeDeletion(target, name, replacementOf(plan, planned), emit, signal);
+  const replaced = (now: ReplacedStream['now']) => ({ steps: deletion.steps, now, ...deletion.report });
   try {
     if (!request.cleanUp.includes(name)) throw notConfirmed(name);
-    if (planned.unanswered === true) await step('delete', () => deleteUnanswered(request, name, emit, signal));
-    else await saveAndDelete(request, name, step, (directory) => (savedIn = directory), emit, signal);
+    if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
+    if (planned.unanswered === true) await deletion.deleteLost(planned);
+    else await deletion.backUpAndDelete();
   } catch (thrown) {
     const error = toPlainError(thrown);
-    const now = thrown instanceof DeletionUnknown ? 'unknown' : 'asItWas';
-    const text = now === 'asItWas' ? `${error.message} Stream ${name} is as it was.` : error.message;
+    const isUnchanged = deletion.report.unfinished === undefined;
+    const text = isUnchanged ? `${error.message} Stream ${name} is unchanged.` : error.message;
     emit({ kind: 'message', level: 'error', text });
-    const kept = savedIn === '' ? {} : { savedIn };
-    return { ...notRestored(planned), outcome: outcomeOf(error), error, replaced: { steps, now, ...kept } };
+    const outcome = outcomeOf(error);
+    return { ...notRestored(planned), outcome, error, replaced: replaced(isUnchanged ? 'asItWas' : 'unknown') };
   }
-  const alone = { ...plan, streams: [{ ...planned, action: 'restore' as const }] };
+  const emptied = afterFirstWrite(target, name);
+  const alone = { ...plan, server: emptied.server, streams: [{ ...planned, action: 'restore' as const }] };
   const [result = notRestored(planned)] = await restored(request, alone, emit, signal);
-  steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
-  // One that the server said yes to stays, whatever differs: the result tells.
+  deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
+  // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
-    return { ...result, replaced: { steps, now: 'replaced', ...(savedIn === '' ? {} : { savedIn }) } };
+    await deletion.end();
+    return { ...result, replaced: replaced('replaced') };
   }
-  // Of a stream that was given up only the backup is left that was to be restored.
-  if (savedIn === '') return { ...result, replaced: { steps, now: 'onlyInBackup', savedIn: plan.source } };
-  try {
-    await step('putBack', () => putBack(request, savedIn, name, emit));
-    emit({ kind: 'message', level: 'warning', text: `Stream ${name} is there again as it was before.` });
-    return { ...result, leftBehind: 'nothing', replaced: { steps, now: 'putBack', savedIn } };
-  } catch (thrown) {
-    const text = `The stream ${name} that was there is only in ${savedIn} now: restore it from there. ${toPlainError(thrown).message}`;
-    emit({ kind: 'message', level: 'error', text });
-    return { ...result, replaced: { steps, now: 'onlyInBackup', savedIn } };
+  const { savedIn } = deletion.report;
+  if (savedIn !== undefined) {
+    try {
+      await deletion.step('putBack', () => putBack(emptied, savedIn, name, emit));
+      await deletion.end();
+      emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
+      return { ...result, leftBehind: 'nothing', replaced: replaced('putBack') };
+    } catch (thrown) {
+      const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
+      emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
+    }
   }
+  await deletion.interrupt();
+  // A lost stream has no safety backup, so its only copy is the backup that was to be restored.
+  return { ...result, replaced: { savedIn: plan.source, ...replaced('onlyInBackup') } };
+}
+
+/** Returns what is needed to plan the restore of this stream again. A plan can combine streams of several sources. */
+function replacementOf({ source }: RestorePlan, planned: PlannedStream): Replacement {
+  const { name, renamedFrom = name, upload } = planned;
+  if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
+  const removed = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
+  return {
+    source: isWithin(source, upload.source.archivePath) ? source : upload.source.folder,
+    stream: renamedFrom,
+    overrides: { config: { ...removed, ...upload.config } },
+    inactive: planned.outputs === 'inactive',
+  };
 }
 
 async function restored(
@@ -128,9 +143,14 @@ async function restored(
   try {
     return (await follow(restore(request, plan, signal), emit)).streams;
   } catch (thrown) {
-    const error = toPlainError(thrown);
+    const error = toPlainError(thrown instanceof ServerMismatch ? changedAfterDelete(thrown) : thrown);
     return plan.streams.map((planned) => ({ ...notRestored(planned), outcome: outcomeOf(error), error }));
   }
+}
+
+function changedAfterDelete({ difference }: ServerMismatch): BackupError {
+  const text = `The stream was deleted but not restored, because the context now leads to a different server: ${difference}.`;
+  return new BackupError('changedMeanwhile', text);
 }
 
 function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {

@@ -5,9 +5,10 @@ import { restore } from '../restore/restore';
 import type { RestoreRequest } from '../restore/restorePlan';
 import { follow } from '../run/follow';
 import { untilAnswered } from './untilAnswered';
+import type { Target } from './withApi';
 
 /** How a stream gets to its server. */
-type WayBackRequest = Pick<RestoreRequest, 'settings' | 'parallel' | 'workerFile' | 'serverAwayMs'>;
+type WayBackRequest = Target & Pick<RestoreRequest, 'parallel' | 'workerFile'>;
 
 type Emit = (event: RunEvent<never>) => void;
 
@@ -38,7 +39,8 @@ export async function putBack(request: WayBackRequest, source: string, stream: s
   const again = wayBack(request, source, stream);
   await untilAnswered(request, `Stream ${stream} is put back`, emit, async () => {
     const plan = await follow(planRestore(again, never), emit);
-    const [result] = (await follow(restore(again, plan, never), emit)).streams;
+    const [result] = (await follow(restore(again, { ...plan, server: request.server ?? plan.server }, never), emit))
+      .streams;
     if (result?.outcome === 'restored') return;
     const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
     throw new BackupError(code, message, result?.error);
@@ -46,7 +48,11 @@ export async function putBack(request: WayBackRequest, source: string, stream: s
 }
 
 /** The restore of what was saved, as it was. */
-function wayBack({ settings, parallel, workerFile }: WayBackRequest, source: string, stream: string): RestoreRequest {
+export function wayBack(
+  { settings, parallel, workerFile }: WayBackRequest,
+  source: string,
+  stream: string,
+): RestoreRequest {
   const how = { settings, parallel, workerFile, askServer: false };
   return { ...how, source, streams: [stream], existing: 'fail', overrides: {}, cleanUp: [stream] };
 }

@@ -21,15 +21,31 @@ export interface KnownServer {
   account?: string;
   /** When each stream was made, as the server writes it. */
   created: ReadonlyMap<string, string>;
-  /** How many more it has, by which it is not known again: they are replaced on the way. */
-  replaced: number;
+  /**
+   * True once the operation has checked the server and deleted a stream there. If no other stream identifies the
+   * server, the same address is then sufficient: otherwise a restart would prevent the rollback.
+   */
+  trustsAddress?: true;
 }
 
-/**
- * @param streams all of the account that stay
- * @param replaced how many others it has
- */
-export function knownServer({ connection }: JetStreamApi, streams: readonly StreamInfo[], replaced = 0): KnownServer {
+/** A context no longer leads to the server or account that an operation was planned for. */
+export class ServerMismatch extends BackupError {
+  constructor(
+    context: string,
+    planned: KnownServer,
+    readonly difference: string,
+  ) {
+    super(
+      'changedMeanwhile',
+      `Context ${context} may lead to another server or account than when the plan was made: ${difference}. ` +
+        `The plan is for ${describeKnownServer(planned)}. Streams are identified by their creation time. ` +
+        `Nothing was sent. Check the context, then create the plan again.`,
+    );
+  }
+}
+
+/** Returns the identity of the connected server. @param streams the streams that identify it */
+export function knownServer({ connection }: JetStreamApi, streams: readonly StreamInfo[]): KnownServer {
   const { settings, info } = connection;
   const account = accountOf(settings.credentials);
   return {
@@ -39,35 +55,42 @@ export function knownServer({ connection }: JetStreamApi, streams: readonly Stre
     ...(info.clusterName === undefined ? {} : { clusterName: info.clusterName }),
     ...(account === undefined ? {} : { account }),
     created: new Map(streams.map(({ config, created }) => [config.name, created])),
-    replaced,
   };
 }
 
 /** What a plan is for: `cluster east as user app, which has 12 streams`. */
 export function describeKnownServer(server: KnownServer): string {
-  const count = server.created.size + server.replaced;
+  const count = server.created.size;
   const streams = count === 0 ? 'no streams' : countOf(count, 'stream');
   const whose = server.account === undefined ? '' : ` as ${server.account}`;
   return `${clusterOf(server)}${whose}, which has ${streams}`;
 }
 
+/** Returns the server as it is known after an operation has deleted one of its streams, which changes its creation time. */
+export function withoutStream(server: KnownServer, stream: string): KnownServer {
+  return { ...server, created: new Map([...server.created].filter(([name]) => name !== stream)), trustsAddress: true };
+}
+
 /**
- * To be asked on the connection that a plan is sent on, before anything is.
+ * Checks that a connection leads to the planned server and account. Every operation that has a plan calls this on the
+ * connection that it writes on, before its first write.
  *
- * @throws BackupError `changedMeanwhile` for another server or account, and where nothing shows that it is the same
+ * @throws ServerMismatch for another server or account, and if nothing shows that it is the same one
  */
 export async function assertSameServer({ server }: { server: KnownServer }, api: JetStreamApi): Promise<void> {
-  const now = knownServer(api, []);
-  // Behind the connected server another one may answer by now. Without a stream nothing tells.
-  const sameStart = server.serverId === now.serverId && (api.answersItself || server.created.size === 0);
-  const difference =
-    differenceOfNames(server, now) ??
-    (sameStart ? undefined : differenceOfStreams(server, knownServer(api, assigned(await api.listStreams()))));
-  if (difference === undefined) return;
+  // A leaf node may forward requests to a different server by now, and only the streams can show that.
+  const isSameProcess = server.serverId === api.connection.info.serverId;
+  const isProven = isSameProcess && (api.answersItself || server.created.size === 0);
   const { context } = api.connection.settings;
-  const compared = `The plan is for ${describeKnownServer(server)}. A stream is the same only if it was made at the same time.`;
-  const text = `Context ${context} may lead to another server or account than when the plan was made: ${difference}. ${compared} Nothing was sent. Make the plan again.`;
-  throw new BackupError('changedMeanwhile', text);
+  const difference = differenceOfNames(server, knownServer(api, []));
+  if (difference !== undefined) throw new ServerMismatch(context, server, difference);
+  if (!isProven) assertSameAsPlanned(context, server, knownServer(api, assigned(await api.listStreams())));
+}
+
+/** Checks that two listings are of the same server and account. @throws ServerMismatch */
+export function assertSameAsPlanned(context: string, planned: KnownServer, now: KnownServer): void {
+  const difference = differenceOfNames(planned, now) ?? differenceOfStreams(planned, now);
+  if (difference !== undefined) throw new ServerMismatch(context, planned, difference);
 }
 
 function differenceOfNames(planned: KnownServer, now: KnownServer): string | undefined {
@@ -86,7 +109,7 @@ function differenceOfStreams(planned: KnownServer, now: KnownServer): string | u
   if (planned.created.size > 0) return 'none of its streams is there';
   // Without streams only a cluster's name is left, which many share.
   const sameAddress = planned.addresses.join() === now.addresses.join();
-  return planned.clusterName !== undefined && sameAddress
+  return (planned.clusterName !== undefined || planned.trustsAddress === true) && sameAddress
     ? undefined
     : 'it had no stream to know it by, and another start of it looks the same as another server';
 }

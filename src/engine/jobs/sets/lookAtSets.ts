@@ -9,6 +9,7 @@ import { assertNotRead } from '../../backupSet/manifest/readSigns';
 import { summarize, type SetSummary } from '../../backupSet/manifest/summarize';
 import { BackupError, toBackupError } from '../../errors';
 import { throwIfAborted } from '../../util/abort';
+import { findOperationNeeding } from '../replace/record/findOperations';
 import { rateSet, type Proved } from './rateSet';
 
 /** What would be gone with a set. */
@@ -24,7 +25,8 @@ export interface SetAtStake {
 }
 
 /**
- * Has only a backup set of ours be deleted, moved or renamed, and none that is being written or read.
+ * Has only a backup set of ours be deleted, moved or renamed, and none that is being written or read, or that an unfinished
+ * operation needs.
  *
  * @returns its manifest; undefined where that is damaged
  * @throws BackupError `notABackup`, `fileAccess`
@@ -37,6 +39,11 @@ export async function assertFreeSet(directory: string): Promise<Manifest | undef
     throw new BackupError('notABackup', text);
   }
   await assertNotRead(directory);
+  const operation = await findOperationNeeding(directory);
+  if (operation !== undefined) {
+    const text = `${directory} is needed by an unfinished operation on stream ${operation.stream}. Resolve that operation first.`;
+    throw new BackupError('fileAccess', text);
+  }
   try {
     return await readManifest(directory);
   } catch (thrown) {

@@ -4,6 +4,7 @@ import type { KnownSummaries } from '../../backupSet/read/knownSummaries';
 import { toBackupError } from '../../errors';
 import type { PrunedSet } from '../../results';
 import { throwIfAborted } from '../../util/abort';
+import { findOperationNeeding } from '../replace/record/findOperations';
 import { rateSet, type Proved } from './rateSet';
 import { newestFirst, Retention, type RetentionRule } from './retention';
 
@@ -75,6 +76,10 @@ async function judge(
     const { manifest, ...rated } = await rateSet(directory, proved);
     const { stays, why } = retention.judge(rated);
     const bytes = manifest.files.reduce((sum, { size }) => sum + size, 0);
+    const operation = stays ? undefined : await findOperationNeeding(directory);
+    if (operation !== undefined) {
+      return { ...set, bytes, action: 'keep', why: `An unfinished operation on stream ${operation.stream} needs it.` };
+    }
     return { ...set, bytes, action: stays ? 'keep' : 'remove', why };
   } catch (error) {
     return { ...set, bytes: 0, action: 'keep', why: `It cannot be looked through. ${toBackupError(error).message}` };

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
-import { deleteUnchanged, lookAt } from '../../../../src/engine/jobs/replace/deleteUnchanged';
+import { deleteUnchanged } from '../../../../src/engine/jobs/replace/deleteUnchanged';
+import { IntakePause } from '../../../../src/engine/jobs/replace/intake/intakePause';
+import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/replace/streamFingerprint';
+import { withApi } from '../../../../src/engine/jobs/replace/withApi';
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import { describeKnownServer } from '../../../../src/engine/jobs/run/knownServer';
 import { replaceStreams, type ReplaceRequest } from '../../../../src/engine/jobs/replace/replaceStreams';
@@ -126,13 +129,15 @@ const body = (server: () => NatsServer) => {
         () => jsm.streams.update('CHANGING', { max_msgs: 1000 }),
         () => jsm.consumers.add('CHANGING', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit }),
       ];
-      const remove = (before: string) => deleteUnchanged(request, 'CHANGING', before, () => undefined, never);
+      const read = () => withApi(request, never, (api) => readFingerprint(api, 'CHANGING'));
+      const remove = (before: StreamFingerprint) =>
+        deleteUnchanged(request, before, new IntakePause(before.info.config), () => undefined, never);
       for (const change of changes) {
-        const before = await lookAt(request, 'CHANGING', never);
+        const before = await read();
         await change();
         assert.equal(await remove(before), false);
       }
-      assert.equal(await remove(await lookAt(request, 'CHANGING', never)), true);
+      assert.equal(await remove(await read()), true);
       await assert.rejects(jsm.streams.info('CHANGING'), /stream not found/);
     });
   });

@@ -26,7 +26,7 @@ export async function planIntakeWarnings(
   const publishers =
     operation === 'replace'
       ? 'Publishers get errors during the replace and must retry.'
-      : `Publishers to ${config.name} get errors as soon as its safety backup is complete.`;
+      : 'Publishers get errors as soon as the safety backup is complete.';
   return [...copied, publishers];
 }
 

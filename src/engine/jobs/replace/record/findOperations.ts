@@ -43,8 +43,18 @@ export async function findOperations(location: string): Promise<FoundOperations>
   return found;
 }
 
-/** Reads the record in an operation's folder. @throws BackupError `fileAccess`, `archiveDamaged` */
-export async function readOperation(folder: string): Promise<UnfinishedOperation> {
+/** Reads the record in an operation's folder. @throws BackupError if it is running, already resolved or unreadable */
+export async function readInterrupted(folder: string): Promise<UnfinishedOperation> {
+  const operation = await readOperation(folder).catch((error: unknown) => {
+    if (errorNumber(toBackupError(error).cause) !== 'ENOENT') throw error;
+    throw new BackupError('changedMeanwhile', 'This operation has already been resolved.');
+  });
+  if (!operation.isRunning) return operation;
+  const text = `The operation on stream ${operation.stream} is still in progress. Wait until it has ended.`;
+  throw new BackupError('changedMeanwhile', text);
+}
+
+async function readOperation(folder: string): Promise<UnfinishedOperation> {
   const file = join(folder, recordFileName);
   const record = parseRecord(await readJsonObject(file, maxRecordBytes), dirname(dirname(folder)), file);
   return { ...record, folder, isRunning: !record.isInterrupted && !(await isAbandoned(folder)) };

@@ -1,0 +1,22 @@
+import { pausedStreamError } from '../../config/names/pausedSubject';
+import type { ConnectionSettings } from '../../model';
+import { readInterrupted } from './record/findOperations';
+import { removeRecord } from './record/recordedOperation';
+import { withApi } from './withApi';
+
+/**
+ * Removes the record of an interrupted operation and leaves the server as it is. An unreachable server does not prevent
+ * this, because it may no longer exist.
+ *
+ * @param settings undefined if the operation's context no longer exists
+ * @throws BackupError if the operation is still running, or the stream's subjects are still swapped
+ */
+export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
+  const { stream, original } = await readInterrupted(folder);
+  if (settings !== undefined && original !== undefined) {
+    const never = new AbortController().signal;
+    const live = await withApi({ settings }, never, (api) => api.findStream(stream)).catch(() => undefined);
+    if (live?.config.subjects?.includes(original.pausedSubject) === true) throw pausedStreamError(stream);
+  }
+  await removeRecord(folder);
+}

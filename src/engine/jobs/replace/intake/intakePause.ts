@@ -1,0 +1,68 @@
+import { createPausedSubject } from '../../../config/names/pausedSubject';
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { toBackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { acceptsPublishes, copiedMessageWarnings, unpausedWarning } from './intakeWarnings';
+
+/**
+ * Stops a stream from accepting messages by swapping its subjects for an unused one. Unlike sealing, this can be
+ * undone, and unlike lowering a limit, it removes nothing.
+ */
+export class IntakePause {
+  readonly subject = createPausedSubject();
+  /** `unconfirmed` if the update was sent and the server did not reply. It may still take effect. */
+  state: 'open' | 'unconfirmed' | 'paused' = 'open';
+  /** Reasons why the stream can still receive messages. */
+  readonly warnings: string[];
+
+  /** @param original the stream's configuration on the server */
+  constructor(readonly original: StreamConfig) {
+    this.warnings = copiedMessageWarnings(original);
+  }
+
+  /** The configuration that the stream is expected to have now. */
+  get config(): StreamConfig {
+    return this.state === 'open' ? this.original : { ...this.original, subjects: [this.subject] };
+  }
+
+  /**
+   * Swaps the subjects. If the server rejects that, adds a warning instead.
+   *
+   * @throws BackupError if the server is unavailable or does not reply
+   */
+  async start(api: JetStreamApi): Promise<void> {
+    if (!acceptsPublishes(this.original)) return;
+    this.state = 'unconfirmed';
+    try {
+      await api.updateStream(withoutServerMetadata(this.config));
+      this.state = 'paused';
+    } catch (thrown) {
+      const { code, serverCode } = toBackupError(thrown);
+      const isRejected = code === 'permissionDenied' || serverCode !== undefined;
+      if (isRejected) this.state = 'open';
+      if (!isRejected || code === 'streamNotFound' || unavailableCodes.has(serverCode)) throw thrown;
+      this.warnings.push(unpausedWarning(this.original.name, { code: serverCode ?? code }));
+    }
+  }
+}
+
+/**
+ * The err_codes for a cluster without a meta leader and for an offline stream. Any other rejection, such as an exceeded
+ * account limit, would be repeated, and must not make the stream impossible to delete.
+ */
+const unavailableCodes = new Set<number | undefined>([10008, 10118]);
+
+/**
+ * Gives a stream its subjects back if it still has `pausedSubject`. Other changes to its configuration are kept.
+ *
+ * @returns whether the stream was paused
+ */
+export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
+  const config = (await api.findStream(original.name))?.config;
+  if (config?.subjects?.includes(pausedSubject) !== true) return false;
+  const added = config.subjects.filter((subject) => subject !== pausedSubject);
+  const subjects = [...new Set([...(original.subjects ?? []), ...added])];
+  await api.updateStream(withoutServerMetadata({ ...config, subjects }));
+  return true;
+}

@@ -1,0 +1,31 @@
+import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { inParallel } from '../../util/inParallel';
+import { knownServer, type KnownServer } from '../run/knownServer';
+import { planIntakeWarnings } from './intake/intakeWarnings';
+import { findOperationWarnings } from './record/operationWarnings';
+import type { RemoveRequest } from './removeFromStreams';
+
+export interface RemovalPlan {
+  /** Pass this to `removeFromStreams`, which then deletes nothing on any other server. */
+  server: KnownServer;
+  /** By stream name. */
+  warnings: Map<string, string[]>;
+}
+
+/** Returns what the user must know before confirming a deletion. Changes nothing. */
+export async function planRemoval(
+  api: JetStreamApi,
+  request: Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'safetyFolder'>,
+): Promise<RemovalPlan> {
+  const { streams, removal, backUpFirst, safetyFolder } = request;
+  const unfinished = await findOperationWarnings(safetyFolder, api.connection.settings.context);
+  // A stream that cannot be read fails by itself when the plan runs, without stopping the others.
+  const found = await inParallel(streams, requestsAtOnce, (name) => api.streamInfo(name).catch(() => undefined));
+  const live = found.filter((info) => info !== undefined);
+  const pausesIntake = removal.kind === 'stream' && backUpFirst;
+  const warnings = await inParallel(live, requestsAtOnce, async ({ config }): Promise<[string, string[]]> => {
+    const intake = pausesIntake ? await planIntakeWarnings(api, config, 'delete') : [];
+    return [config.name, [...(unfinished.get(config.name) ?? []), ...intake]];
+  });
+  return { server: knownServer(api, live), warnings: new Map(warnings) };
+}

@@ -1,0 +1,57 @@
+import { BackupError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { RemoveResult, RestoreResult } from '../../results';
+import { follow } from '../run/follow';
+import { runEvents } from '../run/runEvents';
+import { resumeIntake } from './intake/intakePause';
+import type { ResolutionPlan, ResolutionRequest } from './planResolution';
+import { readInterrupted } from './record/findOperations';
+import { removeRecord } from './record/recordedOperation';
+import { removeFromStreams } from './removeFromStreams';
+import { replaceStreams } from './replaceStreams';
+import { withApi } from './withApi';
+
+export interface ResolutionResult {
+  /** False if the restore or the deletion failed. The record is then kept. */
+  isResolved: boolean;
+  restore?: RestoreResult;
+  removal?: RemoveResult;
+}
+
+/**
+ * Finishes or rolls back an operation as planned, and removes its record. A stream that is in the way is
+ * replaced or deleted like any other, with a safety backup of its own.
+ *
+ * @param request.confirmed must contain the stream's name if the plan deletes it
+ * @throws BackupError `confirmationRequired`, or the reason why the subjects could not be restored
+ */
+export function resolveOperation(
+  request: Omit<ResolutionRequest, 'folder' | 'resolution'> & { confirmed: readonly string[] },
+  plan: ResolutionPlan,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<ResolutionResult>, void> {
+  return runEvents(async (emit) => {
+    // Fails if another window has resolved the operation since it was planned.
+    const { stream, original, folder } = await readInterrupted(plan.operation.folder);
+    if (plan.deletesStream && !request.confirmed.includes(stream)) {
+      const text = `Resolving this operation deletes stream ${stream}, which must be confirmed with its name.`;
+      throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+    }
+    const target = { ...request, ...(plan.original && { server: plan.original.server }) };
+    if (plan.original !== undefined && original !== undefined) {
+      await withApi(target, signal, (api) => resumeIntake(api, original.config, original.pausedSubject));
+    }
+    let result: ResolutionResult = { isResolved: true };
+    if (plan.restore !== undefined) {
+      const replace = { ...request, ...plan.restore.request, settings: request.settings };
+      const restore = await follow(replaceStreams(replace, plan.restore.plan, signal), emit);
+      result = { isResolved: restore.streams.every(({ outcome }) => outcome === 'restored'), restore };
+    } else if (plan.deletesStream) {
+      const remove = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
+      const removal = await follow(removeFromStreams(remove, signal), emit);
+      result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
+    }
+    if (result.isResolved) await removeRecord(folder);
+    return result;
+  });
+}

@@ -1,0 +1,166 @@
+import { removeSet } from '../../backupSet/write/removeSet';
+import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
+import { BackupError, toBackupError, toPlainError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { ReplacedStream, ReplacementStep } from '../../results';
+import { throwIfAborted } from '../../util/abort';
+import type { KnownServer } from '../run/knownServer';
+import { afterFirstWrite, deleteUnchanged, DeletionUnknown, withDeleteLock } from './deleteUnchanged';
+import { giveUp, type LossBasis } from './giveUp';
+import { IntakePause, resumeIntake } from './intake/intakePause';
+import type { OriginalStream, Replacement } from './record/operationRecord';
+import { RecordedOperation } from './record/recordedOperation';
+import { save, type SaveRequest } from './saveFirst';
+import { readFingerprint, type StreamFingerprint } from './streamFingerprint';
+import { untilAnswered } from './untilAnswered';
+import { assertWayBack } from './wayBack';
+import { withApi } from './withApi';
+
+/** Maximum number of safety backups of a stream that keeps changing. */
+const maxAttempts = 3;
+
+/**
+ * Deletes one stream so that the deletion can be rolled back, even after the process is killed. If a delete method
+ * succeeds, the caller must call {@link end} or {@link interrupt}. If it throws, it has already done so.
+ */
+export class SafeDeletion {
+  readonly steps: ReplacementStep[] = [];
+  /** The fields that the operation's result gets from the deletion. */
+  readonly report: Pick<ReplacedStream, 'savedIn' | 'warnings' | 'unfinished'> = {};
+  private operation: RecordedOperation | undefined;
+
+  /** @param replacement the backup that is restored afterward, if any */
+  constructor(
+    private readonly request: SaveRequest & { server: KnownServer },
+    private readonly stream: string,
+    private readonly replacement: Replacement | undefined,
+    private readonly emit: (event: RunEvent<never>) => void,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Takes a safety backup, stops intake and deletes the stream. Starts again if the stream changed after the backup. */
+  async backUpAndDelete(): Promise<void> {
+    const { request, stream, emit, signal } = this;
+    for (let attempt = 1; ; attempt += 1) {
+      throwIfAborted(signal, `Deleting stream ${stream}`);
+      const before = await withApi(request, signal, (api) => readFingerprint(api, stream));
+      if (isPaused(before.info.config)) throw pausedStreamError(stream);
+      const savedIn = await this.step('backUp', async () => {
+        const set = await save(request, stream, emit, signal);
+        this.report.savedIn = set;
+        await assertWayBack(request, set, stream, emit, signal);
+        return set;
+      });
+      if (await this.step('delete', () => this.deleteBackedUp(before, savedIn))) return;
+      // The backup is outdated, and a busy stream would leave several.
+      await removeSet(savedIn).catch(() => undefined);
+      delete this.report.savedIn;
+      if (attempt === maxAttempts) throw keepsChanging(stream);
+      emit({ kind: 'message', level: 'info', text: `Stream ${stream} changed during its safety backup. Retrying.` });
+    }
+  }
+
+  /** Deletes a stream whose servers are lost. It cannot be backed up. */
+  async deleteLost(basis: LossBasis): Promise<void> {
+    const { request, stream, emit, signal } = this;
+    await this.step('delete', () =>
+      withDeleteLock(request, stream, emit, signal, async (api) => {
+        await this.begin();
+        try {
+          await giveUp(api, stream, signal, basis);
+        } catch (thrown) {
+          const { code } = toBackupError(thrown);
+          await (code === 'timeout' || code === 'connectionLost' ? this.interrupt() : this.end());
+          throw thrown;
+        }
+        await this.operation?.markDeleted();
+      }),
+    );
+  }
+
+  /** Runs `work` and adds its outcome to {@link steps}. */
+  async step<T>(step: ReplacementStep['step'], work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work();
+      this.steps.push({ step });
+      return result;
+    } catch (thrown) {
+      this.steps.push({ step, error: toPlainError(thrown) });
+      throw thrown;
+    }
+  }
+
+  /** Removes the record of an operation that is finished or rolled back. */
+  async end(): Promise<void> {
+    await this.operation?.end();
+  }
+
+  /** Keeps the record of an operation that the user must finish or roll back. */
+  async interrupt(): Promise<void> {
+    this.report.unfinished = true;
+    await this.operation?.interrupt();
+  }
+
+  private async begin(original?: OriginalStream): Promise<void> {
+    const { stream, replacement } = this;
+    const { safetyFolder, settings, server } = this.request;
+    this.operation = await RecordedOperation.begin(safetyFolder, {
+      ...{ kind: replacement === undefined ? 'delete' : 'replace', context: settings.context, stream, server },
+      ...(original && { original }),
+      ...(replacement && { replacement }),
+    });
+  }
+
+  private async deleteBackedUp(before: StreamFingerprint, savedIn: string): Promise<boolean> {
+    const { created, config } = before.info;
+    const pause = new IntakePause(config);
+    await this.begin({ created, config, savedIn, pausedSubject: pause.subject });
+    let isDeleted: boolean;
+    try {
+      isDeleted = await deleteUnchanged(this.request, before, pause, this.emit, this.signal);
+    } catch (thrown) {
+      // The server has been unreachable for a minute, so it cannot restore the subjects either.
+      await (thrown instanceof DeletionUnknown ? this.interrupt() : this.rollBack(pause, toBackupError(thrown)));
+      throw thrown;
+    }
+    if (!isDeleted) {
+      await this.rollBack(pause);
+      return false;
+    }
+    await this.operation?.markDeleted();
+    if (pause.warnings.length > 0) this.report.warnings = pause.warnings;
+    for (const text of pause.warnings) this.emit({ kind: 'message', level: 'warning', text });
+    return true;
+  }
+
+  /** Restores the subjects, even after a cancel. @param failure the reason why the stream was not deleted */
+  private async rollBack(pause: IntakePause, failure?: BackupError): Promise<void> {
+    if (pause.state === 'open') return await this.end();
+    const { stream } = this;
+    const target = afterFirstWrite(this.request, stream);
+    const never = new AbortController().signal;
+    const resume = () => withApi(target, never, (api) => resumeIntake(api, pause.original, pause.subject));
+    try {
+      const wasPaused = await untilAnswered(target, `Stream ${stream} gets its subjects back`, this.emit, resume);
+      // An update without a reply may still be in flight. If it arrives, the record is needed to undo it.
+      await (wasPaused || pause.state === 'paused' ? this.end() : this.interrupt());
+    } catch (thrown) {
+      await this.interrupt();
+      const { code, message } = toBackupError(thrown);
+      const text = [
+        `Stream ${stream} may reject publishers, because its subjects could not be restored.`,
+        `Roll back the unfinished operation, or set the subjects to ${pause.original.subjects?.join(', ')}.`,
+        message,
+        ...(failure === undefined ? [] : [failure.message]),
+      ];
+      throw new BackupError(code, text.join(' '), { cause: thrown });
+    }
+  }
+}
+
+function keepsChanging(stream: string): BackupError {
+  const text =
+    `The messages, configuration or consumers of stream ${stream} changed during each of ${maxAttempts} safety backups. ` +
+    `Stop the clients that publish to it or change it, then try again.`;
+  return new BackupError('changedMeanwhile', text);
+}

@@ -1,0 +1,176 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { dismissOperation } from '../../../../src/engine/jobs/replace/dismissOperation';
+import { planResolution, type Resolution } from '../../../../src/engine/jobs/replace/planResolution';
+import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
+import { resolveOperation } from '../../../../src/engine/jobs/replace/resolveOperation';
+import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import {
+  backUpStream,
+  deleteRequest,
+  killDuring,
+  planReplace,
+  readPayloads,
+  runReplace,
+} from '../../../support/engine/replaceRun';
+import { eventually } from '../../../support/eventually';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { startRelay, type Relay } from '../../../support/servers/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+eachServerTiered('an operation that is killed', (server, version) => {
+  const temp = useTempDir();
+  let relay: Relay;
+  let source: string;
+  const publish = (body: string) => withClient(server().url, (nc) => nc.jetstream().publish('orders', body));
+  const payloads = () => readPayloads(server().url, 'ORDERS');
+  const streamNames = () => withClient(server().url, (_, jsm) => jsm.streams.names().next());
+  const operations = async () => (await findOperations(temp('safe'))).operations;
+  const plan = (more = {}) => planReplace(relay.url, 'ORDERS', { source, safetyFolder: temp('safe') }, more);
+
+  beforeEach(async () => {
+    relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: 4_000_000 });
+    await withClient(server().url, async (_, jsm) => {
+      await jsm.streams.delete('ORDERS').catch(() => undefined);
+      await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
+    });
+    await publish('old');
+    source = await backUpStream(server().url, 'ORDERS', temp('sets'));
+    await publish('new');
+  });
+  afterEach(() => relay.cut());
+
+  /** Resolves once the server has carried out a request. The reply never reaches the operation. */
+  const after = async (request: 'UPDATE' | 'DELETE') => {
+    await relay.holdAnswerTo(`STREAM.${request}.ORDERS`);
+    await eventually(async () => {
+      const names = await withClient(server().url, (_, jsm) => jsm.streams.names('orders').next());
+      assert.deepEqual(request === 'UPDATE' ? names : await streamNames(), []);
+    });
+  };
+  const killReplace = async (request: 'UPDATE' | 'DELETE', more = {}) => {
+    const planned = await plan(more);
+    await killDuring(planned, after(request));
+  };
+  const dismiss = async () => dismissOperation((await operations())[0]?.folder ?? '', plainSettings(relay.url));
+  const resolve = async (resolution: Resolution, confirmed = ['ORDERS'], url = relay.url) => {
+    const [operation] = await operations();
+    assert.ok(operation);
+    const request = { ...deleteRequest(url, 'ORDERS', temp('safe')), folder: operation.folder, resolution, confirmed };
+    const planned = (await finishRun(planResolution(request, never))).result;
+    const { result } = await finishRun(resolveOperation(request, planned, never));
+    assert.ok(result.isResolved, JSON.stringify(result));
+    assert.deepEqual(await operations(), []);
+    return planned;
+  };
+
+  it('is reported by the next plan and rolled back from its safety backup after the delete', async () => {
+    await killReplace('DELETE');
+    const [operation] = await operations();
+    assert.deepEqual([operation?.stream, operation?.isRunning], ['ORDERS', false]);
+    const [warning = ''] = (await plan()).plan.streams[0]?.warnings ?? [];
+    assert.match(warning, /replace of stream ORDERS .* did not finish/);
+    assert.ok(warning.includes(operation?.original?.savedIn ?? '?'));
+    await resolve('rollBack', []);
+    assert.deepEqual(await payloads(), ['old', 'new']);
+    assert.equal((await publish('next')).seq, 3);
+  });
+
+  it('is finished with the planned configuration after the delete @full', async () => {
+    await killReplace('DELETE', { overrides: { config: { max_msgs: 77 } } });
+    await resolve('finish', []);
+    assert.deepEqual(await payloads(), ['old']);
+    const { config } = await withClient(server().url, (_, jsm) => jsm.streams.info('ORDERS'));
+    assert.deepEqual([config.max_msgs, config.subjects], [77, ['orders']]);
+  });
+
+  it('gets its subjects back in a rollback after the swap @full', async () => {
+    await killReplace('UPDATE');
+    await assert.rejects(publish('rejected'), /503/);
+    const { error, replaced } = await runReplace(await plan());
+    assert.match(error?.message ?? '', /does not have its real subjects/);
+    assert.deepEqual(replaced?.steps, [], 'no backup is taken of the swapped configuration');
+    await assert.rejects(dismiss(), /does not have its real subjects/);
+    assert.equal((await resolve('rollBack', [])).restore, undefined);
+    await publish('next');
+    assert.deepEqual(await payloads(), ['old', 'new', 'next']);
+  });
+
+  it('is finished after the swap only if the stream is confirmed @full', async () => {
+    await killReplace('UPDATE');
+    await assert.rejects(resolve('finish', []), { code: 'confirmationRequired' });
+    await resolve('finish');
+    await publish('next');
+    assert.deepEqual(await payloads(), ['old', 'next']);
+  });
+
+  it('is rolled back from the middle of the upload @full', async () => {
+    for (let count = 0; count < 40; count += 1) await publish(randomBytes(150_000).toString('base64'));
+    source = await backUpStream(server().url, 'ORDERS', temp('large'));
+    await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
+    await publish('only on the server');
+    const planned = await plan();
+    await killDuring(planned, relay.passed(relay.sent + relay.received + 3_000_000));
+    assert.equal((await operations())[0]?.isDeleted, true);
+    // The server aborts the restore after five silent seconds. From 2.15, it then keeps the partial stream.
+    if (version.startsWith('2.15.')) await eventually(async () => assert.ok((await payloads()).length > 0));
+    await resolve('rollBack');
+    assert.deepEqual(await payloads(), ['only on the server']);
+  });
+
+  for (const [request, resolution, streams] of [
+    ['UPDATE', 'finish', []],
+    ['DELETE', 'finish', []],
+    ['DELETE', 'rollBack', ['ORDERS']],
+  ] as const) {
+    it(`is resolved with ${resolution} after the ${request} request of a deletion @full`, async () => {
+      await killDuring(deleteRequest(relay.url, 'ORDERS', temp('safe')), after(request));
+      await resolve(resolution);
+      assert.deepEqual(await streamNames(), streams);
+    });
+  }
+
+  it('is not resolved on another server @full', async () => {
+    await killReplace('DELETE');
+    await withNatsServer({ version }, ({ url }) =>
+      assert.rejects(resolve('rollBack', [], url), { code: 'changedMeanwhile' }),
+    );
+  });
+
+  it('keeps its safety backup from being pruned or deleted, even if its record is damaged @full', async () => {
+    const credentials = { user: 'app', password: 'a-secret-password' };
+    await killReplace('DELETE', { settings: { ...plainSettings(relay.url), credentials } });
+    const [{ folder = '', original = undefined } = {}] = await operations();
+    const [file, savedIn] = [join(folder, 'operation.json'), original?.savedIn ?? ''];
+    const record = readFileSync(file, 'utf8');
+    assert.ok(!record.includes(credentials.password));
+    await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    await backUpStream(server().url, 'ORDERS', temp('safe'));
+    const pruneAction = async () =>
+      (await planPruning({ folders: [temp('safe')], rule: { keepLast: 1 } })).find((set) => set.directory === savedIn)
+        ?.action;
+    assert.equal(await pruneAction(), 'keep');
+    await assert.rejects(deleteSet(savedIn), /needed by an unfinished operation on stream ORDERS/);
+    writeFileSync(file, '{}');
+    assert.equal(await pruneAction(), 'keep');
+    writeFileSync(file, record);
+    await dismiss();
+    assert.equal(await pruneAction(), 'remove');
+  });
+
+  it('has changed nothing if its record cannot be written @full', async () => {
+    await backUpStream(server().url, 'ORDERS', temp('safe'));
+    writeFileSync(temp('safe', '.operations'), '');
+    const { error, replaced } = await runReplace(await plan());
+    assert.deepEqual([error?.code, replaced?.now], ['fileAccess', 'asItWas']);
+    assert.equal((await publish('next')).seq, 3);
+  });
+});

@@ -1,0 +1,179 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
+import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
+import { removeFromStreams } from '../../../../src/engine/jobs/replace/removeFromStreams';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import {
+  backUpStream,
+  deleteRequest,
+  planReplace,
+  readBackupPayloads,
+  runReplace,
+} from '../../../support/engine/replaceRun';
+import { eachCluster } from '../../../support/servers/cluster';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { startRelay, type Relay } from '../../../support/servers/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+const config = `
+  no_auth_user: all
+  authorization { users: [
+    { user: all, password: all }
+    { user: no_update, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.UPDATE.>"] } } }
+    { user: no_delete, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.DELETE.>"] } } }
+  ] }`;
+
+/** Gives each test a stream of its own, and a relay that can hold one request back while something else happens. */
+function useStream(url: () => string, replicas = 1) {
+  const temp = useTempDir();
+  let [count, relay]: [number, Relay?] = [0];
+  let held: { text: string; action: () => void } | undefined;
+  const late = (bytes: Buffer) => {
+    if (held === undefined || !bytes.includes(held.text)) return 0;
+    held.action();
+    held = undefined;
+    return 500;
+  };
+  beforeEach(async () => {
+    count += 1;
+    relay = await startRelay({ target: new URL(url()).host, late });
+  });
+  afterEach(() => relay?.cut());
+  const name = () => `LATE${count}`;
+  const publish = (body: string) => withClient(url(), (nc) => nc.jetstream().publish(`${name()}.new`, body));
+  const during = <T>(request: string, action: () => Promise<T>) =>
+    new Promise<T>((resolve) => (held = { text: `STREAM.${request}.${name()}`, action: () => resolve(action()) }));
+  return {
+    ...{ name, publish, during, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
+    /** Publishes while a request is on its way. Resolves to whether the message was acknowledged. */
+    publishDuring: (request: string) => during(request, () => publish('late').then(Boolean, () => false)),
+    subjects: () => withClient(url(), async (_, jsm) => (await jsm.streams.info(name())).config.subjects),
+    create: async (more: Partial<StreamConfig> = {}) => {
+      const stream = { name: name(), subjects: [`${name()}.*`], num_replicas: replicas, ...more };
+      await withClient(url(), (_, jsm) => jsm.streams.add(stream));
+      if (stream.subjects.length > 0) await publish('first');
+    },
+    plan: async (user?: string) => {
+      const folders = { source: await backUpStream(url(), name(), temp('sets')), safetyFolder: temp('safe') };
+      const settings = plainSettings(relay?.url ?? '');
+      const credentials = user === undefined ? {} : { user, password: 'p' };
+      return await planReplace(url(), name(), folders, { settings: { ...settings, credentials } });
+    },
+  };
+}
+
+function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useStream>, tier: string): void {
+  it(`is rejected between the last check and the delete of a replace${tier}`, async () => {
+    await stream.create();
+    const planned = await stream.plan();
+    const isAcknowledged = stream.publishDuring('DELETE');
+    const result = await runReplace(planned);
+    assert.equal(result.outcome, 'restored', result.error?.message);
+    assert.equal(await isAcknowledged, false);
+    assert.match(planned.plan.streams[0]?.warnings.join(' ') ?? '', /Publishers get errors during the replace/);
+    assert.equal(result.replaced?.warnings, undefined);
+    assert.deepEqual(await stream.subjects(), [`${stream.name()}.*`]);
+  });
+
+  it('is in the safety backup if it arrives just before the subjects are swapped @full', async () => {
+    await stream.create();
+    const planned = await stream.plan();
+    const isAcknowledged = stream.publishDuring('UPDATE');
+    const { replaced } = await runReplace(planned);
+    assert.deepEqual(
+      replaced?.steps.map(({ step }) => step),
+      ['backUp', 'delete', 'backUp', 'delete', 'restore'],
+    );
+    assert.equal(await isAcknowledged, true);
+    const savedIn = replaced.savedIn ?? '';
+    assert.deepEqual(await readBackupPayloads(url(), savedIn), ['first', 'late']);
+    const saved = JSON.parse(readFileSync(join(savedIn, 'data', stream.name(), 'backup.json'), 'utf8')) as {
+      config: StreamConfig;
+    };
+    assert.deepEqual(saved.config.subjects, [`${stream.name()}.*`]);
+    assert.deepEqual((await findOperations(stream.safetyFolder())).operations, []);
+  });
+}
+
+eachCluster('a late message to a replicated stream', (cluster) => {
+  const url = () => cluster().servers[0]?.url ?? '';
+  itLosesNoMessage(url, useStream(url, 3), ' @full');
+});
+
+eachServerTiered(
+  'a late message',
+  (server, version) => {
+    const url = () => server().url;
+    const stream = useStream(url);
+    itLosesNoMessage(url, stream, '');
+
+    it('is rejected between the last check and the deletion of a stream', async () => {
+      await stream.create();
+      const isAcknowledged = stream.publishDuring('DELETE');
+      const request = deleteRequest(stream.relayUrl(), stream.name(), stream.safetyFolder());
+      const [result] = (await finishRun(removeFromStreams(request, never))).result.streams;
+      assert.deepEqual([result?.outcome, result?.warnings], ['removed', undefined]);
+      assert.equal(await isAcknowledged, false);
+    });
+
+    it('is accepted again after a failed delete, and the work queue keeps its consumer and messages @full', async () => {
+      await stream.create({ retention: RetentionPolicy.Workqueue });
+      const worker = { durable_name: 'W', ack_policy: AckPolicy.Explicit, filter_subject: `${stream.name()}.new` };
+      await withClient(url(), (_, jsm) => jsm.consumers.add(stream.name(), worker));
+      const { error, replaced } = await runReplace(await stream.plan('no_delete'));
+      assert.deepEqual([error?.code, replaced?.now], ['permissionDenied', 'asItWas']);
+      await stream.publish('second');
+      const info = await withClient(url(), (_, jsm) => jsm.consumers.info(stream.name(), 'W'));
+      assert.equal(info.num_pending, 2);
+      assert.deepEqual((await findOperations(stream.safetyFolder())).operations, []);
+    });
+
+    it('is accepted again after a cancel during the swap @full', async () => {
+      await stream.create();
+      const [planned, cancel] = [await stream.plan(), new AbortController()];
+      void stream.during('UPDATE', () => Promise.resolve(cancel.abort()));
+      const { outcome, replaced } = await runReplace(planned, cancel.signal);
+      assert.deepEqual([outcome, replaced?.now], ['cancelled', 'asItWas']);
+      assert.equal((await stream.publish('second')).seq, 2);
+    });
+
+    const assertWarned = async (reason: RegExp, user?: string) => {
+      const planned = await stream.plan(user);
+      const { outcome, error, replaced } = await runReplace(planned);
+      assert.equal(outcome, 'restored', error?.message);
+      const [warning = ''] = replaced?.warnings ?? [];
+      assert.match(warning, /may be lost/);
+      assert.match(warning, reason);
+      assert.ok(planned.plan.streams[0]?.warnings.includes(warning), 'the plan has the same warning');
+    };
+
+    it('is reported as at risk if the user may not update the stream @full', async () => {
+      await stream.create();
+      await assertWarned(/may not update/, 'no_update');
+    });
+
+    it('is reported as at risk for a mirror @full', async () => {
+      await stream.create({ subjects: [], mirror: { name: 'ORIGIN' } });
+      await assertWarned(/its origin/);
+    });
+
+    it('is reported as at risk for a sourcing stream, which still rejects its own publishers @full', async () => {
+      await stream.create({ sources: [{ name: 'ORIGIN' }] });
+      const isAcknowledged = stream.publishDuring('DELETE');
+      await assertWarned(/its sources/);
+      assert.equal(await isAcknowledged, false);
+    });
+
+    it('is reported as at risk if the server rejects the swap because of republish @full', async function () {
+      if (!version.startsWith('2.9.')) this.skip();
+      await stream.create({ republish: { src: `${stream.name()}.*`, dest: 'copies.*' } });
+      await assertWarned(/rejects the update.*10052/);
+    });
+  },
+  { config },
+);

@@ -1,0 +1,92 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { lookAtMirror } from '../../../../src/engine/jobs/replace/lookAtMirror';
+import { planRemoval } from '../../../../src/engine/jobs/replace/planRemoval';
+import { promoteInPlace } from '../../../../src/engine/jobs/replace/promoteInPlace';
+import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/replace/removeFromStreams';
+import { withApi } from '../../../../src/engine/jobs/replace/withApi';
+import { keptTempDir } from '../../../support/disk/tempDir';
+import { finishRun, plainSettings } from '../../../support/engine/engineRun';
+import { backUpStream, deleteRequest, planReplace, runReplace } from '../../../support/engine/replaceRun';
+import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+const version = natsServerVersions.at(-1) ?? '';
+
+describe('an operation whose context leads to another server than its plan', () => {
+  const folder = keptTempDir();
+  let planned: NatsServer;
+  let other: NatsServer;
+  const readOther = () =>
+    withClient(other.url, async (_, jsm) =>
+      (await jsm.streams.list().next()).map(({ created, config, state }) => [created, config, state.messages]),
+    );
+  let untouched: unknown;
+
+  before(async () => {
+    planned = await startNatsServer({ version, storeDirectory: folder('store') });
+    other = await startNatsServer({ version });
+    for (const { url } of [planned, other]) {
+      await withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
+        await nc.jetstream().publish('orders', url);
+      });
+    }
+  });
+  beforeEach(async () => (untouched = await readOther()));
+  after(() => Promise.all([planned.stop(), other.stop()]));
+
+  const plan = async (safetyFolder: string) =>
+    planReplace(planned.url, 'ORDERS', {
+      source: await backUpStream(planned.url, 'ORDERS', folder('sets')),
+      safetyFolder,
+    });
+
+  it('does not back up or delete the stream in a replace', async () => {
+    const replace = await plan(folder('unused'));
+    const result = await runReplace({
+      ...replace,
+      request: { ...replace.request, settings: plainSettings(other.url) },
+    });
+    assert.deepEqual([result.error?.code, result.replaced], ['changedMeanwhile', { now: 'asItWas', steps: [] }]);
+    assert.deepEqual(await readOther(), untouched);
+    assert.equal(existsSync(folder('unused')), false);
+  });
+
+  it('is not confused with a restart of a server that has only the replaced stream @full', async () => {
+    const replace = await plan(folder('safe'));
+    await planned.stop();
+    planned = await planned.again();
+    const result = await runReplace(replace);
+    assert.equal(result.replaced?.now, 'replaced', result.error?.message);
+  });
+
+  for (const removal of [{ kind: 'stream' }, { kind: 'messages' }] satisfies Removal[]) {
+    for (const backUpFirst of [true, false]) {
+      it(`deletes no ${removal.kind} ${backUpFirst ? 'with' : 'without'} a safety backup`, async () => {
+        const request = { ...deleteRequest(planned.url, 'ORDERS', folder('unused')), removal, backUpFirst };
+        const { server } = await withApi(request, never, (api) => planRemoval(api, request));
+        const moved = { ...request, server, settings: plainSettings(other.url) };
+        const [result] = (await finishRun(removeFromStreams(moved, never))).result.streams;
+        assert.equal(result?.error?.code, 'changedMeanwhile');
+        assert.deepEqual(await readOther(), untouched);
+      });
+    }
+  }
+
+  it('promotes no mirror', async () => {
+    for (const { url } of [planned, other]) {
+      await withClient(url, (_, jsm) => jsm.streams.add({ name: 'MIRROR', mirror: { name: 'GONE' } }));
+    }
+    untouched = await readOther();
+    const mirror = { settings: plainSettings(planned.url), stream: 'MIRROR' };
+    const { server } = (await finishRun(lookAtMirror(mirror, never))).result;
+    assert.ok(server);
+    const wanted = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
+    const promotion = promoteInPlace({ ...mirror, ...wanted, server, settings: plainSettings(other.url) }, never);
+    await assert.rejects(finishRun(promotion), { code: 'changedMeanwhile' });
+    assert.deepEqual(await readOther(), untouched);
+  });
+});

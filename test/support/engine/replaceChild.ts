@@ -1,0 +1,11 @@
+/** The child process of `killDuring`. It runs one replace or delete and exits. */
+import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/replace/removeFromStreams';
+import { finishRun } from './engineRun';
+import { runReplace, type PlannedReplace } from './replaceRun';
+
+process.on('disconnect', () => process.exit());
+process.once('message', (operation: PlannedReplace | RemoveRequest) => {
+  const signal = new AbortController().signal;
+  const run = 'plan' in operation ? runReplace(operation) : finishRun(removeFromStreams(operation, signal));
+  void run.then(() => process.exit());
+});

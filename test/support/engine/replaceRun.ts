@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict';
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { replaceStreams, type ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStreams';
+import type { RemoveRequest } from '../../../src/engine/jobs/replace/removeFromStreams';
+import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import type { RestorePlan } from '../../../src/engine/jobs/restore/restorePlan';
+import type { StreamRestoreResult } from '../../../src/engine/results';
+import { withClient } from '../streams/sampleStreams';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup, runRestore } from './engineRun';
+
+const never = new AbortController().signal;
+
+export interface PlannedReplace {
+  request: ReplaceRequest;
+  plan: RestorePlan;
+}
+
+/** Backs up one stream and returns the folder of the set. */
+export async function backUpStream(url: string, stream: string, folder: string): Promise<string> {
+  const { result } = await runBackup(backupRequest(plainSettings(url), folder, { streams: [stream] }));
+  assert.ok(result.directory, result.streams[0]?.error?.message);
+  return result.directory;
+}
+
+/** Plans a confirmed replace of one stream. */
+export async function planReplace(
+  url: string,
+  stream: string,
+  folders: { source: string; safetyFolder: string },
+  more: Partial<ReplaceRequest> = {},
+): Promise<PlannedReplace> {
+  const request = {
+    ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', cleanUp: [stream] }),
+    ...{ toolVersion: '0.0.0', safetyFolder: folders.safetyFolder, ...more },
+  };
+  return { request, plan: (await finishRun(planRestore(request, never))).result };
+}
+
+export async function runReplace(
+  { request, plan }: PlannedReplace,
+  signal: AbortSignal = never,
+): Promise<StreamRestoreResult> {
+  const [result] = (await finishRun(replaceStreams(request, plan, signal))).result.streams;
+  assert.ok(result);
+  return result;
+}
+
+/** Returns the request that deletes one stream after a safety backup. */
+export function deleteRequest(url: string, stream: string, safetyFolder: string): RemoveRequest {
+  const { settings, parallel, workerFile } = restoreRequest(plainSettings(url), '');
+  return {
+    ...{ settings, parallel, workerFile, safetyFolder, toolVersion: '0.0.0' },
+    ...{ streams: [stream], removal: { kind: 'stream' }, backUpFirst: true },
+  };
+}
+
+/** Runs a replace or delete in a child process, and kills that process with SIGKILL when `moment` resolves. */
+export async function killDuring(operation: PlannedReplace | RemoveRequest, moment: Promise<unknown>): Promise<void> {
+  const child = fork(join(__dirname, 'replaceChild.js'), { serialization: 'advanced' });
+  const exited = once(child, 'exit');
+  child.send(operation);
+  try {
+    await Promise.race([moment, exited]);
+  } finally {
+    child.kill('SIGKILL');
+  }
+  assert.equal((await exited)[1], 'SIGKILL', 'the operation ended before it was killed');
+}
+
+/** Returns the payloads of a stream that has no gaps. */
+export async function readPayloads(url: string, stream: string): Promise<string[]> {
+  return await withClient(url, async (_, jsm) => {
+    const { first_seq: first, messages } = (await jsm.streams.info(stream)).state;
+    const read = Array.from({ length: messages }, (_, index) => jsm.streams.getMessage(stream, { seq: first + index }));
+    return (await Promise.all(read)).map((message) => message.string());
+  });
+}
+
+/** Returns the payloads in the backup of one stream, by restoring it under a temporary name. */
+export async function readBackupPayloads(url: string, source: string): Promise<string[]> {
+  const name = `COPY_${crypto.randomUUID().slice(0, 8)}`;
+  const overrides = { config: { subjects: [name], republish: null }, replicas: 1 };
+  const { result } = await runRestore(restoreRequest(plainSettings(url), source, { renameTo: name, overrides }));
+  assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
+  return await readPayloads(url, name);
+}
