@@ -35,6 +35,7 @@ import { ContextAccess } from './services/runs/contextAccess';
 import { Copies } from './services/runs/copies';
 import { FailedRestores } from './services/runs/failedRestores';
 import { MessageReading } from './services/runs/messageReading';
+import { Operations } from './services/runs/operations';
 import { Promotions } from './services/runs/promotions';
 import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
@@ -54,6 +55,7 @@ export interface Services extends CommandServices {
   lastBackups: LastBackups;
   live: LiveUpdates;
   liveDocuments: LiveDocuments;
+  operations: Operations;
   schedules: Schedules;
 }
 
@@ -79,7 +81,8 @@ export function createServices(context: ExtensionContext): Services {
   const undoPlaces = new UndoPlaces(settings, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
   const transfers = new Transfers(settings, runner, requests, settingsOf, installation, undoPlaces, failedRestores);
-  const removals = new Removals(settings, runner, requests, settingsOf, installation, undoPlaces);
+  const removals = new Removals(settings, runner, requests, settingsOf, installation, undoPlaces, connections);
+  const operations = new Operations(settings, runner, requests, settingsOf, installation, undoPlaces);
   const copies = new Copies(transfers, undoPlaces);
   const promotions = new Promotions(runner, transfers, copies, requests, settingsOf, context.globalState);
   // What a window without a folder remembers is gone with it.
@@ -126,13 +129,14 @@ export function createServices(context: ExtensionContext): Services {
   const schedules = new Schedules({ contexts, transfers, notifier, log }, requests, scheduleFolder);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
-  context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading, schedules);
+  context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading, schedules, operations);
   context.subscriptions.push(recoveries, runbooks, guard, fileContexts, drift, lastBackups, openedFolders, backupSets);
   return {
     ...{
       log,
       messages,
       removals,
+      operations,
       notifier,
       requests,
       runner,

@@ -18,6 +18,9 @@ export type RowVerb =
   | BackupRowVerb
   | RecoveryRowVerb;
 
+/** The command for interrupted operations. It works on a row of the Recovery view and from the palette. */
+export type OperationVerb = 'resolveOperation';
+
 /** What is done on the page of a plan. */
 export type PlanVerb =
   'applyPlan' | 'applyPlanCreations' | 'cancelPlan' | 'showPlanDifferences' | 'togglePlanUpdates' | 'undoPlan';
@@ -59,7 +62,7 @@ export type BackupRowVerb =
  */
 export type Effect = 'reads' | 'writes' | 'destroys' | 'local';
 
-export const commandEffects: Readonly<Record<Verb | RowVerb, Effect>> = {
+export const commandEffects: Readonly<Record<Verb | RowVerb | OperationVerb, Effect>> = {
   addContext: 'local',
   allowProgram: 'reads',
   applyPlan: 'destroys',
@@ -103,6 +106,7 @@ export const commandEffects: Readonly<Record<Verb | RowVerb, Effect>> = {
   removeContext: 'local',
   removePeer: 'destroys',
   renameBackup: 'local',
+  resolveOperation: 'destroys',
   restoreConfiguration: 'destroys',
   restoreStream: 'destroys',
   retry: 'reads',
@@ -129,9 +133,9 @@ export const commandEffects: Readonly<Record<Verb | RowVerb, Effect>> = {
   verifyBackup: 'local',
 };
 
-export type CommandId = `jetstream.${Verb | RowVerb}`;
+export type CommandId = `jetstream.${Verb | RowVerb | OperationVerb}`;
 
-export function commandId(verb: Verb | RowVerb): CommandId {
+export function commandId(verb: Verb | RowVerb | OperationVerb): CommandId {
   return `jetstream.${verb}`;
 }
 

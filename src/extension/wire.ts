@@ -3,6 +3,7 @@ import type { ExtensionContext } from 'vscode';
 import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
 import { createCommands } from './commands';
+import { OperationPrompts } from './commands/operations/operationPrompts';
 import { createVerbs, registerCommands } from './commands/register';
 import { createServices } from './createServices';
 import { registerDraftLenses } from './editors/draftLenses';
@@ -31,8 +32,10 @@ export function wire(context: ExtensionContext): Wired {
   const services = createServices(context);
   const { table, rows } = createCommands(services);
   const verbs = createVerbs(table, services.log);
+  const operations = new OperationPrompts(services);
   context.subscriptions.push(
-    registerCommands(table, rows, services),
+    registerCommands(table, { ...rows, resolveOperation: (selection) => operations.choose(selection) }, services),
+    operations.announce(),
 
     createContextsView(services.contexts, services, services.requests),
     createBackupsView(services.backupSets),

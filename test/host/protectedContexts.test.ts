@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { commands, workspace } from 'vscode';
 import type { BackupResult, RestoreResult } from '../../src/extension/api';
-import { commandEffects, commandId, type Effect, type RowVerb, type Verb } from '../../src/extension/ids';
+import {
+  commandEffects,
+  commandId,
+  type Effect,
+  type OperationVerb,
+  type RowVerb,
+  type Verb,
+} from '../../src/extension/ids';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
@@ -29,7 +36,13 @@ const writing: Partial<Record<Verb, object>> = {
 };
 
 /** Commands of rows and pages that write; they end in the same services, which want the same permit. */
-const onPages: RowVerb[] = ['applyPlan', 'applyPlanCreations', 'planChange', 'undoPlan'];
+const onPages: (RowVerb | OperationVerb)[] = [
+  'applyPlan',
+  'applyPlanCreations',
+  'planChange',
+  'undoPlan',
+  'resolveOperation',
+];
 
 describe('protected contexts', () => {
   let server: NatsServer;

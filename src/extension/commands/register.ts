@@ -8,6 +8,7 @@ import {
   recoveryRowVerbs,
   titleCommandId,
   titleVerbs,
+  type OperationVerb,
   type RowVerb,
   type Verb,
 } from '../ids';
@@ -31,7 +32,7 @@ interface AnyCommand {
  */
 export function registerCommands(
   table: CommandTable,
-  rows: Readonly<Record<RowVerb, RowCommand>>,
+  rows: Readonly<Record<RowVerb | OperationVerb, RowCommand>>,
   ui: { log: Log; notifier: Notifier },
 ): Disposable {
   const registered = new Disposables();
@@ -47,7 +48,7 @@ export function registerCommands(
     const handler = () => shown(verb, ui.notifier, () => table[verb].prompt(nothingSelected));
     registered.add(commands.registerCommand(titleCommandId(verb), handler));
   }
-  const needNoRow: readonly RowVerb[] = [...recoveryRowVerbs, ...messagesVerbs];
+  const needNoRow: readonly (RowVerb | OperationVerb)[] = [...recoveryRowVerbs, ...messagesVerbs, 'resolveOperation'];
   for (const [verb, run] of Object.entries(rows) as [RowVerb, RowCommand][]) {
     const handler = (...args: unknown[]) =>
       shown(verb, ui.notifier, async () => {

@@ -1,11 +1,11 @@
-import type { Removal } from '../../../engine';
+import type { Removal, RemovalPlan } from '../../../engine';
 import type { Removals } from '../../services/runs/removals';
 import { askSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { typedNames } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { titleOfRemoval, whatGoes, whatWent } from './removalTexts';
+import { planWarnings, titleOfRemoval, whatGoes, whatWent } from './removalTexts';
 
 /** What a person wants to be deleted. */
 export interface Wanted {
@@ -35,20 +35,26 @@ export class DeletePrompts {
       },
       { label: t('Delete without a backup'), detail: t('Nobody can bring it back.'), value: false },
     ]);
-    if (backUpFirst === undefined || !(await askSteps(title, () => confirmation(wanted, backUpFirst)))) return false;
+    if (backUpFirst === undefined) return false;
+    const plan = await this.removals.plan(context, { streams, removal, backUpFirst });
+    if (!(await askSteps(title, () => confirmation(wanted, backUpFirst, plan)))) return false;
     const permit = await this.writes.permit(context, title);
     if (permit === undefined) return false;
-    const result = await this.removals.remove(permit, { streams, removal, backUpFirst });
+    const result = await this.removals.remove(permit, { streams, removal, backUpFirst, server: plan.server });
     const removed = result.streams.filter(({ outcome }) => outcome === 'removed').length;
-    if (removed === streams.length) this.notifier.info(whatWent(removal, result), this.notifier.showLog());
+    const hasWarnings = result.streams.some(({ warnings }) => warnings !== undefined);
+    if (removed === streams.length && !hasWarnings)
+      this.notifier.info(whatWent(removal, result), this.notifier.showLog());
     else this.notifier.warn(whatWent(removal, result), this.notifier.showLog());
     return removed > 0;
   }
 }
 
-function confirmation({ context, streams, removal }: Wanted, backUpFirst: boolean): TextStep[] {
+function confirmation({ context, streams, removal }: Wanted, backUpFirst: boolean, plan: RemovalPlan): TextStep[] {
   const warning = (of: readonly string[]) =>
-    [whatGoes(removal, of, context), ...(backUpFirst ? [] : [t('No backup is made.')])].join(' ');
+    [whatGoes(removal, of, context), ...(backUpFirst ? [] : [t('No backup is made.')]), ...planWarnings(plan, of)].join(
+      ' ',
+    );
   const isConsumer = removal.kind === 'consumer';
   return typedNames(
     isConsumer ? [removal.consumer] : streams,

@@ -1,4 +1,4 @@
-import type { Removal, RemoveResult } from '../../../engine';
+import type { Removal, RemovalPlan, RemoveResult } from '../../../engine';
 import { countOf, firstNames, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -38,6 +38,17 @@ export function whatGoes(removal: Removal, streams: readonly string[], context: 
   }
 }
 
+/** Maximum number of warnings in a prompt. */
+const maxWarnings = 5;
+
+/** Returns the plan's warnings for some of its streams, each text once. */
+export function planWarnings({ warnings }: RemovalPlan, streams: readonly string[]): string[] {
+  const all = [...new Set(streams.flatMap((stream) => warnings.get(stream) ?? []))];
+  return all.length <= maxWarnings
+    ? all
+    : [...all.slice(0, maxWarnings), t('… and {0} more', all.length - maxWarnings)];
+}
+
 /** What was deleted, why the rest was not, and where the backups are of all that is gone or may be. */
 export function whatWent(removal: Removal, { streams }: RemoveResult): string {
   const removed = streams.filter(({ outcome }) => outcome === 'removed');
@@ -47,6 +58,7 @@ export function whatWent(removal: Removal, { streams }: RemoveResult): string {
   const names = removed.map(({ name }) => name);
   return [
     ...(removed.length === 0 ? [] : [deleted(removal, names, messages)]),
+    ...streams.flatMap(({ warnings = [] }) => warnings),
     ...streams.flatMap(({ error }) => error?.message ?? []),
     ...(folders.length === 0 ? [] : [t('What was there is in {0}.', namesOf(folders))]),
   ].join(' ');

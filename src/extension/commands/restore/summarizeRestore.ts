@@ -16,6 +16,7 @@ export function summarizeRestore(context: string, result: RestoreResult, asRead:
   const parts = [
     ...outcomeOf(context, result),
     ...streams.filter(mayBeLost).map(whatWasThere),
+    ...streams.flatMap(({ replaced }) => replaced?.warnings ?? []),
     cancelled.length > 1 ? t('{0} were cancelled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
       .toSorted((a, b) => gravityOf(b) - gravityOf(a))
@@ -90,6 +91,12 @@ function describeReplaced(stream: string, replaced: ReplacedStream, asRead: AsRe
     case 'onlyInBackup':
       return t('The {0} that was there is only in {1} now: restore it from there.', stream, savedIn);
     case 'unknown':
-      return t('If {0} is not there once the server answers, restore it from {1}.', stream, savedIn);
+      return savedIn === ''
+        ? t('The replace of {0} did not finish, and the stream may be missing.', stream)
+        : t(
+            'The replace of {0} did not finish, and the stream may be missing or reject publishers. Its safety backup is {1}.',
+            stream,
+            savedIn,
+          );
   }
 }

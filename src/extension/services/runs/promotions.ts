@@ -1,11 +1,13 @@
 import type { CancellationToken, Memento } from 'vscode';
 import {
+  assertSameAsPlanned,
   assertStillLost,
   configurationFolderOf,
   decidePromotion,
   lookAtMirror,
   promoteInPlace,
   readConfigurations,
+  type MirrorOnServer,
   type RestorePlan,
   type RestoreResult,
   type SeenMirror,
@@ -41,7 +43,7 @@ export class Promotions {
   ) {}
 
   /** @throws BackupError where it is no mirror, or cannot be read */
-  async look(context: string, stream: string, token?: CancellationToken): Promise<SeenMirror> {
+  async look(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
     const settings = await this.resolve(context);
     const title = t('Looking at mirror {0} of {1}', stream, context);
     const seen = await this.runner.run(title, (signal) => lookAtMirror({ settings, stream }, signal), token);
@@ -53,20 +55,27 @@ export class Promotions {
   /** @throws BackupError as `decidePromotion`, and when the run cannot start */
   async promote(
     permit: WritePermit,
-    seen: SeenMirror,
+    seen: MirrorOnServer,
     wanted: WantedPromotion,
     token?: CancellationToken,
   ): Promise<RestoreResult> {
     const { context } = permit;
-    const { name: stream } = seen;
+    const { name: stream, server } = seen;
     const promotion = decidePromotion(seen, wanted);
     if (promotion.way === 'copy') {
-      const check = ({ streams }: RestorePlan) => assertStillLost(seen, streams);
+      const check = (plan: RestorePlan) => {
+        if (server !== undefined) assertSameAsPlanned(context, server, plan.server);
+        assertStillLost(seen, plan.streams);
+      };
       return await this.copies.copy(permit, { from: context, streams: [stream], ...promotion.restore, check }, token);
     }
     const request = { settings: await this.resolve(context), stream, ...wanted, subjects: promotion.subjects };
     const title = t('Making mirror {0} of {1} a stream of its own', stream, context);
-    const result = await this.runner.run(title, (signal) => promoteInPlace(request, signal), token);
+    const result = await this.runner.run(
+      title,
+      (signal) => promoteInPlace({ ...request, ...(server && { server }) }, signal),
+      token,
+    );
     this.requests.request({ context });
     return result;
   }
@@ -80,7 +89,9 @@ export class Promotions {
   async remember(promotion: PastPromotion): Promise<void> {
     const { context, as } = promotion;
     const others = this.memory.get<PastPromotion[]>(key, []);
-    const all = [promotion, ...others.filter((each) => each.context !== context || each.as !== as)];
+    const mirror: MirrorOnServer = { ...promotion.mirror };
+    delete mirror.server;
+    const all = [{ ...promotion, mirror }, ...others.filter((each) => each.context !== context || each.as !== as)];
     await Promise.resolve(this.memory.update(key, all)).catch(() => undefined);
   }
 

@@ -1,13 +1,23 @@
 import type { CancellationToken } from 'vscode';
-import { removeFromStreams, type ConnectionSettings, type Removal, type RemoveResult } from '../../../engine';
+import {
+  planRemoval,
+  removeFromStreams,
+  type ConnectionSettings,
+  type RemovalPlan,
+  type RemoveRequest,
+  type RemoveResult,
+} from '../../../engine';
 import { nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import type { Connections } from '../contexts/connections';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import type { Runner } from './runner';
 import type { Installation } from './transfers';
 import type { UndoPlaces } from './undoPlaces';
+
+type Wanted = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
 
 /** Deletes streams, or something in them, as this window's settings say, and has it shown. */
 export class Removals {
@@ -18,14 +28,17 @@ export class Removals {
     private readonly resolve: (context: string) => Promise<ConnectionSettings>,
     private readonly installation: Installation,
     private readonly undoPlaces: UndoPlaces,
+    private readonly connections: Connections,
   ) {}
 
+  /** Plans on the connection that the views use, so that the plan is for the server that the user sees. */
+  async plan(context: string, what: Wanted): Promise<RemovalPlan> {
+    const safetyFolder = this.undoPlaces.safetyFolder();
+    return await this.connections.use(context, (api) => planRemoval(api, { ...what, safetyFolder }));
+  }
+
   /** @throws BackupError when the run cannot start */
-  async remove(
-    { context }: WritePermit,
-    what: { streams: string[]; removal: Removal; backUpFirst: boolean },
-    token?: CancellationToken,
-  ): Promise<RemoveResult> {
+  async remove({ context }: WritePermit, what: Wanted, token?: CancellationToken): Promise<RemoveResult> {
     const { workerFile, version: toolVersion } = this.installation;
     const request = {
       ...{ ...what, workerFile, toolVersion, settings: await this.resolve(context) },

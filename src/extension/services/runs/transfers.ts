@@ -84,7 +84,7 @@ export class Transfers {
 
   /** @throws BackupError when no plan can be made */
   async planRestore(asked: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
-    const request = await this.fullRequest(asked);
+    const request = { ...(await this.fullRequest(asked)), safetyFolder: this.undoPlaces.safetyFolder() };
     const title = t('Verifying the backup for {0}', asked.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }

@@ -12,12 +12,14 @@ import { t } from '../../ui/l10n';
 export function recoveryBadge(
   shown: ShownRecovery | undefined,
   overdue: ReadonlyMap<string, ReadonlySet<string>>,
+  unfinishedOperations = 0,
 ): ViewBadge | undefined {
   const { report, supposed = [], context: assessed = '' } = shown ?? {};
   const streams = supposed.length > 0 ? [] : (report?.streams ?? []);
   const waiting = streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself');
   const counted = new Set(waiting.map(({ name }) => name));
   const counts = [
+    { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },
     { count: waiting.length, text: t('{0} of {1} to see to', countOf(waiting.length, 'stream'), assessed) },
   ];
   for (const [context, names] of overdue) {

@@ -6,8 +6,10 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { FollowedRecovery } from '../../services/recovery/followedRecovery';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import type { RefreshRequests } from '../../services/refreshRequests';
+import type { Operations } from '../../services/runs/operations';
 import { completeStep } from '../../ui/walkthrough';
 import { createRowView, RowTree } from '../rowTree';
+import { operationRows } from './operationRows';
 import { recoveryBadge } from './recoveryBadge';
 import { recoveryRows } from './recoveryRows';
 
@@ -16,6 +18,7 @@ interface RecoveryServices {
   recoveries: Recoveries;
   followedRecovery: FollowedRecovery;
   lastBackups: LastBackups;
+  operations: Operations;
   requests: RefreshRequests;
   guard: ContextGuard;
 }
@@ -25,14 +28,22 @@ interface RecoveryServices {
  * looks again when something was changed there, when there are other backups, and by itself while it can be seen.
  */
 export function createRecoveryView(services: RecoveryServices): Disposable {
-  const { recoveries, followedRecovery, lastBackups, requests, guard } = services;
+  const { recoveries, followedRecovery, lastBackups, operations, requests, guard } = services;
   const owned = new Disposables();
-  const tree = owned.add(new RowTree(() => Promise.resolve(recoveryRows(recoveries.shown, recoveries.order))));
+  const rows = () => [...operationRows(operations), ...recoveryRows(recoveries.shown, recoveries.order)];
+  const tree = owned.add(new RowTree(() => Promise.resolve(rows())));
   const view = owned.add(createRowView(viewIds.recovery, tree));
   followedRecovery.show(view.visible);
   owned.add(view.onDidChangeVisibility(({ visible }) => followedRecovery.show(visible)));
-  const count = () => (view.badge = recoveryBadge(recoveries.shown, lastBackups.allOverdue()));
+  const count = () =>
+    (view.badge = recoveryBadge(recoveries.shown, lastBackups.allOverdue(), operations.interrupted.length));
   owned.add(lastBackups.onDidChange(count));
+  owned.add(
+    operations.onDidChange(() => {
+      count();
+      tree.redraw();
+    }),
+  );
   owned.add(
     recoveries.onDidChange(() => {
       count();

@@ -1,0 +1,111 @@
+import { workspace, type Disposable } from 'vscode';
+import {
+  describeOperation,
+  resolutionsOf,
+  visible,
+  type Resolution,
+  type ResolutionPlan,
+  type ResolutionResult,
+  type UnfinishedOperation,
+} from '../../../engine';
+import type { ContextGuard } from '../../services/contexts/contextGuard';
+import type { Operations } from '../../services/runs/operations';
+import { t } from '../../ui/l10n';
+import type { Notifier } from '../../ui/notify';
+import { operationLabel } from '../../ui/operationLabel';
+import { askSteps, confirm, pickOne } from '../../ui/questions/ask';
+import { typedName } from '../../ui/questions/typedName';
+import { WritePrompts } from '../contexts/writePrompts';
+import { whatWent } from '../delete/removalTexts';
+import type { Selection } from '../options/selection';
+import { summarizeRestore } from '../restore/summarizeRestore';
+import { resolutionChoice, resolutionDialog } from './resolutionTexts';
+
+/** Reports interrupted replaces and deletions, and lets the user finish them or roll them back. */
+export class OperationPrompts {
+  private readonly operations: Operations;
+  private readonly writes: WritePrompts;
+  private readonly notifier: Notifier;
+
+  constructor(services: { operations: Operations; guard: ContextGuard; notifier: Notifier }) {
+    this.operations = services.operations;
+    this.writes = new WritePrompts(services.guard);
+    this.notifier = services.notifier;
+  }
+
+  /** Shows one notification for each interrupted operation, now and whenever another one is found. */
+  announce(): Disposable {
+    const announced = new Set<string>();
+    const subscription = this.operations.onDidChange(() => {
+      // The records of an untrusted workspace may have been written by anyone.
+      if (!workspace.isTrusted) return;
+      for (const operation of this.operations.interrupted.filter(({ folder }) => !announced.has(folder))) {
+        announced.add(operation.folder);
+        const actions = resolutionsOf(operation).map((resolution) => ({
+          title: resolutionChoice(operation, resolution).label,
+          run: () => this.resolve(operation, resolution),
+        }));
+        this.notifier.warn(describeOperation(operation), ...actions);
+      }
+    });
+    void this.operations.reload();
+    return subscription;
+  }
+
+  /** Asks which operation to resolve, unless a row is selected, and how. */
+  async choose({ paths }: Selection): Promise<void> {
+    await this.operations.reload();
+    const all = this.operations.interrupted.filter(({ folder }) => paths.length === 0 || paths.includes(folder));
+    if (all.length === 0) return this.notifier.info(t('There are no unfinished operations.'));
+    const title = t('Resolve Unfinished Operation');
+    const choices = all.map((value) => ({ label: operationLabel(value), detail: describeOperation(value), value }));
+    const operation = all.length === 1 ? all[0] : await pickOne(title, t('Select an operation'), choices);
+    if (operation === undefined) return;
+    const resolution = await pickOne(title, operationLabel(operation), [
+      ...resolutionsOf(operation).map((value) => ({ ...resolutionChoice(operation, value), value })),
+      {
+        label: t('Dismiss…'),
+        detail: t('Leave the server as it is and remove the record.'),
+        value: 'dismiss' as const,
+      },
+    ]);
+    if (resolution === 'dismiss') await this.dismiss(operation);
+    else if (resolution !== undefined) await this.resolve(operation, resolution);
+  }
+
+  private async dismiss(operation: UnfinishedOperation): Promise<void> {
+    const question = t('Dismiss the unfinished operation on stream {0}?', operation.stream);
+    const detail = `${visible(describeOperation(operation))}\n\n${t('Its backups can then be pruned like any other.')}`;
+    if (await confirm(question, detail, t('Dismiss'))) await this.operations.dismiss(operation);
+  }
+
+  private async resolve(operation: UnfinishedOperation, resolution: Resolution): Promise<void> {
+    const { context, stream } = operation;
+    const title = t('Resolve Unfinished Operation');
+    this.writes.assertWritable(context);
+    const plan = await this.operations.plan(operation, resolution);
+    const { question, detail, button } = resolutionDialog(plan, resolution);
+    if (!(await confirm(question, detail, button))) return;
+    const permit = await this.writes.permit(context, title);
+    if (permit === undefined) return;
+    const typed = typedName(stream, t('Stream {0} will be deleted. Type its name to confirm.', visible(stream)));
+    if (plan.deletesStream && !(await askSteps(title, () => [typed]))) return;
+    this.report(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
+  }
+
+  private report({ operation, original }: ResolutionPlan, { isResolved, restore, removal }: ResolutionResult): void {
+    const { context, stream } = operation;
+    const text = restore
+      ? summarizeRestore(context, restore, (path) => workspace.asRelativePath(path))
+      : removal
+        ? whatWent({ kind: 'stream' }, removal)
+        : original
+          ? t('Stream {0} has its original subjects and messages.', stream)
+          : t('The deletion of stream {0} is complete.', stream);
+    const hasWarnings =
+      restore?.streams.some(({ compared, replaced }) => compared !== 'equal' || replaced?.warnings !== undefined) ??
+      removal?.streams.some(({ warnings }) => warnings !== undefined);
+    if (isResolved && hasWarnings !== true) this.notifier.info(text);
+    else this.notifier.warn(text, this.notifier.showLog());
+  }
+}

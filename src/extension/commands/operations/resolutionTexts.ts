@@ -1,0 +1,38 @@
+import { workspace } from 'vscode';
+import { visible, type Resolution, type ResolutionPlan, type UnfinishedOperation } from '../../../engine';
+import { countOf } from '../../ui/format';
+import { t } from '../../ui/l10n';
+
+/** Returns the button or quick pick item for a resolution. */
+export function resolutionChoice({ kind }: UnfinishedOperation, resolution: Resolution) {
+  if (resolution === 'rollBack') {
+    return { label: t('Roll Back…'), detail: t('Return the stream to its state before the operation.') };
+  }
+  const detail = kind === 'replace' ? t('Replace the stream with the backup.') : t('Delete the stream.');
+  return { label: t('Finish…'), detail };
+}
+
+/** Returns the dialog that shows a plan. Its button names the deletion if there is one. */
+export function resolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
+  const { operation, restore, deletesStream, warnings } = plan;
+  const { stream, context } = operation;
+  const isRollback = resolution === 'rollBack';
+  const question = isRollback
+    ? t('Roll back the operation on stream {0} in {1}?', stream, context)
+    : t('Finish the operation on stream {0} in {1}?', stream, context);
+  const deleteButton = restore === undefined ? t('Delete') : t('Delete and Replace');
+  const button = deletesStream ? deleteButton : isRollback ? t('Roll Back') : t('Finish');
+  return { question, detail: [describeWork(plan), ...warnings].map(visible).join('\n\n'), button };
+}
+
+function describeWork({ original, restore, deletesStream }: ResolutionPlan): string {
+  if (restore !== undefined) {
+    const messages = countOf(restore.plan.streams[0]?.expected.messages ?? 0, 'message');
+    return t('The stream will be restored with {0} from {1}.', messages, workspace.asRelativePath(restore.plan.source));
+  }
+  if (deletesStream) return t('The stream will be backed up again and then deleted with its messages and consumers.');
+  if (original === undefined) return t('The stream has already been deleted. Only the record will be removed.');
+  return original.isPaused
+    ? t('The stream was not deleted. Its subjects will be restored, so that it accepts messages again.')
+    : t('The stream was not changed. Only the record will be removed.');
+}

@@ -1,0 +1,108 @@
+import { EventEmitter, type Disposable, type Event } from 'vscode';
+import {
+  dismissOperation,
+  findOperations,
+  planResolution,
+  resolveOperation,
+  type BackupError,
+  type Resolution,
+  type ResolutionPlan,
+  type ResolutionResult,
+  type UnfinishedOperation,
+} from '../../../engine';
+import { t } from '../../ui/l10n';
+import type { WritePermit } from '../contexts/contextGuard';
+import type { RefreshRequests } from '../refreshRequests';
+import type { Settings } from '../settings';
+import type { Runner } from './runner';
+import type { Installation, ResolveSettings } from './transfers';
+import type { UndoPlaces } from './undoPlaces';
+
+/** How often a running operation is checked, so that the end of its process is noticed. */
+const pollIntervalMs = 5000;
+
+/** The interrupted replaces and deletions that are recorded next to this window's safety backups. */
+export class Operations implements Disposable {
+  interrupted: readonly UnfinishedOperation[] = [];
+  /** One error for each record that cannot be read. */
+  problems: readonly BackupError[] = [];
+  private readonly changed = new EventEmitter<void>();
+  readonly onDidChange: Event<void> = this.changed.event;
+  private readonly subscription: Disposable;
+  private timer: NodeJS.Timeout | undefined;
+  private reading: Promise<void> = Promise.resolve();
+  private isDisposed = false;
+
+  constructor(
+    private readonly settings: Settings,
+    private readonly runner: Runner,
+    private readonly requests: RefreshRequests,
+    private readonly resolveContext: ResolveSettings,
+    private readonly installation: Installation,
+    private readonly places: UndoPlaces,
+  ) {
+    this.subscription = requests.onDidRequest(() => void this.reload());
+  }
+
+  /** Reads the records again. Connects to no server and never throws. */
+  reload(): Promise<void> {
+    return (this.reading = this.reading.then(() => this.read()));
+  }
+
+  /** @throws BackupError if the operation cannot be resolved that way */
+  async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
+    const request = { ...(await this.requestFor(context)), folder, resolution };
+    const title = t('Checking stream {0} of {1}', stream, context);
+    return await this.runner.run(title, (signal) => planResolution(request, signal));
+  }
+
+  /** @param confirmed the stream names that the user typed */
+  async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
+    const request = { ...(await this.requestFor(context)), confirmed };
+    const title = t('Resolving the operation on stream {0} of {1}', plan.operation.stream, context);
+    try {
+      return await this.runner.run(title, (signal) => resolveOperation(request, plan, signal));
+    } finally {
+      this.requests.request({ context });
+    }
+  }
+
+  /** Removes the record and changes nothing on the server. @throws BackupError if the subjects are still swapped */
+  async dismiss(operation: UnfinishedOperation): Promise<void> {
+    // The context may have been removed since.
+    const settings = await this.resolveContext(operation.context).catch(() => undefined);
+    await dismissOperation(operation.folder, settings);
+    await this.reload();
+  }
+
+  dispose(): void {
+    this.isDisposed = true;
+    clearTimeout(this.timer);
+    this.subscription.dispose();
+    this.changed.dispose();
+  }
+
+  private async read(): Promise<void> {
+    const { operations, problems } = await findOperations(this.places.safetyFolder());
+    if (this.isDisposed) return;
+    clearTimeout(this.timer);
+    if (operations.some(({ isRunning }) => isRunning))
+      this.timer = setTimeout(() => void this.reload(), pollIntervalMs);
+    const before = this.key();
+    this.interrupted = operations.filter(({ isRunning }) => !isRunning);
+    this.problems = problems;
+    if (this.key() !== before) this.changed.fire();
+  }
+
+  private key(): string {
+    return [...this.interrupted.map(({ folder }) => folder), ...this.problems.map(({ message }) => message)].join('\n');
+  }
+
+  private async requestFor(context: string) {
+    const { workerFile, version: toolVersion } = this.installation;
+    return {
+      ...{ workerFile, toolVersion, settings: await this.resolveContext(context) },
+      ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.places.safetyFolder() },
+    };
+  }
+}

@@ -1,0 +1,74 @@
+import assert from 'node:assert/strict';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { plainSettings } from '../support/engine/engineRun';
+import { backUpStream, killDuring, planReplace, readPayloads } from '../support/engine/replaceRun';
+import { eventually } from '../support/eventually';
+import { startNatsServer } from '../support/servers/natsServer';
+import { startRelay } from '../support/servers/relay';
+import { natsServerVersions } from '../support/servers/tools';
+import { withClient } from '../support/streams/sampleStreams';
+import { openWithContexts } from '../support/vscode/openWithContexts';
+
+describe('Replaces that were killed', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  it('are reported in the next window, where they can be rolled back or finished @full', async () => {
+    const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
+    const relay = cleanUp(await startRelay({ target: new URL(url).host }), (each) => each.cut());
+    const publish = (subject: string, body: string) => withClient(url, (nc) => nc.jetstream().publish(subject, body));
+    const killReplace = async (name: string, request: 'UPDATE' | 'DELETE') => {
+      await withClient(url, (_, jsm) => jsm.streams.add({ name, subjects: [name] }));
+      await publish(name, 'old');
+      const source = await backUpStream(url, name, temp('workspace', 'older'));
+      await publish(name, 'new');
+      const folders = { source, safetyFolder: temp('workspace', 'jetstream-backups') };
+      const planned = await planReplace(url, name, folders, { settings: plainSettings(relay.url, 'shop') });
+      const hasNoIntake = () =>
+        withClient(url, async (_, jsm) => {
+          const names = await jsm.streams.names(request === 'UPDATE' ? name : undefined).next();
+          assert.ok(!names.includes(name));
+        });
+      const held = relay.holdAnswerTo(`STREAM.${request}.${name}`);
+      await killDuring(
+        planned,
+        held.then(() => eventually(hasNoIntake)),
+      );
+    };
+    await killReplace('ORDERS', 'DELETE');
+    await killReplace('EVENTS', 'UPDATE');
+
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
+    await vscode.openContainer('JetStream');
+    await vscode.treeRow('Recovery', /^Unfinished replace of ORDERS/);
+    await vscode.notification(/replace of stream EVENTS in shop.*did not finish/);
+    await vscode.screenshot('unfinished-reported');
+    await vscode.clickNotification(/replace of stream ORDERS in shop.*did not finish/, 'Roll Back…');
+    await vscode.dialog(/Roll back the operation on stream ORDERS in shop\?.*2 messages/);
+    await vscode.screenshot('unfinished-roll-back');
+    await vscode.answerDialog('Roll Back');
+    await vscode.notification(/Restored ORDERS into shop: 2 messages/);
+    await vscode.treeRowGone('Recovery', /^Unfinished replace of ORDERS/);
+    assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
+
+    await vscode.rowButton('Recovery', /^Unfinished replace of EVENTS/, 'Resolve Unfinished Operation…');
+    await vscode.screenshot('unfinished-choices');
+    await vscode.pickQuickPick('Finish…');
+    await vscode.dialog(/Finish the operation on stream EVENTS in shop\?.*existing stream will be deleted/);
+    await vscode.screenshot('unfinished-finish');
+    await vscode.answerDialog('Delete and Replace');
+    await vscode.typeInput('EVENTS');
+    await vscode.notification(/Restored EVENTS into shop: 1 message/);
+    await vscode.treeRowGone('Recovery', /^Unfinished replace of EVENTS/);
+    await publish('EVENTS', 'next');
+    assert.deepEqual(await readPayloads(url, 'EVENTS'), ['old', 'next']);
+
+    await vscode.expandTreeRow('Contexts', /^shop/);
+    await vscode.contextMenu('Contexts', /^ORDERS/, 'Delete Stream…');
+    await vscode.pickQuickPick('Back up first, then delete');
+    await vscode.inputPrompt(/Publishers get errors as soon as the safety backup is complete/);
+    await vscode.screenshot('delete-stream-warning');
+  });
+});
