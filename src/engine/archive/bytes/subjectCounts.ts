@@ -27,6 +27,11 @@ export class SubjectCounts {
     this.count((a ^ (a >>> 15)) >>> 0, b >>> 0);
   }
 
+  /** The number of subjects, which is too low unless {@link exact}. */
+  get size(): number {
+    return this.subjects;
+  }
+
   /** Whether every subject has a place of its own. */
   get exact(): boolean {
     return this.others === 0;

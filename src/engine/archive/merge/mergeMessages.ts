@@ -1,0 +1,69 @@
+import type { StreamConfig } from '../../model';
+import { readMessageHeaders } from '../../util/messageHeaders';
+import { withinLimit } from '../bytes/limits';
+import type { ArchiveEntry } from '../v2/readEntries';
+import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
+
+/** The merge holds about 150 bytes for each subject of the newer messages, and nothing for the older ones. */
+const maxNewerSubjects = 500_000;
+
+/** What the newer messages remove. */
+interface Removals {
+  /** Messages below this sequence were removed by a rollup of the whole stream. */
+  allBelow: bigint;
+  /** The same for each subject that a newer message affects; 0 if only its per-subject limit applies. */
+  bySubject: Map<string, bigint>;
+}
+
+/**
+ * Appends newer messages to older ones and drops what they supersede through rollups and the per-subject limit. A restore
+ * does not replay rollups, so a purged KV key would otherwise get its old values back.
+ *
+ * @throws BackupError `limitExceeded`
+ */
+export async function mergeMessages(
+  config: StreamConfig,
+  older: MessageSource,
+  newer: MessageSource,
+): Promise<MessageSource> {
+  const limit = Number(config['max_msgs_per_subject'] ?? 0);
+  const { allBelow, bySubject } = await findRemovals(config, limit, newer);
+  async function* remaining(): AsyncGenerator<ArchiveEntry[], void> {
+    const isKept = ({ name, seq }: ArchiveEntry): boolean => seq >= allBelow && seq >= (bySubject.get(name) ?? 0n);
+    yield* filterEntries(older(), isKept);
+    yield* filterEntries(newer(), isKept);
+  }
+  if (limit <= 1) return remaining;
+
+  const counts = new Map<string, number>();
+  await forEachEntry(remaining(), ({ name }) => {
+    if (bySubject.has(name)) counts.set(name, (counts.get(name) ?? 0) + 1);
+  });
+  return () => {
+    const left = new Map(counts);
+    return filterEntries(remaining(), ({ name }) => {
+      const count = left.get(name) ?? 0;
+      if (count > limit) left.set(name, count - 1);
+      return count <= limit;
+    });
+  };
+}
+
+async function findRemovals(config: StreamConfig, limit: number, newer: MessageSource): Promise<Removals> {
+  const removals: Removals = { allBelow: 0n, bySubject: new Map() };
+  const { bySubject } = removals;
+  await forEachEntry(newer(), ({ name, seq, headers: block }) => {
+    // A header that occurs twice counts with its first value, as on the server.
+    const headers = new Map(readMessageHeaders(block).reverse());
+    const rollup = config['allow_rollup_hdrs'] === true ? headers.get('Nats-Rollup')?.toLowerCase() : undefined;
+    if (rollup === 'all') removals.allBelow = seq;
+    bySubject.set(name, rollup === 'sub' || limit === 1 ? seq : (bySubject.get(name) ?? 0n));
+    // The last message of a schedule removes the schedule, which would otherwise fire again after a restore.
+    const schedule = headers.get('Nats-Schedule-Next') === 'purge' ? headers.get('Nats-Scheduler') : undefined;
+    if (schedule !== undefined && config['allow_msg_schedules'] === true) {
+      bySubject.set(Buffer.from(schedule).toString('latin1'), seq);
+    }
+    withinLimit(bySubject.size, maxNewerSubjects, 'the number of changed subjects');
+  });
+  return removals;
+}

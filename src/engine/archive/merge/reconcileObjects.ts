@@ -1,0 +1,77 @@
+import { isObject } from '../../util/isObject';
+import { parseJson } from '../../util/json/losslessJson';
+import type { ArchiveEntry } from '../v2/readEntries';
+import { filterEntries, forEachEntry, type MessageSource } from './messageSource';
+
+/** The metadata message of an object. */
+interface ObjectMetadata {
+  name: string;
+  chunkSubject: string;
+  chunks: number;
+}
+
+export interface ReconciledObjects {
+  messages: MessageSource;
+  /** Objects whose newer metadata does not match their chunks. */
+  inconsistent: string[];
+}
+
+/**
+ * Makes the merged messages of an object store consistent. Clients purge an object's old chunks, and its old metadata after
+ * a rename. A purge leaves no message behind, so the merge itself cannot see it.
+ *
+ * @param newer the messages that were added to the snapshot
+ * @param isOnServer whether the stream still has messages on a subject
+ */
+export async function reconcileObjects(
+  merged: MessageSource,
+  newer: MessageSource,
+  isOnServer: (subject: string) => Promise<boolean>,
+): Promise<ReconciledObjects> {
+  const latestMetadata = new Map<string, bigint>();
+  await forEachEntry(newer(), (message) => {
+    const metadata = readMetadata(message);
+    if (metadata !== undefined) latestMetadata.set(metadata.chunkSubject, message.seq);
+  });
+  const isCurrent = (message: ArchiveEntry): boolean =>
+    message.seq >= (latestMetadata.get(readMetadata(message)?.chunkSubject ?? '') ?? 0n);
+
+  // Chunks precede their metadata, so only the chunks of unfinished and replaced objects stay in this map.
+  const unclaimed = new Map<string, number>();
+  const inconsistent: string[] = [];
+  await forEachEntry(filterEntries(merged(), isCurrent), (message) => {
+    if (chunkSubject.test(message.name)) unclaimed.set(message.name, (unclaimed.get(message.name) ?? 0) + 1);
+    const metadata = readMetadata(message);
+    if (metadata === undefined || metadata.chunks === 0) return;
+    const isWhole = unclaimed.get(metadata.chunkSubject) === metadata.chunks;
+    if (!isWhole && latestMetadata.has(metadata.chunkSubject)) inconsistent.push(metadata.name);
+    unclaimed.delete(metadata.chunkSubject);
+  });
+
+  const purged = new Set<string>();
+  for (const subject of unclaimed.keys()) if (!(await isOnServer(subject))) purged.add(subject);
+  const messages: MessageSource = () =>
+    filterEntries(merged(), (message) => !purged.has(message.name) && isCurrent(message));
+  return { messages, inconsistent };
+}
+
+const chunkSubject = /^\$O\.[\w-]+\.C\.[\w-]+$/;
+const metadataSubject = /^(\$O\.[\w-]+)\.M\./;
+
+/** Returns undefined for a message that is not the metadata of an object. */
+function readMetadata({ name, body }: ArchiveEntry): ObjectMetadata | undefined {
+  const prefix = metadataSubject.exec(name)?.[1];
+  if (prefix === undefined) return undefined;
+  const json = tryParse(body);
+  if (!isObject(json) || typeof json['nuid'] !== 'string' || typeof json['name'] !== 'string') return undefined;
+  const chunks = json['deleted'] !== true && typeof json['chunks'] === 'number' ? json['chunks'] : 0;
+  return { name: json['name'], chunkSubject: `${prefix}.C.${json['nuid']}`, chunks };
+}
+
+function tryParse(body: Uint8Array): unknown {
+  try {
+    return parseJson(new TextDecoder().decode(body));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { Readable } from 'node:stream';
+import { forEachEntry } from '../../../../src/engine/archive/merge/messageSource';
+import { reconcileObjects } from '../../../../src/engine/archive/merge/reconcileObjects';
+
+const chunk = (nuid: string) => ({ name: `$O.B.C.${nuid}`, body: 'data' });
+const metadata = (nuid: string, chunks: number) => ({
+  name: `$O.B.M.${nuid}`,
+  body: JSON.stringify({ name: `object ${nuid}`, nuid, chunks }),
+});
+type Message = ReturnType<typeof chunk>;
+
+async function reconcile(older: Message[], newer: Message[], onServer: string[] = []) {
+  const entries = [...older, ...newer].map(({ name, body }, index) => {
+    return { name, seq: BigInt(index + 1), time: 0n, headers: new Uint8Array(), body: Buffer.from(body) };
+  });
+  const { messages, inconsistent } = await reconcileObjects(
+    () => Readable.from([entries]),
+    () => Readable.from([entries.slice(older.length)]),
+    (subject) => Promise.resolve(onServer.includes(subject)),
+  );
+  const subjects: string[] = [];
+  await forEachEntry(messages(), ({ name }) => subjects.push(name));
+  return { subjects, inconsistent };
+}
+
+describe('reconcileObjects', () => {
+  it('reports a newer object that lacks a chunk, but not one that the snapshot found broken', async () => {
+    const { inconsistent } = await reconcile([chunk('a'), metadata('a', 2)], [chunk('b'), metadata('b', 2)]);
+    assert.deepEqual(inconsistent, ['object b']);
+  });
+
+  it('drops chunks without metadata only if the server has purged them', async () => {
+    const { subjects } = await reconcile([chunk('purged')], [chunk('uploading')], ['$O.B.C.uploading']);
+    assert.deepEqual(subjects, ['$O.B.C.uploading']);
+  });
+});
