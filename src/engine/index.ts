@@ -50,6 +50,7 @@ export { quantityAt, type QuantityAt } from './config/text/quantityAt';
 export { applyConfiguration } from './jobs/configuration/apply';
 export { backup } from './jobs/backup/backup';
 export { backupAccounts } from './jobs/backup/backupAccounts';
+export { isPartial } from './backupSet/manifest/isPartial';
 export { describeComparison } from './jobs/backup/describeComparison';
 export { backupConfiguration, type BackupConfigurationRequest } from './jobs/configuration/backupConfiguration';
 export {

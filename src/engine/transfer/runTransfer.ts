@@ -2,6 +2,8 @@ import { RateLimiter, type TransferProgress } from '../progress';
 import type { BackupReceiver } from './backup/backupReceiver';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
+import { appendTail } from './tail/appendTail';
+import type { KeptConnections } from './threads/keptConnections';
 import { transferCopy } from './transferCopy';
 import { transferExtract } from './transferExtract';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
@@ -18,7 +20,13 @@ export async function runTransfer(
   task: TransferTask,
   emit: (progress: TransferProgress) => void,
   signal: AbortSignal,
-  thread: { workerFile: string; backups: BackupReceiver; restores: RestoreSender; messages: MessageReader },
+  thread: {
+    workerFile: string;
+    connections: KeptConnections;
+    backups: BackupReceiver;
+    restores: RestoreSender;
+    messages: MessageReader;
+  },
   turn: () => Promise<void>,
 ): Promise<TransferResult<TransferTask>> {
   const limiter = new RateLimiter(emit, progressIntervalMs);
@@ -27,6 +35,8 @@ export async function runTransfer(
     switch (task.kind) {
       case 'backup':
         return await thread.backups.receive(task, progress, signal);
+      case 'tail':
+        return await appendTail(task, thread.connections, signal);
       case 'verify':
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':

@@ -21,6 +21,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   const [connections, spool] = [new KeptConnections(), new SpoolThread(workerFile)];
   const thread = {
     workerFile,
+    connections,
     backups: new BackupReceiver(connections, spool),
     restores: new RestoreSender(connections),
     messages: new MessageReader(),

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { inspectSource } from '../../../src/engine/backupSet/read/inspectSource';
+import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
 import { compareWithServer } from '../../../src/engine/jobs/backup/compareWithServer';
 import { ServerWatch } from '../../../src/engine/jobs/run/serverWatch';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -102,7 +103,7 @@ describe('a backup beside what the server says', () => {
         const { config } = info;
         const compare = (messages: number) => {
           const taken = { summary: { ...summary, messages }, config, state: source.state ?? {} };
-          return compareWithServer(server, api, info, [], true, {
+          return compareWithServer(server, api, { info, result: emptyResult('BIG'), missingConsumers: [] }, true, {
             ...taken,
             chunks: 1,
             seconds: 1,

@@ -15,7 +15,7 @@ export interface HubAndLeaf {
 /** Starts both and resolves when the hub answers through the leaf node. */
 export async function startHubAndLeaf(hubVersion: string, leafVersion: string): Promise<HubAndLeaf> {
   const listen = 'leafnodes { listen: "127.0.0.1:-1" }';
-  const hub = await startNatsServer({ version: hubVersion, domain: 'hub', config: listen });
+  const hub = await startNatsServer({ version: hubVersion, domain: 'hub', config: listen, threads: 2 });
   const started = [hub];
   const stop = async () => {
     await Promise.all(started.map((server) => server.stop()));

@@ -23,6 +23,8 @@ export interface NatsServerOptions {
   storeDirectory?: string;
   /** That of an earlier server, to come back at the same address; without it a free one is found. */
   port?: number;
+  /** Limits the server's threads, and with them how many 1 MiB blocks it compresses ahead in a snapshot. */
+  threads?: number;
 }
 
 /** A real nats-server of a test's own. */
@@ -95,6 +97,7 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
   const args = ['--addr', '127.0.0.1', '--port', String(clientPort), '--ports_file_dir', folder];
   const child = spawn(natsServerPath(options.version), [...args, '--config', configFile], {
     stdio: ['ignore', 'pipe', 'pipe'],
+    env: { ...process.env, ...(options.threads !== undefined && { GOMAXPROCS: String(options.threads) }) },
   });
   const output: string[] = [];
   child.stdout.on('data', (chunk: Buffer) => output.push(chunk.toString()));

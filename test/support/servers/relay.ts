@@ -9,6 +9,8 @@ export interface RelayOptions {
   bytesPerSecond?: number;
   /** Milliseconds by which these bytes come late, and all behind them on their connection; other connections go on. */
   late?: (bytes: Buffer) => number;
+  /** If it returns a promise, these bytes and all behind them on their connection wait for it. */
+  hold?: (bytes: Buffer) => Promise<unknown> | undefined;
 }
 
 /** A link to a server that can be slow, go silent, or be cut. */
@@ -103,11 +105,16 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
 }
 
 /** Lets bytes through no faster than told, and holds back whoever writes. */
-function throttle({ bytesPerSecond, late }: Omit<RelayOptions, 'target'>, count: (bytes: number) => void): Transform {
+function throttle(
+  { bytesPerSecond, late, hold }: Omit<RelayOptions, 'target'>,
+  count: (bytes: number) => void,
+): Transform {
   let free = performance.now();
   return new Transform({
     transform(chunk: Buffer, _, done) {
       count(chunk.length);
+      const held = hold?.(chunk);
+      if (held !== undefined) return void held.then(() => done(null, chunk), done);
       const lateMs = late?.(chunk) ?? 0;
       if (lateMs > 0) return void setTimeout(() => done(null, chunk), lateMs);
       if (bytesPerSecond === undefined) return done(null, chunk);

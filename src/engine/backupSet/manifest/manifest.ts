@@ -14,7 +14,7 @@ export type StreamOutcome = 'backedUp' | 'configurationOnly' | 'failed' | 'cance
 export interface ManifestStream extends Partial<ComparedArchive> {
   name: string;
   outcome: StreamOutcome;
-  /** Why it failed. */
+  /** Why it failed, or what it lacks if it was saved only in part. */
   error?: { code: ErrorCode; message: string; serverCode?: number };
   /** Its folder in `data/`; only if it was backed up. */
   folder?: string;

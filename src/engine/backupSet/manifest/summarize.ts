@@ -1,3 +1,4 @@
+import { isPartial } from './isPartial';
 import type { Manifest, StreamOutcome } from './manifest';
 
 /** A set in a line or two. */
@@ -11,6 +12,8 @@ export interface SetSummary {
   outcomes: Record<StreamOutcome, number>;
   /** Of those backed up, how many were proved whole while they were written. */
   verified: number;
+  /** Streams that were saved only in part. */
+  partial: number;
   messages: number;
   bytes: number;
   archiveBytes: number;
@@ -18,9 +21,10 @@ export interface SetSummary {
 
 export function summarize({ context, started, finished, server, streams }: Manifest): SetSummary {
   const outcomes = { backedUp: 0, configurationOnly: 0, failed: 0, cancelled: 0 };
-  const summary = { verified: 0, messages: 0, bytes: 0, archiveBytes: 0 };
+  const summary = { verified: 0, partial: 0, messages: 0, bytes: 0, archiveBytes: 0 };
   for (const stream of streams) {
     outcomes[stream.outcome]++;
+    if (isPartial(stream)) summary.partial++;
     if (stream.outcome !== 'backedUp') continue;
     if (stream.verified) summary.verified++;
     summary.messages += stream.messages;

@@ -48,7 +48,7 @@ export interface BackupSetWriter {
   readonly path: string;
   /** Name of the stream's folder in `data/`, and its part of file names. */
   folderOf(stream: string): string;
-  /** Writes the stream's configuration file and one for each consumer given (those that are durable). */
+  /** Writes the stream's configuration file and one for each given consumer, replacing any written before. */
   writeConfiguration(stream: string, config: StreamConfig, consumers: ConsumerConfig[]): Promise<void>;
   /** Makes the stream's folder for data; a worker may then write there (`openArchiveFile`, `writeBackupJson`). */
   makeStreamFolder(stream: string): Promise<string>;
@@ -96,10 +96,8 @@ export async function createSet(options: NewSet): Promise<BackupSetWriter> {
 }
 
 class SetWriter implements BackupSetWriter {
-  private readonly configFiles: ManifestFile[] = [];
+  private readonly configFiles = new Map<string, ManifestFile[]>();
   private readonly dataFiles = new Map<string, ManifestFile[]>();
-  /** Numbers of files by stream. */
-  private readonly configurations = new Map<string, number>();
   private readonly madeFolders = new Set<string>();
   /** Streams whose folder could not be removed. */
   private readonly held = new Set<string>();
@@ -122,10 +120,16 @@ class SetWriter implements BackupSetWriter {
     const folder = this.folderOf(stream);
     const byName = new Map(consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]));
     const names = assignConsumerNames(byName.keys());
-    await this.writeConfigFile(streamFileName(folder), canonicalStreamConfig(config));
-    this.configurations.set(stream, 1 + byName.size);
+    for (const { path } of this.configFiles.get(stream) ?? []) {
+      const file = join(this.path, path);
+      await withFileErrors('replace the file', file, () => whenFree(() => rm(file)));
+    }
+    const files: ManifestFile[] = [];
+    this.configFiles.set(stream, files);
+    files.push(await this.writeConfigFile(streamFileName(folder), canonicalStreamConfig(config)));
     for (const [name, consumer] of byName) {
-      await this.writeConfigFile(consumerFileName(folder, names.get(name) ?? name), canonicalConsumerConfig(consumer));
+      const file = consumerFileName(folder, names.get(name) ?? name);
+      files.push(await this.writeConfigFile(file, canonicalConsumerConfig(consumer)));
     }
   }
 
@@ -163,11 +167,11 @@ class SetWriter implements BackupSetWriter {
     await writeManifest(this.path, {
       ...content,
       streams: await inTurns(content.streams, (stream) => {
-        const configurations = this.configurations.get(stream.name);
+        const configurations = this.configFiles.get(stream.name)?.length;
         const counted = { ...stream, ...(configurations === undefined ? {} : { configurations }) };
         return whole.has(stream.name) ? this.withFolder(counted) : counted;
       }),
-      files: [...this.configFiles, ...[...this.dataFiles.values()].flat()],
+      files: [...this.configFiles.values(), ...this.dataFiles.values()].flat(),
     });
     // What git should hold is the context's folder of configuration: there each change is one line of a diff.
     await writePrivateFile(join(this.path, '.gitignore'), '*\n');
@@ -229,16 +233,16 @@ class SetWriter implements BackupSetWriter {
 
   /** Data files are flushed by those who write them; all others are flushed here, where that can be done side by side. */
   private async flushAll(): Promise<void> {
-    const written = [...this.configFiles.map(({ path }) => path), manifestName, '.gitignore'];
+    const written = [...[...this.configFiles.values()].flat().map(({ path }) => path), manifestName, '.gitignore'];
     await inParallel(written, flushesAtOnce, (file) => flush(join(this.path, file), 'file'));
     await inParallel([...this.dataFiles.keys()], flushesAtOnce, (stream) => flush(this.streamPath(stream), 'folder'));
     await inParallel([...this.madeFolders], flushesAtOnce, (folder) => flush(join(this.path, folder), 'folder'));
   }
 
-  private async writeConfigFile(name: string, text: string): Promise<void> {
+  private async writeConfigFile(name: string, text: string): Promise<ManifestFile> {
     await this.makeFolder(configFolder);
     const written = await writePrivateFile(join(this.path, configFolder, name), text);
-    this.configFiles.push({ path: `${configFolder}/${name}`, ...written });
+    return { path: `${configFolder}/${name}`, ...written };
   }
 
   private async makeFolder(name: string): Promise<void> {

@@ -7,18 +7,15 @@ import { isImported } from '../../nats/api/importedApi';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { missingExports } from '../../nats/stream/missingExports';
 import type { RunEvent, TransferProgress } from '../../progress';
-import type { BackupResult, StreamBackupResult } from '../../results';
-import { formatBytes } from '../../util/formatBytes';
+import type { BackupResult } from '../../results';
 import { untilAborted } from '../../util/abort';
 import { AtMost } from '../../util/atMost';
 import { inParallel } from '../../util/inParallel';
 import { Turns } from '../../util/turns';
-import type { StreamBackup } from './backupManifest';
+import { acceptSnapshot, type AcceptContext } from './acceptSnapshot';
+import type { ListedStream, StreamBackup } from './backupManifest';
+import type { Snapshot } from './completeSnapshot';
 import { emptyResult, failedStream } from './backupStreams';
-import { compareWithServer } from './compareWithServer';
-import { consumersBehind } from './completeness';
-import { describeComparison } from './describeComparison';
-import { tellNotRestorable } from '../run/notRestorable';
 import { RunMeter } from '../run/runMeter';
 import type { ServerWatch } from '../run/serverWatch';
 import { SharedLink, smallBytes } from '../run/sharedLink';
@@ -26,7 +23,7 @@ import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transf
 import { smallAtOnce, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { BackupRequest } from './backupRequest';
 import { readersFirst } from './readersFirst';
-import { isWorthAnother } from './worthAnother';
+import { isConsumerUnreachable, isWorthAnother } from './worthAnother';
 
 /** Between two chunks; a slow disk under the server may need more than 5 s. */
 const defaultIdleTimeoutMs = 30_000;
@@ -39,6 +36,7 @@ const defaultChunkSize = 128 * 1024;
 const small = { bytes: smallBytes, consumers: 50 };
 /** What these have on their way together at most; they wait in memory for the disk. */
 const onTheWayBytes = 4 * 1024 * 1024;
+const tailsAtOnce = 2;
 
 /** What a snapshot may end with when its stream is deleted. */
 const mayBeDeleted = new Set<ErrorCode>([
@@ -52,8 +50,6 @@ const mayBeDeleted = new Set<ErrorCode>([
 /** How often is looked whether the snapshot of another run has ended, and for how long: a server may never let go of one. */
 const [lookMs, othersEndMs] = [1000, 15 * 60_000];
 
-type Readable = StreamBackup & { info: StreamInfo };
-
 /** The data part of a run: several streams at once, big ones first but for {@link readersFirst}, each checked against the live server at its end. */
 export class BackupLanes {
   private meter = new RunMeter('backup', []);
@@ -65,9 +61,10 @@ export class BackupLanes {
   private readonly small = new AtMost(2 * smallAtOnce);
   private readonly link = new SharedLink({ streams: smallAtOnce, bytes: onTheWayBytes });
   /** Streams whose files are written, and not flushed yet. */
-  private readonly unflushed = new Map<string, Readable>();
+  private readonly unflushed = new Map<string, ListedStream>();
   /** After a cancel thousands end one after the other, and none waits for anything. */
   private readonly thread = new Turns();
+  private readonly context: AcceptContext;
 
   constructor(
     private readonly set: BackupSetWriter,
@@ -79,12 +76,17 @@ export class BackupLanes {
     private readonly signal: AbortSignal,
   ) {
     this.big = new AtMost(request.parallel);
+    const { settings, consumers: withConsumers } = request;
+    const log: AcceptContext['log'] = (level, text) => emit({ kind: 'message', level, text });
+    this.context = { set, server, api, pool, settings, withConsumers, tails: new AtMost(tailsAtOnce), log, signal };
   }
 
   /** Every stream given is in what is returned, in the same order; one that failed before is passed on. */
   async run(backups: StreamBackup[]): Promise<StreamBackup[]> {
     const done = new Map<string, StreamBackup>();
-    const readable = backups.filter((backup): backup is Readable => backup.info !== undefined && !backup.result.error);
+    const readable = backups.filter(
+      (backup): backup is ListedStream => backup.info !== undefined && backup.result.outcome === 'configurationOnly',
+    );
     this.meter = new RunMeter(
       'backup',
       readable.map(({ info }) => [info.config.name, info.state.bytes]),
@@ -92,7 +94,7 @@ export class BackupLanes {
     this.imported = await isImported(this.api.connection);
     await this.thread.next();
     const bigFirst = readable.toSorted((a, b) => b.info.state.bytes - a.info.state.bytes);
-    const configOf = ({ info }: Readable) => info.config;
+    const configOf = ({ info }: ListedStream) => info.config;
     await readersFirst(bigFirst, configOf, async (backup) => {
       const name = backup.info.config.name;
       const lanes = isSmall(backup.info) ? this.small : this.big;
@@ -107,16 +109,14 @@ export class BackupLanes {
     return backups.map((backup) => done.get(backup.result.name) ?? backup);
   }
 
-  private async backUp(backup: Readable): Promise<StreamBackup> {
+  private async backUp(backup: ListedStream): Promise<StreamBackup> {
     const name = backup.info.config.name;
     await this.thread.next();
     try {
       if (this.mayBeRefused(backup) && !this.api.clustered) return this.memoryOnly(backup);
       if (this.lacksExports) throw missingExports(name, this.request.settings);
       await this.server.reachable(`The backup of stream ${name}`);
-      const attempt = async () =>
-        await this.accept(backup, await this.afterOthers(name, () => this.transfer(backup.info)));
-      return await this.onceMore(backup, attempt);
+      return await this.attemptTwice(backup);
     } catch (thrown) {
       const error = await this.explain(backup, toBackupError(thrown));
       this.lacksExports ||= this.imported && error.code === 'notSupported';
@@ -127,7 +127,7 @@ export class BackupLanes {
     }
   }
 
-  private failed(backup: Readable, error: BackupError): StreamBackup {
+  private failed(backup: ListedStream, error: BackupError): StreamBackup {
     if (error.code !== 'cancelled') this.emit({ kind: 'message', level: 'error', text: error.message });
     return { ...backup, result: failedStream(backup.info.config.name, error) };
   }
@@ -138,7 +138,7 @@ export class BackupLanes {
    *
    * @returns the failure, if it is one
    */
-  private async flush(backup: Readable): Promise<StreamBackup | undefined> {
+  private async flush(backup: ListedStream): Promise<StreamBackup | undefined> {
     if (this.signal.aborted && !this.request.keepPartial) return undefined;
     const name = backup.info.config.name;
     try {
@@ -151,12 +151,12 @@ export class BackupLanes {
   }
 
   /** In a cluster only the stream's leader knows: others may be older. */
-  private mayBeRefused({ info }: Readable): boolean {
+  private mayBeRefused({ info }: ListedStream): boolean {
     return info.config.storage === 'memory' && !this.api.rules.memorySnapshots;
   }
 
   /** The snapshot of a stream that is deleted meanwhile just stops, or is cut short: then its absence is the cause. */
-  private async explain({ info }: Readable, error: BackupError): Promise<BackupError> {
+  private async explain({ info }: ListedStream, error: BackupError): Promise<BackupError> {
     if (!mayBeDeleted.has(error.code)) return error;
     const name = info.config.name;
     const after = await this.api.findStream(name).catch(() => info);
@@ -165,18 +165,35 @@ export class BackupLanes {
     return new BackupError('streamNotFound', text, { cause: error });
   }
 
-  /** What spoils one snapshot of a stream in use is seldom there again at the next. */
-  private async onceMore(backup: Readable, attempt: () => Promise<StreamBackup>): Promise<StreamBackup> {
+  /** What breaks one snapshot of a stream in use rarely happens again. */
+  private async attemptTwice(backup: ListedStream): Promise<StreamBackup> {
     const name = backup.info.config.name;
+    const { consumers } = this.request;
     try {
-      return await attempt();
+      return await this.attempt(backup, consumers);
     } catch (thrown) {
       const error = await this.explain(backup, toBackupError(thrown));
       if (this.mayBeRefused(backup) || !isWorthAnother(error)) throw error;
       this.warn(`Stream ${name} is backed up once more, because the first attempt failed: ${error.message}`);
-      await this.set.discardStream(name);
-      return await attempt();
     }
+    await this.set.discardStream(name);
+    try {
+      return await this.attempt(backup, consumers);
+    } catch (error) {
+      if (!consumers || !isConsumerUnreachable(toBackupError(error))) throw error;
+      this.warn(`A consumer of stream ${name} does not answer. Taking a snapshot without consumers instead.`);
+    }
+    await this.set.discardStream(name);
+    return await this.attempt(backup, false);
+  }
+
+  /** @param consumers whether the snapshot includes them. If the request wants them and it does not, they go into the manifest. */
+  private async attempt(backup: ListedStream, consumers: boolean): Promise<StreamBackup> {
+    const name = backup.info.config.name;
+    const snapshot = await this.afterOthers(name, () => this.transfer(backup.info, consumers));
+    const accepted = await acceptSnapshot(this.context, backup, snapshot);
+    if (!snapshot.isFlushed) this.unflushed.set(name, backup);
+    return accepted;
   }
 
   /** Below 2.15 a stream has one snapshot at a time: that of another run, or of another client, is waited for. */
@@ -197,8 +214,8 @@ export class BackupLanes {
     }
   }
 
-  private async transfer(info: StreamInfo): Promise<BackupTaskResult & { takenAt: Date }> {
-    const { settings, consumers, checkMessages, chunkSize, windowSize, idleTimeoutMs } = this.request;
+  private async transfer(info: StreamInfo, consumers: boolean): Promise<Snapshot> {
+    const { settings, checkMessages, chunkSize, windowSize, idleTimeoutMs } = this.request;
     const stream = info.config.name;
     const folder = await this.set.makeStreamFolder(stream);
     // The first chunk follows the announcement at once.
@@ -230,63 +247,14 @@ export class BackupLanes {
     const { archiveBytes, uncompressedBytes: bytes } = summary;
     // A small one tells nothing between its beginning and its end.
     this.meter.report({ stream, phase: 'backup', bytes, total: info.state.bytes, archiveBytes, chunks });
-    return { ...result, takenAt: takenAt ?? new Date() };
-  }
-
-  /** The archive is sound; now it must be what the server announced, with every consumer or their names. */
-  private async accept(backup: Readable, transferred: BackupTaskResult & { takenAt: Date }): Promise<StreamBackup> {
-    const { summary, chunks, files, takenAt } = transferred;
-    const name = backup.info.config.name;
-    const before = backup.consumers ?? [];
-    const { compared, missingConsumers } = await compareWithServer(
-      this.server,
-      this.api,
-      backup.info,
-      before,
-      this.request.consumers,
-      transferred,
-    );
-    for (const file of files) this.set.addDataFile(name, file);
-    if (!transferred.isFlushed) this.unflushed.set(name, backup);
-    const result = {
-      ...emptyResult(name),
-      outcome: 'backedUp' as const,
-      format: summary.format,
-      messages: summary.messages,
-      bytes: summary.bytes,
-      archiveBytes: summary.archiveBytes,
-      uncompressedBytes: summary.uncompressedBytes,
-      chunks,
-      verified: true,
-      takenAt: takenAt.toISOString(),
-      ...compared,
-      ...tellNotRestorable(name, summary),
-      missingConsumers: missingConsumers.map((consumer) => consumer.name),
-    };
-    this.tell(result, transferred.seconds);
-    for (const text of consumersBehind(name, summary, before)) this.warn(text);
-    return { ...backup, result, summary, missingConsumers };
-  }
-
-  private tell(result: StreamBackupResult, seconds: number): void {
-    const { name, archiveBytes, chunks, uncompressedBytes, takenAt, missingConsumers: missing } = result;
-    const text =
-      `Received ${formatBytes(archiveBytes)} of compressed data in ${chunks} chunks for stream "${name}" in ` +
-      `${seconds.toFixed(1)} s, ${formatBytes(uncompressedBytes)} uncompressed; it is the stream of ${takenAt}`;
-    this.emit({ kind: 'message', level: 'info', text });
-    const difference = describeComparison(result);
-    if (difference !== undefined) this.warn(difference);
-    if (result.notRestorable !== undefined) this.warn(result.notRestorable);
-    if (missing.length === 0) return;
-    const where = 'Their configuration and position are in the manifest.';
-    this.warn(`Stream ${name}: the server left these consumers out of the snapshot: ${missing.join(', ')}. ${where}`);
+    return { ...result, folder, takenAt: takenAt ?? new Date() };
   }
 
   private warn(text: string): void {
     this.emit({ kind: 'message', level: 'warning', text });
   }
 
-  private memoryOnly(backup: Readable): StreamBackup {
+  private memoryOnly(backup: ListedStream): StreamBackup {
     const name = backup.info.config.name;
     const text =
       `Stream ${name} is kept in memory, which nats-server ${this.api.rules.version} cannot snapshot: only its ` +

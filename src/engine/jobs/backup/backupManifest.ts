@@ -11,9 +11,14 @@ export interface StreamBackup {
   info?: StreamInfo;
   /** Live consumers before the snapshot. */
   consumers?: ConsumerInfo[];
+  /** Names of the consumers that did not answer before the snapshot. */
+  offlineConsumers?: string[];
   summary?: ArchiveSummary;
   missingConsumers: ConsumerSnapshot[];
 }
+
+/** A stream whose configuration and consumers were read. */
+export type ListedStream = StreamBackup & { info: StreamInfo };
 
 /** What the manifest of a run says. Never a credential: of the server only its name and version. */
 export function backupManifest(

@@ -1,11 +1,14 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
+import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import { toBackupError, toPlainError, type BackupError } from '../../errors';
-import type { ConsumerInfo, StreamInfo } from '../../model';
+import type { ConsumerConfig, ConsumerSnapshot, StreamInfo } from '../../model';
 import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import type { StreamBackup } from './backupManifest';
+import { consumersOffline, withErrors } from './incompleteBackup';
+import { hasNoConsumers } from '../run/hasNoConsumers';
 import { unanswered } from '../run/unanswered';
 
 export interface SelectedStreams {
@@ -48,15 +51,16 @@ export async function writeConfigurations(
   withConsumers: boolean,
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
-  // What a cluster says of their number may be old.
-  const hasNone = ({ state }: StreamInfo) => !api.clustered && state.consumerCount === 0;
   return await inParallel(streams, streamsAtOnce, async (info) => {
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);
-      const consumers = withConsumers && !hasNone(info) ? await api.listConsumers(name) : [];
+      if (isPaused(info.config)) throw pausedStreamError(name);
+      const { consumers, missing: offlineConsumers } =
+        withConsumers && !hasNoConsumers(api, info) ? await api.consumerListing(name) : { consumers: [], missing: [] };
       await set.writeConfiguration(name, info.config, durableConfigs(consumers));
-      return { result: emptyResult(name), info, consumers, missingConsumers: [] };
+      const result = { ...emptyResult(name), ...withErrors([consumersOffline(name, offlineConsumers)]) };
+      return { result, info, consumers, offlineConsumers, missingConsumers: [] };
     } catch (thrown) {
       const error = toBackupError(thrown);
       if (error.code === 'diskFull' || error.code === 'fileAccess') throw error;
@@ -86,6 +90,6 @@ export function failedStream(name: string, error: BackupError): StreamBackupResu
 }
 
 /** Ephemeral consumers are a client's own affair: they have no file. */
-function durableConfigs(consumers: ConsumerInfo[]): ConsumerInfo['config'][] {
+export function durableConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
   return consumers.map((consumer) => consumer.config).filter((config) => config.durable_name !== undefined);
 }

@@ -11,3 +11,8 @@ const spoilt = new Set<ErrorCode>(['archiveTruncated', 'archiveDamaged', 'archiv
 export function isWorthAnother({ code, serverCode }: BackupError): boolean {
   return spoilt.has(code) || (code === 'serverError' && serverCode === undefined);
 }
+
+/** From 2.15 on, a clustered server abandons the whole snapshot if one consumer does not answer. The error has no code. */
+export function isConsumerUnreachable({ message }: BackupError): boolean {
+  return message.includes('failed to get consumer state');
+}

@@ -5,6 +5,7 @@ import { goneConfigurations, removeConfirmed, type LiveNames } from '../../backu
 import { ReplacedFiles } from '../../backupSet/configuration/replacedFiles';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { undoFolderName } from '../../backupSet/layout/layout';
+import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import type { BackupConfigurationResult, GoneFile } from '../../configurationResults';
 import { isBackupError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
@@ -150,6 +151,10 @@ async function writeStream(
   result: BackupConfigurationResult,
 ): Promise<void> {
   const stream = info.config.name;
+  if (isPaused(info.config)) {
+    result.failed.push({ stream, error: toPlainError(pausedStreamError(stream)) });
+    return;
+  }
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });
   for (const consumer of missing)
     result.failed.push({ stream, consumer, error: toPlainError(unansweredConsumer(stream, consumer)) });

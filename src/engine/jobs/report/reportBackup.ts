@@ -25,7 +25,7 @@ export function reportBackup({ directory, streams, mayLackStreams, seconds }: Ba
   return { status: 'ok', details, summary: `${figuresOf(streams)} in ${seconds.toFixed(1)} s: ${directory}` };
 }
 
-/** A memory stream whose messages could not be had has an error too. */
+/** A stream that was saved only in part has an error too. */
 function isComplete({ error, notRestorable, compared }: StreamBackupResult): boolean {
   return error === undefined && notRestorable === undefined && compared !== 'notCompared';
 }

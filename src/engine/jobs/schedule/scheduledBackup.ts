@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { changesOfSet, type SetChanges } from '../../backupSet/manifest/changesOfSet';
+import type { ManifestStream } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { setsOfContext } from '../../backupSet/read/setsOfContext';
 import { readJsonObject } from '../../disk/readJson';
@@ -89,7 +90,7 @@ export class ScheduledBackup {
       options['streams'] === undefined &&
       options['consumers'] !== false &&
       (options['data'] === true || !this.schedule.data) &&
-      streams.every(({ outcome }) => outcome !== 'failed' && outcome !== 'cancelled') &&
+      streams.every(isAsCompleteAsPossible) &&
       mayLackStreams === undefined;
     return counts ? Date.parse(finished) : undefined;
   }
@@ -105,6 +106,11 @@ export class ScheduledBackup {
       ...(typeof problem === 'string' ? { problem } : {}),
     };
   }
+}
+
+/** Another attempt would not help if the server or the connection does not support a complete backup of the stream. */
+function isAsCompleteAsPossible({ outcome, error }: ManifestStream): boolean {
+  return outcome !== 'failed' && outcome !== 'cancelled' && (error === undefined || error.code === 'notSupported');
 }
 
 function attemptOf({ status, summary }: RunReport, before: Attempt | undefined): Attempt {

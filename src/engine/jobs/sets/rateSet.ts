@@ -1,6 +1,7 @@
 import { basename, dirname, join, sep } from 'node:path';
 import { dataFolder, isSetFolderName } from '../../backupSet/layout/layout';
 import { changesOfSet, type SetChanges } from '../../backupSet/manifest/changesOfSet';
+import { isPartial } from '../../backupSet/manifest/isPartial';
 import type { Manifest } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { inTurns } from '../../util/turns';
@@ -29,12 +30,14 @@ export async function rateSet(
     const folder = path.slice(0, path.lastIndexOf('/'));
     counts.set(folder, (counts.get(folder) ?? 0) + 1);
   });
-  const rated = await inTurns(manifest.streams, ({ name, outcome, folder = '' }): RatedStream[] => {
-    const isChanged = changes.byStream.has(name);
-    if (outcome === 'configurationOnly') return [{ name, holds: 'configuration', verified: !isChanged }];
+  const rated = await inTurns(manifest.streams, (stream): RatedStream[] => {
+    const { name, outcome, folder = '' } = stream;
+    // A partial backup must not take the place of a complete one.
+    const isIntact = !changes.byStream.has(name) && !isPartial(stream);
+    if (outcome === 'configurationOnly') return [{ name, holds: 'configuration', verified: isIntact }];
     if (outcome !== 'backedUp') return [];
     const isListed = counts.get(`${dataFolder}/${folder}`) === filesOfStream;
-    return [{ name, holds: 'messages', verified: isListed && !isChanged && !doubtful.has(folder) }];
+    return [{ name, holds: 'messages', verified: isListed && isIntact && !doubtful.has(folder) }];
   });
   return {
     directory,

@@ -1,3 +1,4 @@
+import { isPartial } from '../../backupSet/manifest/isPartial';
 import { dirname, join } from 'node:path';
 import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
 import { findStrays, unlistedFiles } from '../../backupSet/manifest/checkListing';
@@ -99,6 +100,7 @@ function lostStreams({ manifest }: BackupSource): string[] {
 
 function gapsOf({ manifest }: BackupSource): string[] {
   const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared }) => {
+    if (error !== undefined && isPartial({ outcome, error })) return error.message;
     if (outcome === 'configurationOnly' && error !== undefined)
       return `The backup lacks the messages of stream ${name}.`;
     return compared === 'notCompared' ? `The backup of stream ${name} was not compared with its server.` : [];

@@ -116,17 +116,18 @@ export class JetStreamApi {
     return (await this.consumerListing(stream)).consumers;
   }
 
-  /** The same, with the names of those that no server answered for. */
+  /** Also returns the names of consumers that did not answer, except those known to be ephemeral. */
   async consumerListing(stream: string): Promise<ConsumerListing> {
     const listing = { list: 'consumers', what: `Listing the consumers of stream ${stream}` } as const;
     const pages = await readPages(this.connection, { tokens: ['CONSUMER', 'LIST', stream], ...listing });
     const listed = await entriesOf(pages, 'consumers', toConsumerInfo);
     const names = () => this.allConsumerNames(stream);
     const find = (consumer: string) => this.findConsumer(stream, consumer);
-    // One that is offline is named only by its configuration.
-    const nameOf = ({ name, config }: ConsumerInfo) => name || (config.durable_name ?? config.name ?? '');
-    const { entries, missing, unsure } = await this.completed(pages, listed, nameOf, names, find);
-    return { consumers: entries, missing, ...(unsure && { unsure }) };
+    // A consumer whose servers are known to be offline is listed with its configuration, but without a name.
+    const answered = listed.filter(({ name }) => name !== '');
+    const offline = listed.filter(({ name }) => name === '').map(({ config }) => config);
+    const { entries, missing, unsure } = await this.completed(pages, answered, ({ name }) => name, names, find);
+    return { consumers: entries, missing: withoutEphemeral(missing, offline), ...(unsure && { unsure }) };
   }
 
   /** Those that are assigned, also to a stream whose server has nothing of it; none where the servers say that it is not there. */
@@ -268,6 +269,13 @@ export class JetStreamApi {
       ...unsure,
     };
   }
+}
+
+/** An ephemeral consumer may have no name in its configuration. It is then identified only if every missing consumer is listed. */
+function withoutEphemeral(missing: string[], offline: readonly ConsumerConfig[]): string[] {
+  const durable = new Set(offline.map((config) => config.durable_name));
+  const listed = new Set(offline.map((config) => config.name));
+  return missing.filter((name) => durable.has(name) || (offline.length < missing.length && !listed.has(name)));
 }
 
 function firstStreams(page: JsonObject): FirstStreams {

@@ -3,15 +3,24 @@ import { mostShownOfBody, type StoredMessage } from '../../messageResults';
 import type { JsonObject } from '../../model';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { isServerTime } from '../../util/serverTime';
+import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest, serverCodes } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, objectOf, textOf } from './replies';
 
+/** A stored message with its exact bytes. */
+export interface RawMessage {
+  seq: bigint;
+  /** RFC 3339. */
+  time: string;
+  subject: string;
+  headers: Uint8Array;
+  body: Uint8Array;
+}
+
 /**
- * The first message from a sequence on whose subject matches.
+ * Reads the first message at or above a sequence whose subject matches, for display.
  *
- * @param subject with `*` and `>` for any
- * @returns undefined where there is none
  * @throws BackupError as `apiRequest`
  */
 export async function nextMessage(
@@ -21,36 +30,50 @@ export async function nextMessage(
   subject = '>',
   mostOfBody = mostShownOfBody,
 ): Promise<StoredMessage | undefined> {
-  // No server has a message 0, and one asked for it takes the request for one without a sequence.
+  const message = await nextRawMessage(api.connection, stream, from, subject);
+  if (message === undefined) return undefined;
+  const { headers, body } = message;
+  // The copy lets the rest of a large body be freed.
+  const shown = new Uint8Array(body.subarray(0, mostOfBody));
+  return { ...message, headers: readMessageHeaders(headers), body: shown, bodySize: body.length };
+}
+
+/**
+ * Reads the first message at or above a sequence whose subject matches.
+ *
+ * @param subject may contain the wildcards `*` and `>`
+ * @returns undefined if there is none
+ * @throws BackupError as `apiRequest`
+ */
+export async function nextRawMessage(
+  connection: ServerConnection,
+  stream: string,
+  from: bigint,
+  subject: string,
+  timeoutMs?: number,
+): Promise<RawMessage | undefined> {
+  // The server treats sequence 0 as a request without a sequence.
   const seq = from > 0n ? from : 1n;
+  const what = `Reading messages of stream ${stream}`;
   try {
     const tokens = ['STREAM', 'MSG', 'GET', stream];
-    const reply = await apiRequest(api.connection, tokens, `Reading messages of stream ${stream}`, {
-      seq,
-      next_by_subj: subject,
-    });
-    const message = toStoredMessage(objectOf(reply['message']), mostOfBody);
-    // A search that is led backwards would never end.
+    const reply = await apiRequest(connection, tokens, what, { seq, next_by_subj: subject }, timeoutMs);
+    const message = toRawMessage(objectOf(reply['message']));
+    // A lower sequence would send the caller's search into an endless loop.
     if (message.seq >= seq && isServerTime(message.time)) return message;
-    throw new BackupError(
-      'serverError',
-      `Reading messages of stream ${stream}: the reply is no message from ${seq} on.`,
-    );
+    throw new BackupError('serverError', `${what}: the reply is no message from ${seq} on.`);
   } catch (error) {
     if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
     throw error;
   }
 }
 
-function toStoredMessage(message: JsonObject, mostOfBody: number): StoredMessage {
-  const body = Buffer.from(textOf(message['data']), 'base64');
+function toRawMessage(message: JsonObject): RawMessage {
   return {
     seq: bigintOf(message['seq']),
     time: textOf(message['time']),
     subject: textOf(message['subject']),
-    headers: readMessageHeaders(Buffer.from(textOf(message['hdrs']), 'base64')),
-    // A copy, so that the whole of a large one is not kept.
-    body: new Uint8Array(body.subarray(0, mostOfBody)),
-    bodySize: body.length,
+    headers: Buffer.from(textOf(message['hdrs']), 'base64'),
+    body: Buffer.from(textOf(message['data']), 'base64'),
   };
 }

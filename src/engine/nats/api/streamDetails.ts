@@ -1,4 +1,5 @@
 import { isBackupError } from '../../errors';
+import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, listOf, numberOf, objectOf, textOf } from './replies';
@@ -29,6 +30,13 @@ export async function subjectTotals(api: JetStreamApi, stream: string, goOn: () 
     offset += page.length;
     if (page.length === 0 || offset >= numberOf(reply['total'])) return totals;
   }
+}
+
+/** Whether a stream has messages on a subject. The reply is small whatever the size of those messages. */
+export async function hasSubject(connection: ServerConnection, stream: string, subject: string): Promise<boolean> {
+  const what = `Reading the subjects of stream ${stream}`;
+  const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], what, { subjects_filter: subject });
+  return Object.keys(objectOf(objectOf(reply['state'])['subjects'])).length > 0;
 }
 
 /** The first message at or above a sequence; undefined where there is none. */

@@ -41,6 +41,32 @@ export interface BackupTaskResult {
   isFlushed: boolean;
 }
 
+/** Adds the messages that follow a V2 snapshot to its archive. */
+export interface TailTask {
+  kind: 'tail';
+  settings: ConnectionSettings;
+  stream: string;
+  /** The creation time of the stream, which tells it from a later one of the same name. */
+  created: string;
+  /** The contents of `backup.json`. */
+  config: StreamConfig;
+  state: JsonObject;
+  /** The stream's data folder, and the archive in it. */
+  folder: string;
+  archivePath: string;
+  /** The last sequence of the snapshot. */
+  after: bigint;
+  timeLimitMs: number;
+}
+
+/** Has neither member if no message follows the snapshot. */
+export interface TailTaskResult {
+  /** The new archive. Its files are flushed. */
+  rewritten?: Pick<BackupTaskResult, 'summary' | 'files'>;
+  /** Why the snapshot was left as it is. */
+  error?: PlainError;
+}
+
 /** One archive read from disk to its last record. */
 export interface VerifyTask {
   kind: 'verify';
@@ -169,7 +195,7 @@ export interface MessagesTaskResult {
   bytesRead: number;
 }
 
-export type TransferTask = BackupTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
+export type TransferTask = BackupTask | TailTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
 
 /** Which result belongs to which task. */
 export type TransferResult<T extends TransferTask> = T extends BackupTask
@@ -180,4 +206,6 @@ export type TransferResult<T extends TransferTask> = T extends BackupTask
       ? RestoreTaskResult
       : T extends MessagesTask
         ? MessagesTaskResult
-        : undefined;
+        : T extends TailTask
+          ? TailTaskResult
+          : undefined;

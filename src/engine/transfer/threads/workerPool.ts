@@ -221,6 +221,7 @@ function graceOf(task: TransferTask): number {
 
 const words = {
   backup: 'backup of stream',
+  tail: 'backup of stream',
   verify: 'verification of stream',
   restore: 'restore of stream',
   extract: 'extraction of stream',

@@ -1,4 +1,10 @@
-import { describeComparison, formatBytes, type BackupResult, type StreamBackupResult } from '../../../engine';
+import {
+  describeComparison,
+  formatBytes,
+  isPartial,
+  type BackupResult,
+  type StreamBackupResult,
+} from '../../../engine';
 import { countOf, joinNames, joinWithAnd, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -42,7 +48,8 @@ export function summarizeBackup(result: BackupResult, asRead: (path: string) => 
 function whyIncomplete({ streams, accounts = [] }: BackupResult): string {
   if (streams.some(({ outcome }) => outcome === 'cancelled')) return t('The backup was cancelled.');
   const lacks =
-    streams.some(({ outcome }) => outcome === 'failed') || accounts.some(({ error }) => error !== undefined);
+    streams.some((stream) => stream.outcome === 'failed' || isPartial(stream)) ||
+    accounts.some(({ error }) => error !== undefined);
   return lacks ? t('The backup is incomplete.') : '';
 }
 

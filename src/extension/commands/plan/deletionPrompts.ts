@@ -51,8 +51,8 @@ export class DeletionPrompts {
     const result = await this.backups.backUp({ context, streams, data: true });
     return (
       result?.streams.every(
-        ({ outcome, verified, compared, notRestorable }) =>
-          outcome === 'backedUp' && verified && compared !== 'notCompared' && notRestorable === undefined,
+        ({ outcome, verified, compared, notRestorable, error }) =>
+          outcome === 'backedUp' && verified && compared !== 'notCompared' && (notRestorable ?? error) === undefined,
       ) === true
     );
   }

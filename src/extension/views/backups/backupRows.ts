@@ -87,7 +87,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const [icon, state] =
       condition.state === 'damaged'
         ? [icons.damaged, stateNames.damaged]
-        : failed + cancelled > 0
+        : failed + cancelled + summary.partial > 0
           ? [icons.incomplete, t('incomplete, {0}', stateNames[condition.state])]
           : backedUp === 0
             ? [icons.configuration, t('configuration only')]
@@ -101,13 +101,14 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
   }
 
   protected lines(): readonly Line[] {
-    const { serverVersion, started, finished, outcomes } = this.backup.summary;
+    const { serverVersion, started, finished, outcomes, partial } = this.backup.summary;
     const lost = outcomes.failed + outcomes.cancelled;
     return [
       [t('Server'), t('nats-server {0}', serverVersion)],
       [t('Begun'), describeTime(Date.parse(started))],
       [t('Ended'), describeTime(Date.parse(finished))],
       [t('Holds'), describeSet(this.backup.summary)],
+      [t('Backed up in part'), partial > 0 ? countOf(partial, 'stream') : ''],
       [t('Not backed up'), lost > 0 ? countOf(lost, 'stream') : ''],
     ];
   }

@@ -65,12 +65,13 @@ class StreamWithDataRow extends Row {
   }
 
   override item(): TreeItem {
-    const { name } = this.content;
+    const { name, manifestEntry } = this.content;
+    const isIncomplete = manifestEntry?.error !== undefined && this.state !== 'damaged';
     const item = {
       id: `stream:${placeOf(this.content)}`,
       label: name,
       description: describeFigures(this.content),
-      icon: icons[this.state],
+      icon: isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
       contextValue: `stream ${this.state}`,
       open: 'collapsed' as const,
@@ -85,6 +86,7 @@ class StreamWithDataRow extends Row {
     const lines = [
       [t('State'), damaged ? '' : reason],
       [t('Holds'), describeFigures(this.content)],
+      [t('Incomplete'), manifestEntry?.error?.message],
       [t('Beside the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
       [t('Taken'), manifestEntry?.takenAt],
       [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],

@@ -63,12 +63,12 @@ export function figuresOf({ manifestEntry, state }: SourceStream): { messages: n
 export function describeFigures(stream: SourceStream): string {
   const figures = figuresOf(stream);
   if (figures === undefined) return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
-  const { announced = 0, compared } = stream.manifestEntry ?? {};
+  const { announced = 0, compared, error } = stream.manifestEntry ?? {};
   // What was published while it was read is no loss.
   const messages =
     announced > figures.messages
       ? t('{0} of {1}', groupDigits(figures.messages), countOf(announced, 'message'))
       : countOf(figures.messages, 'message');
   const notCompared = compared === 'notCompared' ? t('not compared with the server') : '';
-  return phrase(messages, formatBytes(figures.bytes), notCompared);
+  return phrase(messages, formatBytes(figures.bytes), notCompared, error === undefined ? '' : t('incomplete'));
 }

@@ -3,6 +3,7 @@ import type { ConsumerInfo, ConsumerListing, StreamInfo } from '../../../model';
 import { requestsAtOnce, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/abort';
 import { inParallel } from '../../../util/inParallel';
+import { hasNoConsumers } from '../../run/hasNoConsumers';
 
 /** A live stream with its durable consumers. */
 export interface LiveStream {
@@ -19,8 +20,7 @@ export interface LiveStream {
 }
 
 /**
- * The durable consumers of each stream. Ephemeral consumers are a client's own affair. A stream without consumers is not
- * asked.
+ * The durable consumers of each stream. Ephemeral consumers are a client's own affair.
  *
  * @throws BackupError `cancelled`
  */
@@ -33,10 +33,8 @@ export async function readConsumers(
   return await inParallel(streams, requestsAtOnce, async (info) => {
     throwIfAborted(signal, 'Reading the consumers');
     try {
-      // Not asked where the stream's own line says that there is none, so that thousands of streams stay quick.
       const none: ConsumerListing = { consumers: [], missing: [] };
-      const { consumers, ...rest } =
-        info.state.consumerCount === 0 ? none : await api.consumerListing(info.config.name);
+      const { consumers, ...rest } = hasNoConsumers(api, info) ? none : await api.consumerListing(info.config.name);
       const isDurable = ({ config }: ConsumerInfo) => config.durable_name !== undefined;
       const ephemeral = consumers.filter((consumer) => !isDurable(consumer));
       return { info, consumers: consumers.filter(isDurable), ephemeral, ...rest };

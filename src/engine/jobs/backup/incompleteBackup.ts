@@ -1,0 +1,19 @@
+import type { PlainError } from '../../errors';
+import { joinNames } from '../../util/joinNames';
+
+/** The error of a backup that lacks consumers because they did not answer; undefined if there are none. */
+export function consumersOffline(stream: string, consumers: readonly string[]): PlainError | undefined {
+  if (consumers.length === 0) return undefined;
+  const [noun, pronoun] = consumers.length === 1 ? ['consumer', 'it'] : ['consumers', 'them'];
+  const message =
+    `The backup of stream ${stream} lacks ${noun} ${joinNames(consumers)}, because no server answered for ${pronoun}. ` +
+    `Start the offline servers, or delete the ${noun} if those servers are lost, then back up again.`;
+  return { code: 'timeout', message };
+}
+
+/** Combines the reasons why a kept backup is incomplete into the `error` member of its result. */
+export function withErrors(errors: readonly (PlainError | undefined)[]): { error?: PlainError } {
+  const found = errors.filter((error) => error !== undefined);
+  const [first] = found;
+  return first === undefined ? {} : { error: { ...first, message: found.map(({ message }) => message).join(' ') } };
+}

@@ -1,0 +1,85 @@
+import { mergeMessages } from '../../archive/merge/mergeMessages';
+import { filterEntries, type MessageSource } from '../../archive/merge/messageSource';
+import { reconcileObjects } from '../../archive/merge/reconcileObjects';
+import { readEntries, type EntryBatches } from '../../archive/v2/readEntries';
+import { measureState } from '../../archive/write/measureState';
+import { writeBackupJson } from '../../backupSet/read/backupJson';
+import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
+import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
+import { readChunks } from '../../disk/archiveFile';
+import { BackupError, toPlainError } from '../../errors';
+import { hasSubject } from '../../nats/api/streamDetails';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import { throwIfAborted } from '../../util/abort';
+import { countOf } from '../../util/countOf';
+import type { KeptConnections } from '../threads/keptConnections';
+import type { TailTask, TailTaskResult } from '../threads/transferTasks';
+import { rewriteArchive, type RewrittenArchive } from './rewriteArchive';
+import { assertSameStream, spoolTail } from './spoolTail';
+
+/**
+ * Adds the messages that follow a V2 snapshot to its archive. Until the new archive has been written and verified, a failure
+ * leaves the snapshot as it was and is returned as `error`.
+ *
+ * @throws BackupError `cancelled`; `diskFull` or `fileAccess` if the files could not be exchanged, which leaves the folder unusable
+ */
+export async function appendTail(
+  task: TailTask,
+  connections: KeptConnections,
+  signal: AbortSignal,
+): Promise<TailTaskResult> {
+  let archive: RewrittenArchive | undefined;
+  try {
+    archive = await connections.use(task.settings, signal, (connection) => buildArchive(task, connection, signal));
+  } catch (error) {
+    throwIfAborted(signal, `The backup of stream ${task.stream}`);
+    return { error: toPlainError(error) };
+  }
+  if (archive === undefined) return {};
+  try {
+    await removeSnapshot(task.folder);
+    const backupJson = { config: task.config, state: archive.state };
+    const files = [await archive.file.finish('v2'), writeBackupJson(task.folder, backupJson)];
+    return { rewritten: { summary: archive.summary, files } };
+  } finally {
+    archive.file.abort();
+  }
+}
+
+/** Returns undefined if no message follows the snapshot. */
+async function buildArchive(
+  task: TailTask,
+  connection: ServerConnection,
+  signal: AbortSignal,
+): Promise<RewrittenArchive | undefined> {
+  const spool = openArchiveFile(task.folder, false);
+  try {
+    const last = await spoolTail(task, connection, spool, signal);
+    if (last === undefined) return undefined;
+    const original = (): EntryBatches => readEntries(readChunks(task.archivePath, { signal }));
+    const snapshot: MessageSource = () => filterEntries(original(), ({ seq }) => seq > 0n);
+    const tail: MessageSource = () => readEntries(readChunks(spool.path, { signal }));
+    const merged = await mergeMessages(task.config, snapshot, tail);
+    const messages = task.stream.startsWith('OBJ_') ? await withWholeObjects(task, connection, merged, tail) : merged;
+    const measured = await measureState(messages(), last, task.config.storage);
+    return await rewriteArchive(task, original(), messages(), measured);
+  } finally {
+    spool.abort();
+  }
+}
+
+async function withWholeObjects(
+  task: TailTask,
+  connection: ServerConnection,
+  merged: MessageSource,
+  tail: MessageSource,
+): Promise<MessageSource> {
+  const isOnServer = (subject: string): Promise<boolean> => hasSubject(connection, task.stream, subject);
+  const { messages, inconsistent } = await reconcileObjects(merged, tail, isOnServer);
+  await assertSameStream(task, connection);
+  if (inconsistent.length === 0) return messages;
+  const text =
+    `The chunks of ${countOf(inconsistent.length, 'changed object')} do not match the metadata, ` +
+    `starting with ${JSON.stringify(inconsistent[0])}. Back up the stream again.`;
+  throw new BackupError('archiveMismatch', text);
+}

@@ -1,0 +1,96 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { NatsConnection } from 'nats';
+import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
+import { patienceMs } from '../../support/patience';
+import { eachServer } from '../../support/servers/eachServer';
+import { withNatsServer } from '../../support/servers/natsServer';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const backups = Number(process.env['JETSTREAM_TEST_BUSY_BACKUPS'] ?? 3);
+
+eachServer('backups of a bucket that is written all the time @full', (server, version) => {
+  const folder = useTempDir();
+
+  /** Backs up and restores a stream repeatedly while `write` runs in a loop. Returns the totals. */
+  async function backUpUnderLoad(
+    stream: string,
+    write: (turn: number) => Promise<unknown>,
+    countLost: (nc: NatsConnection) => Promise<number>,
+  ) {
+    const totals = { complete: 0, extended: 0, lost: 0 };
+    const stop = new AbortController();
+    const writing = (async () => {
+      for (let turn = 0; !stop.signal.aborted; turn += 1) await Promise.all([write(turn), delay(10)]);
+    })();
+    try {
+      await withNatsServer({ version }, async ({ url }) => {
+        for (let run = 0; run < backups; run += 1) {
+          const { result } = await runBackup(
+            backupRequest(plainSettings(server().url), folder(), { streams: [stream] }),
+          );
+          const { directory = '', streams } = result;
+          if (reportBackup(result).status !== 'ok') continue;
+          totals.complete += 1;
+          if (streams[0]?.differsBecause?.includes('extended')) totals.extended += 1;
+          const [restored] = (await runRestore(restoreRequest(plainSettings(url), directory))).result.streams;
+          assert.equal(restored?.outcome, 'restored', restored?.error?.message);
+          await withClient(url, async (nc, jsm) => {
+            totals.lost += await countLost(nc);
+            await jsm.streams.delete(stream);
+          });
+          rmSync(directory, { recursive: true });
+        }
+      });
+    } finally {
+      stop.abort();
+      await writing;
+    }
+    console.log(`      ${backups} backups of ${stream}: ${JSON.stringify(totals)}`);
+    return totals;
+  }
+
+  it('hold every key', async function () {
+    this.timeout(patienceMs + backups * 10_000);
+    const keys = 40_000;
+    await withClient(server().url, async (nc) => {
+      const kv = await nc.jetstream().views.kv('B', { history: 1 });
+      for (let id = 0; id < keys; id += 1) nc.publish(`$KV.B.key.${id}`, randomBytes(512));
+      await kv.put('key.0', 'stored after all the others');
+      const { complete, lost } = await backUpUnderLoad(
+        'KV_B',
+        (turn) => kv.put(`key.${turn % 50}`, randomBytes(512)),
+        async (other) => keys - ((await (await other.jetstreamManager()).streams.info('KV_B')).state.num_subjects ?? 0),
+      );
+      assert.deepEqual({ complete, lost }, { complete: backups, lost: 0 });
+    });
+  });
+
+  it('hold every object with all its chunks', async function () {
+    // 2.9.10 omits replaced objects; see busyBucket.test.ts.
+    if (version === '2.9.10') this.skip();
+    this.timeout(patienceMs + backups * 10_000);
+    const names = Array.from({ length: 30 }, (_, id) => `object ${id}`);
+    await withClient(server().url, async (nc) => {
+      const store = await nc.jetstream().views.os('O');
+      for (const name of names) await store.putBlob({ name }, randomBytes(1_000_000));
+      const { complete, lost } = await backUpUnderLoad(
+        'OBJ_O',
+        (turn) => store.putBlob({ name: `object ${turn % 3}` }, randomBytes(1_000_000)),
+        async (other) => {
+          const whole = new Set<string>();
+          const { state } = await (await other.jetstreamManager()).streams.info('OBJ_O', { subjects_filter: '>' });
+          for (const { name, nuid, chunks } of await (await other.jetstream().views.os('O')).list()) {
+            if (state.subjects?.[`$O.O.C.${nuid}`] === chunks) whole.add(name);
+          }
+          return names.length - whole.size;
+        },
+      );
+      assert.deepEqual({ complete, lost }, { complete: backups, lost: 0 });
+    });
+  });
+});

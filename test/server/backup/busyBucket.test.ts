@@ -1,0 +1,225 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { connect, headers, nanos, StorageType, type KV, type KvOptions, type NatsConnection } from 'nats';
+import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { rateSet } from '../../../src/engine/jobs/sets/rateSet';
+import type { ConnectionSettings } from '../../../src/engine/model';
+import type { BackupResult } from '../../../src/engine/results';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backUpAround } from '../../support/engine/backUpAround';
+import { backupRequest, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
+import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
+import { natsCliOk } from '../../support/servers/natsCli';
+import { startNatsServer, withNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { readStream, withClient } from '../../support/streams/sampleStreams';
+
+const version = '2.15.2';
+/** More than a server with two threads reads ahead of a snapshot that stands still. */
+const fillerCount = 24;
+/** A user who may take snapshots, but not read single messages. */
+const blind = { credentials: { user: 'blind', password: 'blind' } };
+const filler = () => randomBytes(400_000);
+
+/** Creates the bucket B, whose keys `hot.0` to `hot.4` lie behind enough filler to be read late. */
+async function createBucket(nc: NatsConnection, options: Partial<KvOptions> = {}, domain?: string): Promise<KV> {
+  const kv = await nc.jetstream(domain === undefined ? {} : { domain }).views.kv('B', { history: 1, ...options });
+  for (let id = 0; id < fillerCount; id += 1) await kv.put(`filler.${id}`, filler());
+  await rewrite(kv, 'old');
+  return kv;
+}
+
+async function rewrite(kv: KV, value: string): Promise<void> {
+  for (let id = 0; id < 5; id += 1) await kv.put(`hot.${id}`, value);
+}
+
+function assertIncomplete(result: BackupResult, cause: RegExp): void {
+  const [stream] = result.streams;
+  assert.deepEqual([stream?.outcome, stream?.messages], ['backedUp', fillerCount], 'the snapshot is kept');
+  assert.match(stream?.error?.message ?? '', /^Up to 5 subjects of stream KV_B may be missing/);
+  assert.match(stream?.error?.message ?? '', cause);
+  assert.equal(reportBackup(result).status, 'incomplete');
+  assert.deepEqual(readdirSync(join(result.directory ?? '', 'data', 'KV_B')), ['backup.json', 'stream.arc.s2']);
+}
+
+describe('a V2 snapshot during which messages are overwritten', () => {
+  const folder = useTempDir();
+  let server: NatsServer;
+  let nc: NatsConnection;
+  const request = (more: Partial<ConnectionSettings> = {}) =>
+    backupRequest({ ...plainSettings(server.url), readOnly: true, ...more }, folder('backups'));
+
+  beforeEach(async () => {
+    const users = `[{ user: all, password: all }, { user: blind, password: blind, permissions: { publish: { deny: "$JS.API.STREAM.MSG.GET.>" } } }]`;
+    const config = `authorization { users: ${users} }\nno_auth_user: all`;
+    server = await startNatsServer({ version, config, threads: 2 });
+    nc = await connect({ servers: server.url });
+  });
+  afterEach(async () => {
+    await nc.close();
+    await server.stop();
+  });
+
+  /** Asserts that the NATS CLI accepts the backup, and that restoring it gives exactly the live stream. */
+  async function assertRestoresLiveStream(result: BackupResult, name = 'KV_B', by: 'cli' | 'engine' = 'cli') {
+    assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join('\n'));
+    assert.match(result.streams[0]?.differsBecause ?? '', /extended to sequence|were removed/);
+    const live = await readStream(server.url, name);
+    const data = join(result.directory ?? '', 'data', name);
+    await natsCliOk(['backup', 'validate', data]);
+    await withNatsServer({ version }, async ({ url }) => {
+      if (by === 'cli') await natsCliOk(['--server', url, 'backup', 'restore', 'stream', data]);
+      else {
+        const [stream] = (await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''))).result.streams;
+        assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal']);
+      }
+      assert.deepEqual(await readStream(url, name), live);
+      const { state } = await withClient(url, (_, jsm) => jsm.streams.info(name));
+      assert.deepEqual([result.streams[0]?.messages, result.streams[0]?.bytes], [state.messages, state.bytes]);
+    });
+  }
+
+  it('keeps keys that are overwritten during the snapshot and again after it', async () => {
+    const kv = await createBucket(nc);
+    await (await nc.jetstreamManager()).consumers.add('KV_B', { durable_name: 'READER' });
+    const { result } = await backUpAround(request(), {
+      duringSnapshot: () => rewrite(kv, 'newer').then(() => kv.put('filler.1', 'was already in the snapshot')),
+      beforeTail: () => rewrite(kv, 'newest').then(() => kv.put('large', randomBytes(1_000_000))),
+    });
+    await assertRestoresLiveStream(result, 'KV_B', 'engine');
+  });
+
+  it('applies the history limit and does not revive the values of a purged key @full', async () => {
+    const kv = await createBucket(nc, { history: 2 });
+    const duringSnapshot = async () => {
+      for (const value of ['2', '3', '4']) await rewrite(kv, value);
+      await kv.purge('filler.0');
+      await kv.delete('filler.1');
+      for (const value of ['2', '3']) await kv.put('filler.2', value);
+    };
+    await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result);
+  });
+
+  it('completes a bucket in memory @full', async () => {
+    const kv = await createBucket(nc, { storage: StorageType.Memory });
+    const { result } = await backUpAround(request(), { duringSnapshot: () => rewrite(kv, 'new') });
+    assert.equal(result.streams[0]?.messages, fillerCount + 5);
+    await withNatsServer({ version }, async ({ url }) => {
+      const [stream] = (await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''))).result.streams;
+      assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal']);
+      assert.deepEqual(await readStream(url, 'KV_B'), await readStream(server.url, 'KV_B'));
+    });
+  });
+
+  it('drops everything before a rollup of the whole stream @full', async () => {
+    await (await nc.jetstreamManager()).streams.add({ name: 'S', subjects: ['s.>'], allow_rollup_hdrs: true });
+    for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, filler());
+    const rollup = headers();
+    rollup.set('Nats-Rollup', 'all');
+    const duringSnapshot = () => nc.jetstream().publish('s.größe', 'sum', { headers: rollup });
+    await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result, 'S');
+  });
+
+  it('keeps metadata and chunks consistent when objects are replaced, deleted and renamed @full', async () => {
+    const store = await nc.jetstream().views.os('O');
+    for (const name of ['early', 'renamed', 'deleted']) await store.putBlob({ name }, filler());
+    await store.putBlob({ name: 'half read' }, randomBytes(fillerCount * 400_000));
+    await store.putBlob({ name: 'late' }, filler());
+    const duringSnapshot = async () => {
+      for (const name of ['early', 'half read', 'late']) await store.putBlob({ name }, filler());
+      await store.delete('deleted');
+      await store.update('renamed', { name: 'new name' });
+      // Other clients purge the old metadata after a rename.
+      const filter = `$O.O.M.${Buffer.from('renamed').toString('base64')}`;
+      await (await nc.jetstreamManager()).streams.purge('OBJ_O', { filter });
+    };
+    await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result, 'OBJ_O');
+  });
+
+  it('reads no further where messages only expired or were deleted @full', async () => {
+    const jsm = await nc.jetstreamManager();
+    await jsm.streams.add({ name: 'S', subjects: ['s'], max_msgs: fillerCount, max_age: nanos(3_600_000) });
+    for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish('s', filler());
+    const duringSnapshot = async () => {
+      for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish('s', 'new');
+    };
+    const { result } = await backUpAround(request(blind), { duringSnapshot });
+    assert.ok((result.streams[0]?.messages ?? Infinity) < fillerCount);
+    assert.equal(reportBackup(result).status, 'ok');
+  });
+
+  it('is incomplete, and no substitute for a complete backup, if the user may not read messages', async () => {
+    const kv = await createBucket(nc);
+    const duringSnapshot = () => rewrite(kv, 'new');
+    const { result } = await backUpAround(request(blind), { duringSnapshot });
+    assertIncomplete(result, /STREAM\.MSG\.GET\.KV_B/);
+    assert.equal((await rateSet(result.directory ?? '')).streams[0]?.verified, false);
+  });
+
+  it('takes no messages from a later stream of the same name @full', async () => {
+    const kv = await createBucket(nc);
+    const beforeTail = async () => {
+      await kv.destroy();
+      await rewrite(await createBucket(nc), 'of another bucket');
+    };
+    const { result } = await backUpAround(request(), { duringSnapshot: () => rewrite(kv, 'new'), beforeTail });
+    assertIncomplete(result, /recreated during the backup/);
+  });
+
+  it('keeps nothing if it is cancelled while reading on @full', async () => {
+    const kv = await createBucket(nc);
+    const abort = new AbortController();
+    const actions = { duringSnapshot: () => rewrite(kv, 'new'), beforeTail: () => Promise.resolve(abort.abort()) };
+    const { result } = await backUpAround(request(), actions, abort.signal);
+    assert.deepEqual([result.streams[0]?.outcome, result.directory], ['cancelled', undefined]);
+  });
+});
+
+describe('a busy bucket behind a leaf node @full', () => {
+  const folder = useTempDir();
+
+  async function backUpThroughLeaf(options: Partial<KvOptions>): Promise<BackupResult> {
+    const link = await startHubAndLeaf(version, version);
+    try {
+      return await withClient(link.settings.servers[0] ?? '', async (nc) => {
+        const kv = await createBucket(nc, options, 'hub');
+        const request = backupRequest(link.settings, folder('backups'));
+        return (await backUpAround(request, { duringSnapshot: () => rewrite(kv, 'new') })).result;
+      });
+    } finally {
+      await link.stop();
+    }
+  }
+
+  it('is incomplete if a reply could exceed max_payload', async () => {
+    assertIncomplete(await backUpThroughLeaf({}), /leaf node connection.*max_msg_size to 761856 or less/);
+  });
+
+  it('is complete if its values are limited to a safe size', async () => {
+    const result = await backUpThroughLeaf({ maxValueSize: 761_856 });
+    assert.deepEqual([reportBackup(result).status, result.streams[0]?.messages], ['ok', fillerCount + 5]);
+  });
+});
+
+describe('a V1 snapshot during which objects are replaced @full', () => {
+  const folder = useTempDir();
+
+  it('is incomplete on nats-server 2.9.10, which omits them', async () => {
+    await withNatsServer({ version: '2.9.10', threads: 2 }, async ({ url }) => {
+      await withClient(url, async (nc) => {
+        const store = await nc.jetstream().views.os('O');
+        const put = (name: string, megabytes: number) => store.putBlob({ name }, randomBytes(megabytes * 1024 * 1024));
+        await put('filler', 20);
+        // The server reads whole blocks of 8 MB. The object shares one with others, and the last one is almost full.
+        await put('replaced', 2);
+        await put('last', 8);
+        const request = backupRequest(plainSettings(url), folder());
+        const duringSnapshot = () => put('replaced', 2);
+        const { result } = await backUpAround(request, { duringSnapshot });
+        assert.equal(reportBackup(result).status, 'incomplete');
+        assert.match(result.streams[0]?.error?.message ?? '', /may be missing.*needs nats-server 2\.15/);
+      });
+    });
+  });
+});

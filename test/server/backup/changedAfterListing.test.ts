@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { AckPolicy } from 'nats';
+import { createPausedSubject } from '../../../src/engine/config/names/pausedSubject';
+import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
+import { rateSet } from '../../../src/engine/jobs/sets/rateSet';
+import { useTempDir } from '../../support/disk/tempDir';
+import { backUpAround } from '../../support/engine/backUpAround';
+import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { withClient } from '../../support/streams/sampleStreams';
+
+function filesIn(folder: string): Record<string, string> {
+  return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+}
+
+eachServerTiered('a stream that changes between the listing and its snapshot', (server) => {
+  const folder = useTempDir();
+  const request = () => backupRequest(plainSettings(server().url), folder('backups'));
+  const remove = () => withClient(server().url, (_, jsm) => jsm.streams.delete('S'));
+  const update = (subject: string) =>
+    withClient(server().url, (_, jsm) => jsm.streams.update('S', { subjects: [subject] }));
+  const create = (subject: string, consumer: string) =>
+    withClient(server().url, async (nc, jsm) => {
+      await jsm.streams.add({ name: 'S', subjects: [subject] });
+      await jsm.consumers.add('S', { durable_name: consumer, ack_policy: AckPolicy.Explicit });
+      await nc.jetstream().publish(subject, 'body');
+    });
+
+  beforeEach(() => create('old', 'OLD'));
+  afterEach(remove);
+
+  const changes = {
+    'recreated with another configuration': () => remove().then(() => create('new', 'NEW')),
+    'recreated with other consumers': () => remove().then(() => create('old', 'NEW')),
+    updated: () => update('new'),
+  };
+  for (const [how, beforeSnapshot] of Object.entries(changes)) {
+    it(`gets the configuration files of the snapshot if it was ${how}`, async () => {
+      const { directory = '' } = (await backUpAround(request(), { beforeSnapshot })).result;
+      const undisturbed = (await runBackup(request())).result.directory ?? '';
+      assert.deepEqual(filesIn(join(directory, 'config')), filesIn(join(undisturbed, 'config')));
+      assert.deepEqual((await rateSet(directory)).streams, [{ name: 'S', holds: 'messages', verified: true }]);
+    });
+  }
+
+  it('is never saved with the placeholder subject of a replace', async () => {
+    const exportRequest = { settings: plainSettings(server().url), directory: folder('config'), removeGone: true };
+    const exportFiles = () => finishRun(backupConfiguration(exportRequest, new AbortController().signal));
+    await exportFiles();
+    const exported = filesIn(exportRequest.directory);
+
+    const pausedLate = await backUpAround(request(), { beforeSnapshot: () => update(createPausedSubject()) });
+    const pausedEarly = await runBackup({ ...request(), data: false });
+    for (const { result } of [pausedLate, pausedEarly]) {
+      assert.match(result.streams[0]?.error?.message ?? '', /does not have its real subjects/);
+      assert.equal(result.directory, undefined);
+    }
+    assert.match((await exportFiles()).result.failed[0]?.error.message ?? '', /does not have its real subjects/);
+    assert.deepEqual(filesIn(exportRequest.directory), exported);
+  });
+});

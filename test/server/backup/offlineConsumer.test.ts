@@ -1,0 +1,101 @@
+import assert from 'node:assert/strict';
+import { AckPolicy, nanos } from 'nats';
+import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
+import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { keptTempDir } from '../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+} from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
+import { patienceMs } from '../../support/patience';
+import { eachCluster } from '../../support/servers/cluster';
+import { withNatsServer } from '../../support/servers/natsServer';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+eachCluster('the backup of a stream with a consumer whose only server is down @full', (cluster, version) => {
+  const folder = keptTempDir();
+  const settings = () => plainSettings(cluster().url);
+  const backUp = async (stream: string, data: boolean) =>
+    (await runBackup(backupRequest(settings(), folder('backups'), { streams: [stream], data }))).result;
+  const exportFiles = async () => {
+    const request = { settings: settings(), directory: folder('config'), removeGone: true };
+    return (await finishRun(backupConfiguration(request, never))).result;
+  };
+
+  /** Creates an R3 stream with one R1 consumer on n3. The servers choose the placement, so it may take several tries. */
+  const createStream = (name: string, durable: boolean) =>
+    withClient(cluster().url, async (_, jsm) => {
+      await jsm.streams.add({ name, subjects: [name], num_replicas: 3 });
+      const kind = durable ? { durable_name: 'OFFLINE' } : { inactive_threshold: nanos(3_600_000) };
+      for (;;) {
+        const consumer = await jsm.consumers.add(name, { ...kind, ack_policy: AckPolicy.Explicit, num_replicas: 1 });
+        if (consumer.cluster?.leader === 'n3') return;
+        await jsm.consumers.delete(name, consumer.name);
+      }
+    });
+
+  before(async () => {
+    await createStream('ORDERS', true);
+    await createStream('ALONE', true);
+    await createStream('WATCHED', false);
+    await withClient(cluster().url, async (nc, jsm) => {
+      await jsm.consumers.add('ORDERS', { durable_name: 'ONLINE', ack_policy: AckPolicy.Explicit });
+      for (let id = 1; id <= 5; id += 1) await nc.jetstream().publish('ORDERS', `order ${id}`);
+      await (await (await nc.jetstream().consumers.get('ORDERS', 'ONLINE')).next())?.ackAck();
+    });
+    assert.equal((await exportFiles()).written.length, 6);
+    await cluster().servers[2]?.end();
+    await eventually(() =>
+      withClient(cluster().url, async (_, jsm) => {
+        for (const name of ['ORDERS', 'ALONE', 'WATCHED']) assert.ok((await jsm.streams.info(name)).cluster?.leader);
+        assert.ok((await jsm.consumers.info('ORDERS', 'ONLINE')).cluster?.leader);
+        assert.equal((await jsm.streams.list().next()).length, 3);
+      }),
+    );
+  });
+
+  it('is incomplete, names the consumer, and restores the messages and the other consumers', async () => {
+    const result = await backUp('ORDERS', true);
+    assert.equal(reportBackup(result).status, 'incomplete');
+    assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.messages], ['backedUp', 5]);
+    assert.match(reportBackup(result).details.join('\n'), /lacks consumer OFFLINE, because no server answered/);
+    await withNatsServer({ version }, async ({ url }) => {
+      const request = restoreRequest(plainSettings(url), result.directory ?? '', { overrides: { replicas: 1 } });
+      const { plan, result: restored } = await runRestore(request);
+      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /lacks consumer OFFLINE/);
+      assert.equal(restored.streams[0]?.outcome, 'restored', restored.streams[0]?.error?.message);
+      await withClient(url, async (nc) => {
+        const consumer = await nc.jetstream().consumers.get('ORDERS', 'ONLINE');
+        assert.equal((await consumer.next({ expires: patienceMs }))?.seq, 2);
+      });
+    });
+  });
+
+  it('is incomplete without messages too', async () => {
+    const result = await backUp('ALONE', false);
+    assert.equal(reportBackup(result).status, 'incomplete');
+    assert.match(result.streams[0]?.error?.message ?? '', /lacks consumer OFFLINE/);
+  });
+
+  it('is complete if that consumer is ephemeral', async () => {
+    const result = await backUp('WATCHED', true);
+    assert.equal(reportBackup(result).status, 'ok', reportBackup(result).details.join('\n'));
+    assert.deepEqual(result.streams[0]?.missingConsumers, []);
+  });
+
+  it('keeps the exported file of the consumer', async () => {
+    const { gone, removed, failed } = await exportFiles();
+    assert.deepEqual([gone, removed], [[], []]);
+    assert.deepEqual(failed.map(({ stream, consumer }) => `${stream} ${consumer}`).sort(), [
+      'ALONE OFFLINE',
+      'ORDERS OFFLINE',
+    ]);
+  });
+});

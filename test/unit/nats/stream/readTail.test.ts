@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { readTail, type TailRequest } from '../../../../src/engine/nats/stream/readTail';
+
+const never = new AbortController().signal;
+
+/** A bucket with a history of 1. */
+class Bucket {
+  private readonly sequences = new Map<string, bigint>();
+  private last = 0n;
+
+  put(subject: string): void {
+    this.sequences.set(subject, ++this.last);
+  }
+
+  next(from: bigint) {
+    const [found] = [...this.sequences].filter(([, seq]) => seq >= from).sort(([, a], [, b]) => Number(a - b));
+    const empty = new Uint8Array();
+    return found && { subject: found[0], seq: found[1], time: '', headers: empty, body: empty };
+  }
+}
+
+/** Answers the requests of each round together, in the way that `answer` chooses, and returns the subjects that were read. */
+async function subjectsRead(
+  answer: (round: number, requests: (() => void)[]) => void,
+  bucket: Bucket,
+  timeLimitMs = 60_000,
+): Promise<string[]> {
+  let requests: (() => void)[] = [];
+  let round = 0;
+  const nextMessage: TailRequest['nextMessage'] = (from) =>
+    new Promise((resolve) => {
+      if (requests.push(() => resolve(bucket.next(from))) > 1) return;
+      setImmediate(() => {
+        const all = requests;
+        requests = [];
+        answer(round++, all);
+      });
+    });
+  const subjects = new Set<string>();
+  for await (const messages of readTail({ stream: 'S', after: 0n, timeLimitMs, nextMessage }, never)) {
+    for (const { subject } of messages) subjects.add(subject);
+  }
+  return [...subjects].sort();
+}
+
+describe('readTail', () => {
+  it('finds every key although all of them are overwritten many times in each round trip', async () => {
+    const bucket = new Bucket();
+    const keys = ['a', 'b', 'c', 'd', 'e'];
+    const answer = (_: number, requests: (() => void)[]) => {
+      for (let id = 0; id < 400; id += 1) bucket.put(keys[id % keys.length] ?? '');
+      for (const reply of requests) reply();
+    };
+    assert.deepEqual(await subjectsRead(answer, bucket), keys);
+  });
+
+  it('finds a key that is overwritten between two replies that are out of order', async () => {
+    const bucket = new Bucket();
+    bucket.put('raced');
+    bucket.put('other');
+    const answer = (round: number, [first, ...later]: (() => void)[]) => {
+      for (const reply of later) reply();
+      if (round === 0) bucket.put('raced');
+      first?.();
+    };
+    assert.deepEqual(await subjectsRead(answer, bucket), ['other', 'raced']);
+  });
+
+  it('gives up at its time limit if the stream outruns it', async () => {
+    const bucket = new Bucket();
+    const answer = (_: number, requests: (() => void)[]) => {
+      for (let id = 0; id < 2000; id += 1) bucket.put('hot');
+      for (const reply of requests) reply();
+    };
+    await assert.rejects(subjectsRead(answer, bucket, 20), { code: 'timeout', message: /written faster/ });
+  });
+});
