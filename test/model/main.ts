@@ -1,4 +1,5 @@
 import { parseArgs } from 'node:util';
+import { parseHazard } from '../soak/scenario';
 import { runModels } from './modelRuns';
 
 const { values } = parseArgs({
@@ -7,6 +8,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '10' },
     server: { type: 'string', multiple: true },
     target: { type: 'string', multiple: true },
+    hazard: { type: 'string' },
     quiet: { type: 'boolean', default: false },
   },
 });
@@ -14,7 +16,7 @@ const { values } = parseArgs({
 async function main(): Promise<void> {
   const { server, target, quiet } = values;
   const asked = { firstSeed: Number(values.seed), runs: Number(values.runs), servers: server, targets: target, quiet };
-  const faults = await runModels(asked, (line) => console.log(line));
+  const faults = await runModels({ ...asked, hazard: parseHazard(values.hazard) }, (line) => console.log(line));
   process.exitCode = faults === 0 ? 0 : 1;
 }
 

@@ -1,5 +1,11 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServersBetween, natsServerVersions } from '../support/servers/tools';
+import type { HazardKind } from '../soak/scenario';
+import { runBusyBucket } from './bucketRun';
+import { runElection, runOfflineConsumer } from './clusterRuns';
 import { runModel, type Fault, type ModelReport } from './modelRun';
 import { Random } from './random';
 
@@ -14,11 +20,19 @@ export interface ModelRuns {
   targets?: readonly string[] | undefined;
   /** As of `ModelRun`. */
   quiet: boolean;
+  /** Runs only this hazard, for every seed. By default, some seeds add one to their run unless `quiet` is set. */
+  hazard?: HazardKind | undefined;
 }
 
 const all = [...natsServerVersions, ...natsServersBetween].sort(
   (a, b) => Number(a.split('.')[1]) - Number(b.split('.')[1]),
 );
+
+/** Hazard for each remainder of the seed. Those that need a cluster are rare, because each takes about 20 seconds. */
+const hazardBySeed: readonly (HazardKind | undefined)[] = [
+  ...(['busy-bucket', undefined, 'offline-consumer', undefined, 'busy-bucket'] as const),
+  ...([undefined, 'election', undefined, 'busy-bucket', undefined] as const),
+];
 
 /** Runs the model on every server, tells each fault and the figures of each version, and returns how many faults there were. */
 export async function runModels(asked: ModelRuns, tell: (line: string) => void): Promise<number> {
@@ -28,13 +42,13 @@ export async function runModels(asked: ModelRuns, tell: (line: string) => void):
     for (const version of asked.servers ?? all) {
       const total = { runs: 0, steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: 0 };
       for (let seed = asked.firstSeed; seed < asked.firstSeed + asked.runs; seed += 1) {
-        const origin = await servers.get('origin', version);
-        const targets: NatsServer[] = [];
-        for (const target of asked.targets ?? targetsOf(seed, version))
-          targets.push(await servers.get('target', target));
-        const report = await runModel({ seed, origin, targets, quiet: asked.quiet });
-        for (const fault of report.faults) tell(inWords(seed, fault));
-        add(total, report);
+        const reports = asked.hazard === undefined ? [await runRandomStreams(servers, version, seed, asked)] : [];
+        const hazard = asked.hazard ?? (asked.quiet ? undefined : hazardBySeed[seed % hazardBySeed.length]);
+        if (hazard !== undefined) reports.push(await runHazard(servers, version, seed, hazard));
+        for (const report of reports) {
+          for (const fault of report.faults) tell(inWords(seed, fault));
+          add(total, report);
+        }
       }
       const figures = Object.entries(total).map(([name, count]) => `${count} ${name}`);
       tell(`nats-server ${version}, seeds from ${asked.firstSeed}: ${figures.join(', ')}`);
@@ -43,6 +57,29 @@ export async function runModels(asked: ModelRuns, tell: (line: string) => void):
     return faults;
   } finally {
     await servers.stop();
+  }
+}
+
+async function runRandomStreams(
+  servers: ServerPool,
+  version: string,
+  seed: number,
+  asked: ModelRuns,
+): Promise<ModelReport> {
+  const origin = await servers.get('origin', version);
+  const targets: NatsServer[] = [];
+  for (const target of asked.targets ?? targetsOf(seed, version)) targets.push(await servers.get('target', target));
+  return await runModel({ seed, origin, targets, quiet: asked.quiet });
+}
+
+async function runHazard(servers: ServerPool, version: string, seed: number, hazard: HazardKind): Promise<ModelReport> {
+  const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
+  try {
+    const run = { seed, folder, target: await servers.get('target', version) };
+    if (hazard === 'busy-bucket') return await runBusyBucket({ ...run, origin: await servers.get('origin', version) });
+    return await (hazard === 'election' ? runElection(run) : runOfflineConsumer(run));
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
   }
 }
 

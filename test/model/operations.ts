@@ -30,6 +30,11 @@ export async function doSomething(subject: Subject): Promise<string> {
   return await operation(subject);
 }
 
+/** Publishes, deletes or purges messages at random, and returns a description of the change. */
+export async function changeMessages(subject: Subject): Promise<string> {
+  return await subject.random.pick<Operation>(publish, publish, publish, publish, deleteMessage, purge)(subject);
+}
+
 const publish: Operation = async ({ client, random, stream, ttl }) => {
   const count = random.pick(1, 3, 10, 30);
   const large = random.percent(5);

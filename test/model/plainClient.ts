@@ -20,15 +20,19 @@ export class PlainClient {
   }
 
   /** A request of the JetStream API, by its subject without `$JS.API.`; a refusal is in `error`. */
-  async ask<T = object>(subject: string, request?: object): Promise<T & { error?: Refusal }> {
+  async ask<T = object>(
+    subject: string,
+    request?: object,
+    timeoutMs = answerWithinMs,
+  ): Promise<T & { error?: Refusal }> {
     const body = request === undefined ? '' : JSON.stringify(request);
-    const reply = await this.nc.request(`$JS.API.${subject}`, body, { timeout: answerWithinMs });
+    const reply = await this.nc.request(`$JS.API.${subject}`, body, { timeout: timeoutMs });
     return reply.json();
   }
 
   /** As {@link ask}, of what a server cannot refuse. */
-  async get<T>(subject: string, request?: object): Promise<T> {
-    const reply = await this.ask<T>(subject, request);
+  async get<T>(subject: string, request?: object, timeoutMs = answerWithinMs): Promise<T> {
+    const reply = await this.ask<T>(subject, request, timeoutMs);
     if (reply.error !== undefined) throw new Error(`${subject}: ${reply.error.description}`);
     return reply;
   }

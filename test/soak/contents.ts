@@ -9,6 +9,8 @@ export interface Contents {
   created: string;
   /** A hash of each message with its subject, headers and time, by sequence. */
   messages: ReadonlyMap<number, string>;
+  /** The sequence of the newest message of each subject. */
+  latest: ReadonlyMap<string, number>;
   /** The ack floor of each consumer, as a stream sequence. */
   consumers: ReadonlyMap<string, number>;
 }
@@ -28,9 +30,11 @@ async function readStream(jsm: JetStreamManager, name: string): Promise<Contents
   const { created, state } = await jsm.streams.info(name);
   const sequences = Array.from({ length: state.last_seq - state.first_seq + 1 }, (_, index) => state.first_seq + index);
   const messages = new Map<number, string>();
+  const latest = new Map<string, number>();
   await inParallel(state.messages === 0 ? [] : sequences, 32, async (seq) => {
     const found = await unlessAbsent(() => jsm.streams.getMessage(name, { seq }));
     if (found === undefined) return;
+    latest.set(found.subject, Math.max(seq, latest.get(found.subject) ?? 0));
     const headers = found.header.keys().map((key) => [key, found.header.values(key)]);
     const hash = createHash('sha256').update(JSON.stringify([found.subject, found.timestamp, headers]));
     messages.set(seq, hash.update(found.data).digest('hex').slice(0, 16));
@@ -39,6 +43,7 @@ async function readStream(jsm: JetStreamManager, name: string): Promise<Contents
   return {
     created,
     messages: new Map([...messages].sort(([a], [b]) => a - b)),
+    latest,
     consumers: new Map(consumers.map((each) => [each.name, each.ack_floor.stream_seq])),
   };
 }

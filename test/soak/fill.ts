@@ -15,18 +15,28 @@ export async function fillStreams(url: string, streams: readonly PlannedStream[]
   });
 }
 
+/** Publishes messages to plain streams, so that they are ahead of their backup. */
+export async function publishMore(url: string, streams: readonly PlannedStream[]): Promise<void> {
+  await withClient(url, async (nc) => {
+    for (const { name } of streams) {
+      await inParallel([...Array(20).keys()], 8, () => nc.jetstream().publish(`${name}.new`, randomBytes(100)));
+    }
+  });
+}
+
 /** What the server calls the stream: that of a bucket has a prefix. */
 export function serverName({ kind, name }: PlannedStream): string {
-  return kind === 'bucket' ? `KV_${name}` : name;
+  return kind === 'bucket' || kind === 'busy bucket' ? `KV_${name}` : name;
 }
 
 async function fill(nc: NatsConnection, jsm: JetStreamManager, stream: PlannedStream): Promise<void> {
   const { name, kind, messages, messageSize, replicas } = stream;
   const js = nc.jetstream();
   const bodies = Array.from({ length: messages }, (_, index) => index);
-  if (kind === 'bucket') {
-    const bucket = await js.views.kv(name, { history: 3, replicas });
-    await inParallel(bodies, 32, (index) => bucket.put(`key-${index % 20}`, randomBytes(messageSize)));
+  if (kind === 'bucket' || kind === 'busy bucket') {
+    const [history, keys] = kind === 'bucket' ? [3, 20] : [1, messages];
+    const bucket = await js.views.kv(name, { history, replicas });
+    await inParallel(bodies, 32, (index) => bucket.put(`key-${index % keys}`, randomBytes(messageSize)));
     return;
   }
   await jsm.streams.add({

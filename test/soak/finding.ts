@@ -1,5 +1,6 @@
-/** Promises of the product that a run can break. The first three end the soak with a failure, as does no result. */
-export type Broken = 'false success' | 'stream of others deleted' | 'lost set' | 'no result' | 'left-over';
+/** Promises of the product that a run can break. Each one fails the soak. */
+export type Broken =
+  'false success' | 'lost messages' | 'stream of others deleted' | 'lost set' | 'no result' | 'left-over';
 
 export interface Finding {
   broken: Broken;

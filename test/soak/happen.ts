@@ -54,6 +54,9 @@ export async function happen({ what, lastsMs, server, stream }: PlannedFault, st
       return void (await others.take(name));
     case 'other client':
       return await others.work(lastsMs, `${name}.0`);
+    case 'leader killed':
+      // Between the delete and the restore the stream has no leader, so any server will do.
+      return place.kill((await others.findLeader(name)) ?? server, lastsMs);
     case 'leader moved':
       return await others.moveLeader(name);
   }

@@ -13,6 +13,8 @@ export interface Truth {
   after: Account;
   /** A server was killed, which may take back the last that it said of consumers. */
   serverKilled: boolean;
+  /** Name of the stream whose keys were rewritten during the run. */
+  busyBucket?: string | undefined;
 }
 
 /** Has the `nats` command line restore what a backup calls backed up, on a new server, and compares it with the truth. */
@@ -33,19 +35,41 @@ export async function judgeBackup(version: string, result: BackupResult, truth: 
         findings.push({ broken: 'false success', text: `${name} cannot be restored: ${problem}` });
     }
     const restored = await readAccount(url);
-    for (const { name, missingConsumers } of saved) {
-      const problem = compare(restored.get(name), truth, name, missingConsumers);
+    for (const { name, missingConsumers, error } of saved) {
+      // An incomplete backup may lack the consumers that its error names.
+      const named = [...(truth.before.get(name)?.consumers.keys() ?? [])].filter((each) =>
+        error?.message.includes(each),
+      );
+      const problem =
+        name === truth.busyBucket
+          ? compareKeys(restored.get(name), truth.before.get(name), error === undefined)
+          : compare(restored.get(name), truth, name, [...missingConsumers, ...named]);
       if (problem !== undefined) findings.push({ broken: 'false success', text: `backup of ${name}: ${problem}` });
     }
     return findings;
   });
 }
 
+/** Checks that a copy of a bucket has the original or a newer revision of each key. An incomplete copy may lack keys. */
+function compareKeys(
+  copy: Contents | undefined,
+  original: Contents | undefined,
+  isComplete: boolean,
+): string | undefined {
+  if (copy === undefined || original === undefined) return 'the bucket does not exist';
+  const lost = [...original.latest].filter(([key, seq]) => {
+    const copied = copy.latest.get(key);
+    if (copied === undefined) return isComplete;
+    return copied <= seq && copy.messages.get(seq) !== original.messages.get(seq);
+  });
+  return lost.length === 0 ? undefined : `${lost.length} of ${original.latest.size} keys are missing or changed`;
+}
+
 /** The new server has no cluster. */
 const restoreAlone = ['backup', 'restore', 'stream', '--replicas', '1'];
 
 /** What the command line says if it cannot restore a folder. That a busy server is too slow for it proves nothing. */
-async function restoreThere(url: string, folder: string, attempts = 5): Promise<string | undefined> {
+export async function restoreThere(url: string, folder: string, attempts = 5): Promise<string | undefined> {
   const { code, stdout, stderr } = await natsCli(['--server', url, ...restoreAlone, folder]);
   if (code === 0) return undefined;
   const text = stdout + stderr;
@@ -86,7 +110,7 @@ function problemOfRestore(result: StreamRestoreResult, truth: Truth, isOthers: b
 }
 
 /** How a stream's copy differs from it, if it does. What came or went meanwhile may be in it or not. */
-function compare(
+export function compare(
   copy: Contents | undefined,
   { before, after, serverKilled }: Truth,
   name: string,

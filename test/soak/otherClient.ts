@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect, StorageType, type NatsConnection } from 'nats';
 import type { Contents } from './contents';
+import { indexOfServer } from './outages';
 
 /** A program that knows nothing of backups and works on the same account. */
 export class OtherClient {
@@ -41,6 +42,12 @@ export class OtherClient {
 
   async moveLeader(name: string): Promise<void> {
     await this.briefly((nc) => nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${name}`, undefined, { timeout: 5000 }));
+  }
+
+  /** Returns the index of the server that leads a stream, or undefined if none does. */
+  async findLeader(name: string): Promise<number | undefined> {
+    const info = await this.briefly(async (nc) => (await nc.jetstreamManager({ timeout: 1000 })).streams.info(name));
+    return info?.cluster?.leader ? indexOfServer(info.cluster.leader) : undefined;
   }
 
   owns(name: string): boolean {

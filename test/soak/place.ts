@@ -1,8 +1,8 @@
 import { setTimeout as delay } from 'node:timers/promises';
+import { connect } from 'nats';
 import { eventually } from '../support/eventually';
 import { startCluster } from '../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { withClient } from '../support/streams/sampleStreams';
 import type { Scenario } from './scenario';
 
 /** The servers of a scenario: one by itself, or a cluster of three. */
@@ -16,7 +16,7 @@ export class Place {
     this.all = [...servers];
   }
 
-  static async start({ version, clustered }: Scenario): Promise<Place> {
+  static async start({ version, clustered }: Pick<Scenario, 'version' | 'clustered'>): Promise<Place> {
     if (!clustered) return new Place([await startNatsServer({ version })]);
     return new Place([...(await startCluster({ version })).servers]);
   }
@@ -30,12 +30,29 @@ export class Place {
     return this.servers.length;
   }
 
+  /** Index of the meta leader, from the first server's log. Only a system account could query it. */
+  get metaLeader(): number {
+    const elections = this.server(0)
+      .log()
+      .matchAll(/Self is new JetStream cluster metadata leader|new metadata leader: n(\d)/g);
+    return Number([...elections].at(-1)?.[1] ?? 1) - 1;
+  }
+
   /** Ends a server without a warning; it comes back after so many milliseconds. */
   kill(index: number, awayMs: number): void {
     const server = this.server(index);
     this.killed.add(server);
     server.signal('SIGKILL');
     this.restarts.push(delay(awayMs).then(() => this.restart(index)));
+  }
+
+  /** Stops or kills a server. It stays down until {@link heal}. */
+  async takeDown(index: number, isGraceful: boolean): Promise<void> {
+    const server = this.server(index);
+    this.killed.add(server);
+    if (isGraceful) return await server.end();
+    server.signal('SIGKILL');
+    await exited(server);
   }
 
   /** Has a server do nothing for so many milliseconds. */
@@ -60,7 +77,11 @@ export class Place {
     await Promise.all(this.restarts.splice(0));
     for (const [index, server] of this.servers.entries()) if (!isRunning(server)) await this.restart(index);
     for (const { url } of this.servers) {
-      await eventually(() => withClient(url, async (_, jsm) => void (await jsm.getAccountInfo())));
+      // A cluster drops requests while it elects a leader, so a long timeout would only delay the next attempt.
+      await eventually(async () => {
+        const nc = await connect({ servers: url });
+        await nc.jetstreamManager({ timeout: 2000 }).finally(() => nc.close());
+      });
     }
   }
 
@@ -71,9 +92,7 @@ export class Place {
 
   private async restart(index: number): Promise<void> {
     const server = this.server(index);
-    await eventually(() => {
-      if (isRunning(server)) throw new Error(`nats-server ${server.pid} has not ended`);
-    });
+    await exited(server);
     const again = await server.again();
     this.servers[index] = again;
     this.all.push(again);
@@ -84,6 +103,12 @@ export class Place {
     if (server === undefined) throw new Error(`there is no server ${index}`);
     return server;
   }
+}
+
+async function exited(server: NatsServer): Promise<void> {
+  await eventually(() => {
+    if (isRunning(server)) throw new Error(`nats-server ${server.pid} has not exited`);
+  });
 }
 
 function isRunning({ pid }: NatsServer): boolean {

@@ -15,6 +15,8 @@ export interface RunRequest {
   scenario: Scenario;
   url: string;
   backupFolder: string;
+  /** Folder for the safety backups of a replace. */
+  safetyFolder: string;
   /** The set that a restore reads. */
   source: string | undefined;
 }
@@ -45,7 +47,10 @@ export class Run {
     const streams = this.backup?.streams ?? this.restore?.streams;
     if (streams === undefined) return this.failure?.code ?? this.failure?.message ?? 'runs';
     const counts = new Map<string, number>();
-    for (const { outcome } of streams) counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
+    for (const { outcome, error } of streams) {
+      const label = outcome === 'backedUp' && error !== undefined ? 'incomplete' : outcome;
+      counts.set(label, (counts.get(label) ?? 0) + 1);
+    }
     return [...counts].map(([outcome, count]) => `${count} ${outcome}`).join(', ');
   }
 
@@ -66,7 +71,7 @@ export class Run {
     return explained && !engine.begun ? [] : [{ broken: 'no result', text: failure.message }];
   }
 
-  private async perform({ scenario, url, backupFolder, source }: RunRequest): Promise<void> {
+  private async perform({ scenario, url, backupFolder, safetyFolder, source }: RunRequest): Promise<void> {
     const { parallel, cleanUp, keepPartial, streams, silenceMs } = scenario;
     const patience = silenceMs === undefined ? {} : { idleTimeoutMs: silenceMs, serverAwayMs: silenceMs };
     const settings = plainSettings(url, context);
@@ -74,6 +79,15 @@ export class Run {
       this.backup = await this.engine.backup(
         backupRequest(settings, backupFolder, { parallel, keepPartial, ...patience }),
       );
+    } else if (scenario.verb === 'replace') {
+      const confirmed = streams.map(({ name }) => name);
+      const request = restoreRequest(settings, source, {
+        parallel,
+        existing: 'replace',
+        cleanUp: confirmed,
+        ...patience,
+      });
+      this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     } else {
       const mayClean = cleanUp ? streams.map(({ name }) => name) : [];
       this.restore = await this.engine.restore(

@@ -6,13 +6,16 @@ import type { StreamRestoreResult } from '../../src/engine/results';
 import type { SlowDisk } from '../support/disk/slowDisk';
 import { EngineProcess } from '../support/engine/engineProcess';
 import { backupRequest, plainSettings } from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
 import { startRelay, type Relay } from '../support/servers/relay';
 import { withClient } from '../support/streams/sampleStreams';
 import { readAccount } from './contents';
 import { withDestination } from './destination';
-import { fillStreams, serverName } from './fill';
+import { fillStreams, publishMore, serverName } from './fill';
 import type { Finding } from './finding';
 import { happen } from './happen';
+import { HazardDriver } from './hazards';
+import { judgeReplace } from './judgeReplace';
 import { judgeBackup, judgeRestore, type Account } from './judgeStreams';
 import { OtherClient } from './otherClient';
 import { Place } from './place';
@@ -47,7 +50,7 @@ export async function runScenario(scenario: Scenario): Promise<Outcome> {
         bytesPerSecond: scenario.bytesPerSecond,
       });
       try {
-        return await new Play(scenario, place, relay, backupFolder, disk).perform();
+        return await new Play(scenario, place, relay, backupFolder, join(folder, 'safety'), disk).perform();
       } finally {
         await relay.cut();
       }
@@ -60,6 +63,7 @@ export async function runScenario(scenario: Scenario): Promise<Outcome> {
 
 class Play {
   private readonly others: OtherClient;
+  private readonly hazard: HazardDriver;
   private readonly engine = new EngineProcess();
   private readonly runs: Run[] = [];
   private readonly happened: PlannedFault[] = [];
@@ -70,19 +74,24 @@ class Play {
     private readonly place: Place,
     private readonly relay: Relay,
     private readonly backupFolder: string,
+    private readonly safetyFolder: string,
     private readonly disk: SlowDisk | undefined,
   ) {
     this.others = new OtherClient(() => place.url);
+    this.hazard = new HazardDriver(scenario, place);
   }
 
   async perform(): Promise<Outcome> {
     try {
       await this.others.take('BYSTANDER');
-      const before = await readAccount(this.place.url);
+      await this.hazard.prepare();
+      const backedUp = await readAccount(this.place.url);
       const source = await this.makeEarlierSet();
+      const before = this.scenario.verb === 'replace' ? await readAccount(this.place.url) : backedUp;
       const earlier = new Map(this.sets().map((path) => [path, hashFiles(path)]));
-      await this.runWithFaults(source);
-      const findings = await this.judge(before);
+      await this.hazard.start();
+      await this.runWithFaults(source).finally(() => this.hazard.stop());
+      const findings = await this.judge(before, backedUp);
       findings.push(...judgeEarlierSets(earlier));
       return {
         happened: this.happened,
@@ -97,15 +106,19 @@ class Play {
     }
   }
 
-  /** A finished set that is there before the run; a restore reads it, and finds none of its streams on the server. */
+  /** Creates a finished set before the run. Then deletes its streams for a restore, or adds messages for a replace. */
   private async makeEarlierSet(): Promise<string | undefined> {
-    const data = this.scenario.verb === 'restore';
+    const data = this.scenario.verb !== 'backup';
     const names = this.scenario.streams.map(serverName);
     const request = backupRequest(plainSettings(this.place.url, context), this.backupFolder, { data, streams: names });
     const { directory, streams } = await this.engine.backup(request);
     const failed = streams.find(({ error }) => error !== undefined);
     if (failed !== undefined) throw new Error(`the set before the run failed: ${failed.error?.message}`);
     if (!data) return undefined;
+    if (this.scenario.verb === 'replace') {
+      await publishMore(this.place.url, this.scenario.streams);
+      return directory;
+    }
     await withClient(this.place.url, async (_, jsm) => {
       for (const name of names) await jsm.streams.delete(name);
     });
@@ -113,8 +126,8 @@ class Play {
   }
 
   private async runWithFaults(source: string | undefined): Promise<void> {
-    const { scenario, place, relay, backupFolder, disk, others } = this;
-    const request = { scenario, url: relay.url, backupFolder, source };
+    const { scenario, place, relay, backupFolder, safetyFolder, disk, others } = this;
+    const request = { scenario, url: relay.url, backupFolder, safetyFolder, source };
     const run = new Run(request, this.engine);
     this.runs.push(run);
     const faults = scenario.faults.map(async (fault) => {
@@ -129,7 +142,7 @@ class Play {
     for (const each of this.runs) await each.ended;
   }
 
-  private async judge(before: Account): Promise<Finding[]> {
+  private async judge(before: Account, backedUp: Account): Promise<Finding[]> {
     const { place, others, scenario } = this;
     const findings = this.runs.flatMap((run, index) => run.judgeEnd(index === 0 && this.did('engine killed')));
     if (!this.did('engine killed')) findings.push(...(await judgeAfterRun(this.contextFolder)));
@@ -138,8 +151,10 @@ class Play {
     findings.push(...judgeFinishedSets(this.contextFolder));
 
     await place.heal();
-    const after = await readAccount(place.url);
-    const truth = { before, after, serverKilled: place.wasKilled };
+    // Streams can still be electing leaders after the meta group has one.
+    const after = await eventually(() => readAccount(place.url));
+    const busyBucket = scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(serverName)[0];
+    const truth = { before, after, serverKilled: place.wasKilled, busyBucket };
     for (const run of this.runs) {
       const { backup, restore } = run;
       const another = this.runs.filter((other) => other !== run);
@@ -147,7 +162,12 @@ class Play {
         others.owns(name) ||
         another.some((other) => other.hasRestored(name) || (outcome !== 'restored' && other.hasLeft(name)));
       if (backup !== undefined) findings.push(...(await judgeBackup(scenario.version, backup, truth)));
-      if (restore !== undefined) findings.push(...judgeRestore(restore, truth, isOthers));
+      if (scenario.verb === 'replace') {
+        const safetyFolder = join(this.safetyFolder, context);
+        findings.push(...(await judgeReplace(scenario.version, restore, { ...truth, backedUp, safetyFolder })));
+      } else if (restore !== undefined) {
+        findings.push(...judgeRestore(restore, truth, isOthers));
+      }
     }
     const missing = others.missing(after);
     if (missing.length > 0) findings.push({ broken: 'stream of others deleted', text: missing.join(', ') });

@@ -18,8 +18,35 @@ const ofBackup = ['disk frozen', 'disk full', 'stream deleted'] as const;
 const ofRestore = ['name taken'] as const;
 const ofCluster = ['leader moved', 'leader moved'] as const;
 
+/** Faults that leave all servers running, for scenarios that already take one down. */
+const withoutOutage = [
+  'nothing',
+  'nothing',
+  'nothing',
+  'cancel',
+  'engine killed',
+  'link dropped',
+  'leader moved',
+] as const;
+
+const hazardKinds = ['busy-bucket', 'offline-consumer', 'election'] as const;
+export type HazardKind = (typeof hazardKinds)[number];
+
+/** A condition of the first stream under which an operation could lose data and still report success. */
+export type Hazard =
+  /** A client rewrites keys of a KV bucket throughout a backup. */
+  | { kind: 'busy-bucket'; writeIntervalMs: number }
+  /** The server of an R1 consumer is down throughout a backup of its R3 stream. */
+  | { kind: 'offline-consumer'; isGraceful: boolean }
+  /** The leader of an R3 stream is killed just before a replace is planned, or by a fault while it runs. */
+  | { kind: 'election'; isBeforePlan: boolean };
+
 export type Happening =
-  (typeof anywhere)[number] | (typeof ofBackup)[number] | (typeof ofRestore)[number] | (typeof ofCluster)[number];
+  | 'leader killed'
+  | (typeof anywhere)[number]
+  | (typeof ofBackup)[number]
+  | (typeof ofRestore)[number]
+  | (typeof ofCluster)[number];
 
 export interface PlannedFault {
   what: Happening;
@@ -37,7 +64,7 @@ export interface PlannedFault {
 
 export interface PlannedStream {
   name: string;
-  kind: 'plain' | 'queue' | 'bucket';
+  kind: 'plain' | 'queue' | 'bucket' | 'busy bucket';
   messages: number;
   /** Bytes of a body. */
   messageSize: number;
@@ -49,7 +76,8 @@ export interface Scenario {
   seed: number;
   version: string;
   clustered: boolean;
-  verb: 'backup' | 'restore';
+  verb: 'backup' | 'restore' | 'replace';
+  hazard?: Hazard;
   streams: PlannedStream[];
   faults: PlannedFault[];
   parallel: number;
@@ -67,8 +95,69 @@ const mega = 1024 * 1024;
 /** Bytes a second; what a run asks and hears beside its streams must pass too. */
 const slowest = 64 * 1024;
 
-export function drawScenario(seed: number): Scenario {
+/** Validates the value of `--hazard`. */
+export function parseHazard(value: string | undefined): HazardKind | undefined {
+  const kind = hazardKinds.find((each) => each === value);
+  if (value !== undefined && kind === undefined)
+    throw new Error(`--hazard must be one of ${hazardKinds.join(', ')}, not ${value}.`);
+  return kind;
+}
+
+/** @param forced the hazard to add. By default, 30% of the seeds get a random one */
+export function drawScenario(seed: number, forced?: HazardKind): Scenario {
   const random = new Random(seed);
+  const scenario = drawPlainScenario(seed, random);
+  const [hasHazard, drawn] = [random.chance(0.3), random.pick(hazardKinds)];
+  if (forced === undefined && !hasHazard) return scenario;
+  const changed =
+    (forced ?? drawn) === 'busy-bucket'
+      ? withBusyBucket(scenario, random)
+      : withOutage(scenario, forced ?? drawn, random);
+  return { ...changed, bytesPerSecond: Math.max(slowest, sizeOf(changed) / random.pick([0.5, 2, 6])) };
+}
+
+function withBusyBucket(scenario: Scenario, random: Random): Scenario {
+  const bucket: PlannedStream = {
+    name: 'S0',
+    kind: 'busy bucket',
+    messages: random.between(3000, 10_000),
+    messageSize: random.between(100, 1000),
+    replicas: scenario.clustered ? 3 : 1,
+  };
+  return {
+    ...scenario,
+    // Only the newest archive format omits overwritten keys, so that version gets most of the runs.
+    version: random.chance(0.6) ? (natsServerVersions.at(-1) ?? scenario.version) : scenario.version,
+    verb: 'backup',
+    hazard: { kind: 'busy-bucket', writeIntervalMs: random.pick([1, 3, 10]) },
+    streams: [bucket, ...scenario.streams.slice(1)],
+    faults: scenario.faults.map((fault) => ({
+      ...fault,
+      what: random.chance(0.5) ? 'nothing' : random.pick([...anywhere, ...ofBackup]),
+    })),
+  };
+}
+
+function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scenario {
+  const streams = scenario.streams
+    .slice(0, 2)
+    .map((stream): PlannedStream => ({ ...stream, kind: 'plain', replicas: 3 }));
+  const faults = scenario.faults.map((fault): PlannedFault => ({ ...fault, what: random.pick(withoutOutage) }));
+  const common = { ...scenario, clustered: true, streams, faults };
+  if (kind !== 'election')
+    return { ...common, verb: 'backup', hazard: { kind: 'offline-consumer', isGraceful: random.chance(0.5) } };
+  const isBeforePlan = random.chance(0.5);
+  // A replace transfers each stream twice: into the safety backup, and back from the backup that is restored.
+  const kill = faults.slice(0, 1).map((fault): PlannedFault => ({ ...fault, what: 'leader killed', at: fault.at * 2 }));
+  return {
+    ...common,
+    verb: 'replace',
+    hazard: { kind, isBeforePlan },
+    faults: isBeforePlan ? faults : [...kill, ...faults.slice(1)],
+  };
+}
+
+function drawPlainScenario(seed: number, random: Random): Scenario {
   const clustered = random.chance(0.25);
   const verb = random.pick(['backup', 'restore'] as const);
   const happenings = [...anywhere, ...(verb === 'backup' ? ofBackup : ofRestore), ...(clustered ? ofCluster : [])];
@@ -114,9 +203,9 @@ export function sizeOf({ streams }: Pick<Scenario, 'streams'>): number {
 
 /** In half a line. */
 export function describeScenario(scenario: Scenario): string {
-  const { version, clustered, verb, streams } = scenario;
+  const { version, clustered, verb, streams, hazard } = scenario;
   const size = `${streams.length} streams, ${(sizeOf(scenario) / mega).toFixed(1)} MiB`;
-  return `${verb} ${version}${clustered ? ' cluster' : ''}, ${size}`;
+  return `${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
 }
 
 /** What happened, and when. */

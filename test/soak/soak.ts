@@ -2,18 +2,19 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
 import { runScenario } from './runScenario';
-import { describeFaults, describeScenario, drawScenario } from './scenario';
+import { describeFaults, describeScenario, drawScenario, parseHazard, type Scenario } from './scenario';
 import { Tally } from './tally';
 
 /**
  * Plays random runs with random faults for a given time, and prints one line for each and the figures of all. Ctrl-C
  * ends it after what is under way.
  *
- * @param args `--minutes 60 --seed N`, or `--seed N --only` to repeat one line; `--lanes N` for so many side by side
+ * @param args `--minutes 60 --seed N`, or `--seed N --only` to repeat one line; `--lanes N` for so many side by side;
+ *   `--hazard NAME` adds that hazard to every scenario
  * @returns whether every promise was kept
  */
 export async function soak(args: string[]): Promise<boolean> {
-  const { minutes, seed, only, lanes } = readOptions(args);
+  const { minutes, seed, only, lanes, hazard } = readOptions(args);
   // Without it every backup would look as if it could not be restored.
   natsCliPath();
   const tally = new Tally();
@@ -22,7 +23,7 @@ export async function soak(args: string[]): Promise<boolean> {
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
   const lane = async () => {
-    do await play(next++, tally, () => stopped);
+    do await play(drawScenario(next++, hazard), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
   await Promise.all(Array.from({ length: only ? 1 : lanes }, lane));
@@ -37,6 +38,7 @@ function readOptions(args: string[]) {
       minutes: { type: 'string', default: '10' },
       seed: { type: 'string', default: String(randomInt(1_000_000)) },
       only: { type: 'boolean', default: false },
+      hazard: { type: 'string' },
       lanes: { type: 'string', default: '2' },
     },
   });
@@ -45,12 +47,17 @@ function readOptions(args: string[]) {
     if (!(value >= 0)) throw new Error(`--${name} is ${values[name]}: give a number.`);
     return value;
   };
-  return { minutes: number('minutes'), seed: number('seed'), only: values.only, lanes: number('lanes') };
+  return {
+    minutes: number('minutes'),
+    seed: number('seed'),
+    only: values.only,
+    lanes: number('lanes'),
+    hazard: parseHazard(values.hazard),
+  };
 }
 
 /** What a Ctrl-C ended too counts for nothing. */
-async function play(seed: number, tally: Tally, isStopped: () => boolean): Promise<void> {
-  const scenario = drawScenario(seed);
+async function play(scenario: Scenario, tally: Tally, isStopped: () => boolean): Promise<void> {
   const begin = performance.now();
   const lines: string[] = [];
   try {
@@ -70,5 +77,5 @@ async function play(seed: number, tally: Tally, isStopped: () => boolean): Promi
     lines.push(`could not be played: ${error instanceof Error ? error.stack : String(error)}`);
   }
   const seconds = ((performance.now() - begin) / 1000).toFixed(0);
-  console.log(`${seed}  ${describeScenario(scenario)}, ${seconds} s  ${lines.join('\n')}`);
+  console.log(`${scenario.seed}  ${describeScenario(scenario)}, ${seconds} s  ${lines.join('\n')}`);
 }

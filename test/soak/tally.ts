@@ -1,7 +1,14 @@
 import type { Broken } from './finding';
 import type { Outcome } from './runScenario';
 
-const columns: readonly Broken[] = ['false success', 'stream of others deleted', 'lost set', 'no result', 'left-over'];
+const columns: readonly Broken[] = [
+  'false success',
+  'lost messages',
+  'stream of others deleted',
+  'lost set',
+  'no result',
+  'left-over',
+];
 
 /** The figures of a soak. */
 export class Tally {

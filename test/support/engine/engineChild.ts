@@ -1,5 +1,6 @@
 /** A process of its own for the engine: it does what {@link EngineProcess} asks for, and tells its memory meanwhile. */
 import { backup } from '../../../src/engine/jobs/backup/backup';
+import { replaceStreams } from '../../../src/engine/jobs/replace/replaceStreams';
 import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
@@ -31,6 +32,10 @@ async function perform(order: EngineOrder, signal: AbortSignal): Promise<unknown
     case 'restore': {
       const plan = await follow(planRestore(order.request, signal), () => undefined);
       return await follow(restore(order.request, plan, signal));
+    }
+    case 'replace': {
+      const plan = await follow(planRestore(order.request, signal), () => undefined);
+      return await follow(replaceStreams(order.request, plan, signal));
     }
   }
 }

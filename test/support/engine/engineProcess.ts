@@ -2,6 +2,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ErrorCode } from '../../../src/engine/errors';
+import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStreams';
 import type { RestoreRequest } from '../../../src/engine/jobs/restore/restorePlan';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
@@ -10,7 +11,8 @@ import type { VerifyRequest } from '../../../src/engine/jobs/verify/verifyReques
 export type EngineOrder =
   | { verb: 'backup'; request: BackupRequest }
   | { verb: 'verify'; request: VerifyRequest }
-  | { verb: 'restore'; request: RestoreRequest };
+  | { verb: 'restore'; request: RestoreRequest }
+  | { verb: 'replace'; request: ReplaceRequest };
 
 export type EngineReport =
   | { kind: 'memory'; bytes: number }
@@ -64,6 +66,10 @@ export class EngineProcess {
 
   restore(request: RestoreRequest): Promise<RestoreResult> {
     return this.run({ verb: 'restore', request }) as Promise<RestoreResult>;
+  }
+
+  replace(request: ReplaceRequest): Promise<RestoreResult> {
+    return this.run({ verb: 'replace', request }) as Promise<RestoreResult>;
   }
 
   /** As a person cancels what runs now. */

@@ -1,0 +1,143 @@
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { planRestore } from '../../src/engine/jobs/restore/planRestore';
+import { replaceStreams } from '../../src/engine/jobs/replace/replaceStreams';
+import { minorOf } from '../../src/engine/util/serverVersion';
+import { addSoloConsumer, findLeader, killStreamLeader, soloConsumer } from '../soak/outages';
+import { Place } from '../soak/place';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+} from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
+import type { NatsServer } from '../support/servers/natsServer';
+import type { ModelReport } from './modelRun';
+import { changeMessages, type Subject } from './operations';
+import { PlainClient } from './plainClient';
+import { Random } from './random';
+import { randomLimits } from './randomConfigs';
+import { readTruth, type Truth } from './truth';
+
+export interface ClusterRun {
+  seed: number;
+  /** A standalone server without streams. The cluster runs the same version. */
+  target: NatsServer;
+  folder: string;
+}
+
+/** A random R3 stream on its own cluster. */
+interface ClusterStream extends Subject {
+  place: Place;
+  history: string[];
+}
+
+/** Backs up a stream while the server of its R1 consumer is down. The backup must keep the messages and name the consumer. */
+export async function runOfflineConsumer(run: ClusterRun): Promise<ModelReport> {
+  return await withClusterStream(run, async ({ stream, place, client, random, history }) => {
+    const server = await addSoloConsumer(place.url, stream);
+    const before = await readTruth(client, stream);
+    const [isGraceful, data] = [random.percent(50), random.percent(70)];
+    history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${soloConsumer}`, `back up with data: ${data}`);
+    await place.takeDown(server, isGraceful);
+    await findLeader(place.url, stream);
+    await eventually(() => client.get('INFO', undefined, 2000));
+    const { result } = await runBackup(backupRequest(plainSettings(place.url), run.folder, { data }));
+    const { outcome, error } = result.streams[0] ?? {};
+    const isKept = !data || hasMessagesOf(before, await restoreAndRead(run.target, result.directory, stream));
+    return [
+      ...(error?.message.includes(soloConsumer) ? [] : [`backup is ${outcome} without naming ${soloConsumer}`]),
+      ...(isKept ? [] : [`backup lacks messages: ${error?.message}`]),
+    ];
+  });
+}
+
+/** Replaces a stream just after its leader was killed. Its messages must remain on the server or be in the safety backup. */
+export async function runElection(run: ClusterRun): Promise<ModelReport> {
+  return await withClusterStream(run, async (subject) => {
+    const { stream, place, client, history } = subject;
+    const settings = plainSettings(place.url);
+    const backedUp = await readTruth(client, stream);
+    const { directory = '' } = (await runBackup(backupRequest(settings, run.folder))).result;
+    history.push('back up');
+    await change(subject);
+    const before = await readTruth(client, stream);
+
+    history.push('kill the leader', 'replace');
+    await killStreamLeader(place, stream);
+    const request = {
+      ...restoreRequest(settings, directory, { existing: 'replace', cleanUp: [stream] }),
+      ...{ safetyFolder: join(run.folder, 'safety'), toolVersion: '0.0.0' },
+    };
+    const { signal } = new AbortController();
+    const result = await finishRun(planRestore(request, signal))
+      .then(async ({ result: plan }) => (await finishRun(replaceStreams(request, plan, signal))).result.streams[0])
+      // A replace may fail during an election, provided that it loses nothing.
+      .catch((error: unknown) => void history.push(String(error)));
+    history.push(`${result?.outcome}: ${result?.error?.message ?? 'no error'}`);
+
+    await place.heal();
+    if (result?.replaced?.now !== 'onlyInBackup') await findLeader(place.url, stream);
+    const live = await readTruth(client, stream);
+    const saved = await restoreAndRead(run.target, result?.replaced?.savedIn, stream);
+    const isKept = hasMessagesOf(before, live) || hasMessagesOf(before, saved);
+    return [
+      ...(isKept ? [] : ['messages are neither on the server nor in the safety backup']),
+      ...(result?.outcome !== 'restored' || hasMessagesOf(backedUp, live) ? [] : ['restored stream lacks messages']),
+    ];
+  });
+}
+
+async function withClusterStream(
+  { seed, target: { version } }: ClusterRun,
+  check: (stream: ClusterStream) => Promise<string[]>,
+): Promise<ModelReport> {
+  const [random, stream] = [new Random(seed), `C${seed}`];
+  const place = await Place.start({ version, clustered: true });
+  let client: PlainClient | undefined;
+  try {
+    client = await PlainClient.connect(place.url);
+    // Without an age limit, only the operations of the model remove messages.
+    const limits = { ...randomLimits(random), max_age: 0 };
+    const config = { name: stream, subjects: [`${stream}.>`], num_replicas: 3, allow_rollup_hdrs: true, ...limits };
+    await client.get(`STREAM.CREATE.${stream}`, config);
+    const history = [`create ${JSON.stringify(config)}`];
+    const subject = { stream, client, random, minor: minorOf(version), ttl: false, consumers: [], place, history };
+    await change(subject);
+    const what = await check(subject);
+    const faults = what.length === 0 ? [] : [{ where: `${stream} on a cluster of ${version}`, what, history }];
+    return { steps: history.length, backups: 1, live: 0, restores: 1, refused: 0, faults };
+  } finally {
+    await client?.close();
+    await place.stop();
+  }
+}
+
+/** Changes the messages at random, then publishes one, so that the stream always differs from an earlier backup. */
+async function change(subject: ClusterStream): Promise<void> {
+  const { client, stream, random, history } = subject;
+  for (let steps = random.between(3, 15); steps > 0; steps -= 1) history.push(await changeMessages(subject));
+  await client.publish(`${stream}.a`, random.bytes(20));
+}
+
+/** Restores a set as R1, reads the stream, and deletes it again. Returns undefined if there is no set or no stream. */
+async function restoreAndRead(target: NatsServer, set: string | undefined, stream: string): Promise<Truth | undefined> {
+  if (set === undefined) return undefined;
+  await runRestore(restoreRequest(plainSettings(target.url), set, { overrides: { replicas: 1 } }));
+  const client = await PlainClient.connect(target.url);
+  try {
+    const truth = await readTruth(client, stream);
+    await client.ask(`STREAM.DELETE.${stream}`);
+    return truth;
+  } finally {
+    await client.close();
+  }
+}
+
+function hasMessagesOf(original: Truth | undefined, copy: Truth | undefined): boolean {
+  if (original === undefined) throw new Error('the original stream could not be read');
+  return [...original.messages].every(([seq, message]) => isDeepStrictEqual(copy?.messages.get(seq), message));
+}

@@ -1,0 +1,68 @@
+import { randomBytes } from 'node:crypto';
+import { setTimeout as delay } from 'node:timers/promises';
+import { connect } from 'nats';
+import { serverName } from './fill';
+import { addSoloConsumer, findLeader, killStreamLeader } from './outages';
+import type { Place } from './place';
+import type { Scenario } from './scenario';
+
+/** Number of keys that are rewritten in a busy bucket. */
+const hotKeys = 50;
+
+/** Drives the hazard of a scenario, which always concerns its first stream. Does nothing if there is none. */
+export class HazardDriver {
+  private readonly stream: string;
+  private consumerServer = 0;
+  private isWriting = false;
+  private writing: Promise<void> | undefined;
+
+  constructor(
+    private readonly scenario: Scenario,
+    private readonly place: Place,
+  ) {
+    this.stream = scenario.streams.map(serverName)[0] ?? '';
+  }
+
+  /** Creates what the hazard needs. Call it before reading the account's initial state. */
+  async prepare(): Promise<void> {
+    if (this.scenario.hazard?.kind !== 'offline-consumer') return;
+    this.consumerServer = await addSoloConsumer(this.place.url, this.stream);
+  }
+
+  /** Starts the hazard. Call it immediately before the run. */
+  async start(): Promise<void> {
+    const { place, stream } = this;
+    const { hazard } = this.scenario;
+    switch (hazard?.kind) {
+      case undefined:
+        return;
+      case 'busy-bucket':
+        this.isWriting = true;
+        this.writing = this.rewriteKeys(hazard.writeIntervalMs);
+        return;
+      case 'offline-consumer':
+        await place.takeDown(this.consumerServer, hazard.isGraceful);
+        return void (await findLeader(place.url, stream));
+      case 'election':
+        if (hazard.isBeforePlan) await killStreamLeader(place, stream);
+    }
+  }
+
+  /** Stops writing to the busy bucket. `Place.heal` restarts servers. */
+  async stop(): Promise<void> {
+    this.isWriting = false;
+    await this.writing;
+  }
+
+  private async rewriteKeys(intervalMs: number): Promise<void> {
+    // Faults also hit this client, so failed connections and writes are expected.
+    const nc = await connect({ servers: this.place.url, maxReconnectAttempts: -1 }).catch(() => undefined);
+    if (nc === undefined) return;
+    const bucket = this.scenario.streams[0]?.name ?? '';
+    for (let count = 0; this.isWriting; count += 1) {
+      await nc.request(`$KV.${bucket}.key-${count % hotKeys}`, randomBytes(32)).catch(() => undefined);
+      await delay(intervalMs);
+    }
+    await nc.close();
+  }
+}
