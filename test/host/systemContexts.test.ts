@@ -25,6 +25,7 @@ describe('system contexts', () => {
       writeContext(name, { url: server.url });
       writeContext(`${name}-sys`, { url: server.url, user: 'sys', password: 'sys' });
     }
+    await commands.executeCommand('jetstream.refresh', {});
   });
   after(async () => {
     await settings().update('systemContexts', undefined, true);
