@@ -6,6 +6,7 @@ import { inParallel } from '../../util/inParallel';
 import {
   awaitStreamLeader,
   electionTimeoutMs,
+  isLeaderless,
   isMetaLeaderMissing,
   isUnreachable,
   type UnreachableStream,
@@ -33,22 +34,23 @@ export async function listAfterElections(
   signal: AbortSignal,
 ): Promise<ListedAccount> {
   const [account, listing] = await listWithMetaLeader(api, api.clustered && toReplace.size > 0, signal);
-  const unreachable = new Map<string, UnreachableStream>();
-  const streams = [...listing.streams];
   const keptOffline = { ...listing.keptOffline };
-  const resolved = new Set<string>();
-  const waiting = listing.missing.filter((name) => toReplace.has(name) && !Object.hasOwn(keptOffline, name));
+  // A replica that has been without a leader for a while lists the stream itself.
+  const leaderless = listing.streams.filter((info) => toReplace.has(info.config.name) && isLeaderless(info));
+  const streams = listing.streams.filter((info) => !leaderless.includes(info));
+  const missing = new Set([...listing.missing, ...leaderless.map(({ config }) => config.name)]);
+  const unreachable = new Map<string, UnreachableStream>();
+  const waiting = [...missing].filter((name) => toReplace.has(name) && !Object.hasOwn(keptOffline, name));
   const deadline = performance.now() + electionTimeoutMs;
   await inParallel(waiting, requestsAtOnce, async (name) => {
     const found = await awaitStreamLeader(api, name, signal, deadline);
     if (isUnreachable(found)) unreachable.set(name, found);
     else if (found.kind === 'keptOffline') keptOffline[name] = found.reason;
-    else resolved.add(name);
+    else missing.delete(name);
     if (found.kind === 'available') streams.push(found.info);
   });
-  const missing = listing.missing.filter((name) => !resolved.has(name));
-  const offline = listing.offline.filter(({ config }) => !resolved.has(config.name));
-  return { account, listing: { ...listing, streams, missing, offline, keptOffline }, unreachable };
+  const offline = [...listing.offline, ...leaderless].filter(({ config }) => missing.has(config.name));
+  return { account, listing: { ...listing, streams, missing: [...missing], offline, keptOffline }, unreachable };
 }
 
 /** The server that led a stream may have been the meta leader too, without which the account cannot be listed. */

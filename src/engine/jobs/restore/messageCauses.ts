@@ -55,6 +55,8 @@ function causesOf(stream: RestoredStream, state: StreamState, came: number): Cau
     ...oldest.sort((a, b) => b.most - a.most).slice(0, 1),
     ...perSubject,
     taken(stream),
+    // An overdue schedule fires during the restore, and the message that it stores replaces it.
+    { most: sent['allow_msg_schedules'] === true ? Math.max(0, came) : 0, cause: 'message schedules fired' },
     {
       most: expires ? (summary.expiring ?? 0) : 0,
       cause: 'messages had a time to live of their own, which has passed',

@@ -52,6 +52,10 @@ export async function awaitStreamLeader(
   }
 }
 
+export function isLeaderless({ cluster }: StreamInfo): boolean {
+  return cluster !== undefined && cluster.leader === undefined;
+}
+
 export function isUnreachable(found: StreamAvailability): found is UnreachableStream {
   return found.kind === 'peersOffline' || found.kind === 'noReply' || found.kind === 'noQuorum';
 }
@@ -62,7 +66,7 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
     const tokens = ['STREAM', 'INFO', stream];
     const reply = await apiRequest(api.connection, tokens, `Reading stream ${stream}`, undefined, replyTimeoutMs);
     const info = toStreamInfo(reply);
-    return { kind: info.cluster !== undefined && info.cluster.leader === undefined ? 'noQuorum' : 'available', info };
+    return { kind: isLeaderless(info) ? 'noQuorum' : 'available', info };
   } catch (thrown) {
     const { code, serverCode, message } = toBackupError(thrown);
     if (serverCode === allPeersOfflineCode) return { kind: 'peersOffline' };

@@ -105,8 +105,15 @@ describe('replacing a stream that is listed as missing', () => {
   const newest = natsServerVersions.at(-1) ?? '';
 
   it('keeps a stream without a quorum whose last replica is running @full', async () => {
-    const { cluster, plan } = await prepare(newest, 3, 5);
+    const { cluster, url, plan } = await prepare(newest, 3, 5);
     for (const server of cluster.servers.slice(0, 2)) await server.end();
+    // A leader that has lost its followers steps down only after some seconds.
+    await eventually(() =>
+      withClient(url, async (nc) => {
+        const info = await (await nc.jetstreamManager({ timeout: 2000 })).streams.info('ORDERS');
+        assert.equal(info.cluster?.leader, undefined);
+      }),
+    );
     const { planned } = await plan();
     assert.equal(planned.error?.option, 'assumeLost');
     assert.match(planned.error.message, /a running replica still holds 100 messages/);

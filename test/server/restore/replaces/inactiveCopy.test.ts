@@ -74,8 +74,8 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
       await jsm.consumers.add('JOBS', { durable_name: 'PULL', ack_policy: AckPolicy.Explicit });
       await jsm.consumers.add('JOBS', { durable_name: 'PUSH', deliver_subject: 'work', ack_policy: AckPolicy.All });
       for (let id = 0; id < 8; id += 1) await nc.jetstream().publish(`jobs.${id}`, randomBytes(400_000));
-      const { compared } = await (await backUp())({ inactive: true });
-      assert.equal(compared, 'equal');
+      const { differences } = await (await backUp())({ inactive: true });
+      assert.deepEqual(differences, []);
       assert.deepEqual(
         (await readStream(server().url, 'COPY')).messages,
         (await readStream(server().url, 'JOBS')).messages,

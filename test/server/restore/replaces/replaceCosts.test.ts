@@ -43,7 +43,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.match(consumer ?? '', /BILLING is reset from ack floor 0 to 150: up to 150 messages/);
   });
 
-  it('counts every message that a stream got after it was rewound', async () => {
+  it('counts every message that a stream got after it was rewound @full', async () => {
     const planOlder = await backUp();
     await publish(server().url, 100);
     const planNewer = await backUp();
@@ -92,7 +92,7 @@ eachCluster('a replace with a placement that does not fit', (cluster) => {
     assert.deepEqual([error?.serverCode, replaced?.now], [10005, 'asItWas']);
   });
 
-  it('leaves no other stream behind if the placement fits after all', async () => {
+  it('leaves no other stream behind if the placement fits after all @full', async () => {
     const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
     const { planned, run } = await plan({ overrides: { cluster: cluster().name } });
     assert.equal(planned.needsPlacementProbe, true);

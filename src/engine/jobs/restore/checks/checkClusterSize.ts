@@ -12,7 +12,7 @@ import { countOf } from '../../../util/countOf';
  */
 export function checkClusterSize(
   { name, num_replicas: replicas = 1, placement }: StreamConfig,
-  { server: { advertisedUrls, clusterName }, answersItself }: JetStreamApi & { server: { advertisedUrls?: number } },
+  { server: { advertisedUrls, clusterName }, answersItself }: JetStreamApi,
   streams: readonly StreamInfo[],
 ): BackupError | undefined {
   if (advertisedUrls === undefined || !answersItself || replicas <= advertisedUrls) return undefined;
