@@ -40,9 +40,11 @@ describe('Leftovers of failed restores in the workbench', () => {
 
     await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
-    await vscode.dialog(/Restore SAVED into shop\?.*after a safety backup/);
+    await vscode.dialog(/Restore SAVED into shop\?.*No backup will be taken/);
     await vscode.screenshot('left-by-restore-restore');
     await vscode.answerDialog('Delete and Replace');
+    await vscode.dialog(/shop does not report SAVED as lost/);
+    await vscode.answerDialog('Delete Without Backup');
     await vscode.typeInput('SAVED');
     await vscode.notification(/Restored SAVED into shop: 60 messages/);
     assert.deepEqual(await withClient(cluster.url, (_, jsm) => jsm.streams.names().next()), ['ORDERS', 'SAVED']);

@@ -73,6 +73,8 @@ function describeEvidence(found: UnreachableStream): string {
       return 'The cluster reports all its servers offline (10118).';
     case 'noReply':
       return 'It does not reply, but the cluster does not report its servers offline, which takes up to 4 minutes after a crash.';
+    case 'unlisted':
+      return `It holds ${countOf(found.info.state.messages, 'message')} but is missing from the cluster's listing, as after a failed restore.`;
     case 'noQuorum':
       return `It has no leader, but a running replica still holds ${countOf(found.info.state.messages, 'message')}.`;
   }

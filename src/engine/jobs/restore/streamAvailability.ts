@@ -17,13 +17,15 @@ const allPeersOfflineCode = 10118;
 const keptOfflineCode = 10194;
 
 /**
- * What is known about a stream that has no leader. Only `peersOffline` (10118) shows that it is lost. `noReply` is also what
+ * What is known about a stream that cannot be backed up. Only `peersOffline` (10118) shows that it is lost. `noReply` is also what
  * an election, a network partition or a crash in the last four minutes looks like. With `noQuorum` a replica is running.
+ * An `unlisted` stream replies but cannot be backed up: a failed restore leaves such a part behind (2.15+).
  */
-export type LossEvidence = 'peersOffline' | 'noReply' | 'noQuorum';
+export type LossEvidence = 'peersOffline' | 'noReply' | 'noQuorum' | 'unlisted';
 
-/** A stream that has no leader. */
-export type UnreachableStream = { kind: 'peersOffline' | 'noReply' } | { kind: 'noQuorum'; info: StreamInfo };
+/** A stream that cannot be backed up, and that may be lost. */
+export type UnreachableStream =
+  { kind: 'peersOffline' | 'noReply' } | { kind: 'noQuorum' | 'unlisted'; info: StreamInfo };
 
 /** Whether a stream can be read, and if not, why. */
 export type StreamAvailability =
@@ -47,6 +49,9 @@ export async function awaitStreamLeader(
   const what = `Waiting for stream ${stream}`;
   for (;;) {
     const found = await untilAborted(readAvailability(api, stream), signal, what);
+    if (found.kind === 'available' && (await untilAborted(isUnlisted(api, found.info), signal, what))) {
+      return { kind: 'unlisted', info: found.info };
+    }
     if (!isUnreachable(found) || performance.now() >= deadline) return found;
     await untilAborted(delay(pollIntervalMs), signal, what);
   }
@@ -57,7 +62,7 @@ export function isLeaderless({ cluster }: StreamInfo): boolean {
 }
 
 export function isUnreachable(found: StreamAvailability): found is UnreachableStream {
-  return found.kind === 'peersOffline' || found.kind === 'noReply' || found.kind === 'noQuorum';
+  return found.kind !== 'available' && found.kind !== 'deleted' && found.kind !== 'keptOffline';
 }
 
 /** Queries a stream once. @throws BackupError as `apiRequest` for errors that say nothing about the stream */
@@ -81,6 +86,12 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
 export function isMetaLeaderMissing(thrown: unknown): boolean {
   const { code, serverCode } = toBackupError(thrown);
   return code === 'timeout' || serverCode === serverCodes.noMetaLeader;
+}
+
+/** The part that a failed restore leaves has a leader and no other replicas, and every listing has it under `missing`. */
+async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): Promise<boolean> {
+  if (!api.rules.restoresLeaveParts || cluster?.replicas.length !== 0) return false;
+  return (await api.listStreams()).missing.includes(config.name);
 }
 
 /** A server also replies "not found" for an assigned stream that it is still loading or cannot open. */

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { AckPolicy } from 'nats';
+import { useCleanUp } from '../support/disk/cleanUp';
+import { useTempDir } from '../support/disk/tempDir';
+import { backupRequest, plainSettings, runBackup } from '../support/engine/engineRun';
+import { eventually } from '../support/eventually';
+import { startCluster } from '../support/servers/cluster';
+import { natsServerVersions } from '../support/servers/tools';
+import { withClient } from '../support/streams/sampleStreams';
+import { openWithContexts } from '../support/vscode/openWithContexts';
+
+describe('Warnings before a restore in the workbench', () => {
+  // Hooks run in this order, so VS Code closes before its folder is removed.
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+
+  it('offer to keep the outputs of a copy, and ask twice before deleting a stream that may not be lost @full', async () => {
+    const version = natsServerVersions.at(-1) ?? '';
+    const cluster = await startCluster({ version, name: 'east', config: (server) => `server_tags: [${server}]` });
+    const { url } = cleanUp(cluster, (each) => each.stop());
+    await withClient(url, async (nc, jsm) => {
+      const config = { name: 'JOBS', subjects: ['jobs'] };
+      await jsm.streams.add({ ...config, placement: { cluster: 'east', tags: ['n3'] } });
+      const anywhere: object = { placement: undefined };
+      await jsm.streams.update('JOBS', { ...config, ...anywhere });
+      await jsm.consumers.add('JOBS', { durable_name: 'WORKER', deliver_subject: 'work', ack_policy: AckPolicy.All });
+      await eventually(() => nc.jetstream().publish('jobs', 'job', { msgID: '1' }));
+    });
+    await runBackup(backupRequest(plainSettings(url, 'shop'), temp('workspace', 'jetstream-backups')));
+    const vscode = cleanUp(await openWithContexts(temp(), { shop: { url } }), (each) => each.close());
+    const beginRestore = async () => {
+      await vscode.runCommand('JetStream: Restore Streams…');
+      await vscode.pickNewestBackup();
+    };
+
+    await beginRestore();
+    await vscode.pickQuickPick('Restore it beside, under another name…');
+    await vscode.inputPrompt(/^The name that/);
+    await vscode.typeInput('COPY');
+    await vscode.pickQuickPick('With the new name in front');
+    await vscode.dialog(/COPY is restored inactive/);
+    await vscode.screenshot('restore-inactive-copy');
+    await vscode.answerDialog('Keep Outputs Active…');
+    await vscode.dialog(/WORKER of COPY still delivers to work/);
+    await vscode.screenshot('restore-active-copy');
+    await vscode.answerDialog('Cancel');
+
+    cluster.servers[2]?.signal('SIGKILL');
+    await eventually(() =>
+      withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
+    );
+    await beginRestore();
+    await vscode.pickQuickPick('Delete the lost stream and restore from backup…');
+    await vscode.dialog(/This deletes JOBS on the server\. No backup will be taken/);
+    await vscode.screenshot('restore-lost-plan');
+    await vscode.answerDialog('Delete and Replace');
+    await vscode.dialog(/shop does not report JOBS as lost/);
+    await vscode.screenshot('restore-assume-lost');
+    await vscode.answerDialog('Cancel');
+    assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['JOBS']);
+  });
+});
