@@ -42,6 +42,7 @@ describe('Replaces that were killed', () => {
 
     const vscode = cleanUp(await openWithContexts(temp(), { shop: { url: relay.url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
+    await vscode.view('Recovery').locator('.pane-header').click();
     await vscode.treeRow('Recovery', /^Unfinished replace of ORDERS/);
     await vscode.notification(/replace of stream EVENTS in shop.*did not finish/);
     await vscode.screenshot('unfinished-reported');

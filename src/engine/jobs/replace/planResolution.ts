@@ -7,9 +7,11 @@ import type { RestorePlan, RestoreRequest } from '../restore/restorePlan';
 import { follow } from '../run/follow';
 import { assertSameServer, knownServer, withoutStream, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
+import { findLedStream } from './intake/intakePause';
 import { planIntakeWarnings } from './intake/intakeWarnings';
 import { readInterrupted, type UnfinishedOperation } from './record/findOperations';
 import type { SaveRequest } from './saveFirst';
+import { describeLeftover } from './uploadLeftover';
 import { wayBack } from './wayBack';
 import { withApi } from './withApi';
 
@@ -26,8 +28,8 @@ export interface ResolutionPlan {
   operation: UnfinishedOperation;
   /** Present if the original stream still exists. Its subjects are restored first if they are swapped. */
   original?: { server: KnownServer; isPaused: boolean };
-  /** Present if a backup is restored. */
-  restore?: { request: RestoreRequest; plan: RestorePlan };
+  /** Present if a backup is restored. It has no plan yet if a leftover of the interrupted upload must be deleted first. */
+  restore?: { request: RestoreRequest; plan?: RestorePlan };
   /** True if the stream that is on the server now is deleted, which needs confirmation. */
   deletesStream: boolean;
   warnings: string[];
@@ -61,6 +63,9 @@ export function planResolution(
     const warnings = found?.warnings ?? [];
     const restore = restoreRequestOf(request, operation);
     if (restore === undefined) return { operation, ...kept, deletesStream: found !== undefined, warnings };
+    const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, signal) : undefined;
+    if (leftover !== undefined)
+      return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
     const plan = await follow(planRestore(restore, signal), emit);
     const [planned] = plan.streams;
     if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
@@ -73,7 +78,7 @@ export function planResolution(
 
 /** Checks the server, and returns the original stream if the operation did not delete it. */
 async function findOriginal(api: JetStreamApi, { kind, stream, server, original, isDeleted }: UnfinishedOperation) {
-  const live = original === undefined || isDeleted ? undefined : await api.findStream(stream);
+  const live = original === undefined || isDeleted ? undefined : await findLedStream(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
   // The unique subject proves that this is the right server, even if all its other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: withoutStream(server, stream) }, api);

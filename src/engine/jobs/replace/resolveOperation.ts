@@ -1,7 +1,9 @@
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemoveResult, RestoreResult } from '../../results';
+import { planRestore } from '../restore/planRestore';
 import { follow } from '../run/follow';
+import { withoutStream } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { resumeIntake } from './intake/intakePause';
 import type { ResolutionPlan, ResolutionRequest } from './planResolution';
@@ -9,6 +11,7 @@ import { readInterrupted } from './record/findOperations';
 import { removeRecord } from './record/recordedOperation';
 import { removeFromStreams } from './removeFromStreams';
 import { replaceStreams } from './replaceStreams';
+import { deleteLeftover } from './uploadLeftover';
 import { withApi } from './withApi';
 
 export interface ResolutionResult {
@@ -32,7 +35,7 @@ export function resolveOperation(
 ): AsyncGenerator<RunEvent<ResolutionResult>, void> {
   return runEvents(async (emit) => {
     // Fails if another window has resolved the operation since it was planned.
-    const { stream, original, folder } = await readInterrupted(plan.operation.folder);
+    const { stream, server, original, folder } = await readInterrupted(plan.operation.folder);
     if (plan.deletesStream && !request.confirmed.includes(stream)) {
       const text = `Resolving this operation deletes stream ${stream}, which must be confirmed with its name.`;
       throw new BackupError('confirmationRequired', text, { option: 'confirm' });
@@ -44,7 +47,13 @@ export function resolveOperation(
     let result: ResolutionResult = { isResolved: true };
     if (plan.restore !== undefined) {
       const replace = { ...request, ...plan.restore.request, settings: request.settings };
-      const restore = await follow(replaceStreams(replace, plan.restore.plan, signal), emit);
+      let restorePlan = plan.restore.plan;
+      if (restorePlan === undefined) {
+        await deleteLeftover({ ...request, server: withoutStream(server, stream) }, stream, signal);
+        // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
+        restorePlan = await follow(planRestore({ ...plan.restore.request, existing: 'fail' }, signal), emit);
+      }
+      const restore = await follow(replaceStreams(replace, restorePlan, signal), emit);
       result = { isResolved: restore.streams.every(({ outcome }) => outcome === 'restored'), restore };
     } else if (plan.deletesStream) {
       const remove = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { toBackupError, type ErrorCode } from '../../errors';
+import { serverCodes } from '../../nats/api/apiRequest';
 import type { RunEvent } from '../../progress';
 import type { RestoreRequest } from '../restore/restorePlan';
 
@@ -35,7 +36,8 @@ export async function untilAnswered<T>(
     } catch (thrown) {
       const error = toBackupError(thrown);
       const now = performance.now();
-      if (!passing.has(error.code) || now - (since ?? now) > serverAwayMs) throw error;
+      const isTransient = passing.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
+      if (!isTransient || now - (since ?? now) > serverAwayMs) throw error;
       if (since === undefined) {
         emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server answers. ${error.message}` });
       }

@@ -27,8 +27,11 @@ export function resolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
 
 function describeWork({ original, restore, deletesStream }: ResolutionPlan): string {
   if (restore !== undefined) {
-    const messages = countOf(restore.plan.streams[0]?.expected.messages ?? 0, 'message');
-    return t('The stream will be restored with {0} from {1}.', messages, workspace.asRelativePath(restore.plan.source));
+    const source = workspace.asRelativePath(restore.request.source);
+    const messages = restore.plan?.streams[0]?.expected.messages;
+    return messages === undefined
+      ? t('The stream will be restored from {0}.', source)
+      : t('The stream will be restored with {0} from {1}.', countOf(messages, 'message'), source);
   }
   if (deletesStream) return t('The stream will be backed up again and then deleted with its messages and consumers.');
   if (original === undefined) return t('The stream has already been deleted. Only the record will be removed.');

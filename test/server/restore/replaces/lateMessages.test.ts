@@ -32,22 +32,22 @@ const config = `
 function useStream(url: () => string, replicas = 1) {
   const temp = useTempDir();
   let [count, relay]: [number, Relay?] = [0];
-  let held: { text: string; action: () => void } | undefined;
-  const late = (bytes: Buffer) => {
-    if (held === undefined || !bytes.includes(held.text)) return 0;
-    held.action();
+  let held: { text: string; action: () => Promise<unknown> } | undefined;
+  const hold = (bytes: Buffer) => {
+    if (held === undefined || !bytes.includes(held.text)) return undefined;
+    const { action } = held;
     held = undefined;
-    return 500;
+    return action();
   };
   beforeEach(async () => {
     count += 1;
-    relay = await startRelay({ target: new URL(url()).host, late });
+    relay = await startRelay({ target: new URL(url()).host, hold });
   });
   afterEach(() => relay?.cut());
   const name = () => `LATE${count}`;
   const publish = (body: string) => withClient(url(), (nc) => nc.jetstream().publish(`${name()}.new`, body));
   const during = <T>(request: string, action: () => Promise<T>) =>
-    new Promise<T>((resolve) => (held = { text: `STREAM.${request}.${name()}`, action: () => resolve(action()) }));
+    new Promise<T>((resolve) => (held = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve) }));
   return {
     ...{ name, publish, during, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
     /** Publishes while a request is on its way. Resolves to whether the message was acknowledged. */
@@ -101,7 +101,7 @@ function itLosesNoMessage(url: () => string, stream: ReturnType<typeof useStream
 }
 
 eachCluster('a late message to a replicated stream', (cluster) => {
-  const url = () => cluster().servers[0]?.url ?? '';
+  const url = () => cluster().url;
   itLosesNoMessage(url, useStream(url, 3), ' @full');
 });
 
@@ -171,7 +171,7 @@ eachServerTiered(
 
     it('is reported as at risk if the server rejects the swap because of republish @full', async function () {
       if (!version.startsWith('2.9.')) this.skip();
-      await stream.create({ republish: { src: `${stream.name()}.*`, dest: 'copies.*' } });
+      await stream.create({ republish: { src: `${stream.name()}.new`, dest: 'copies' } });
       await assertWarned(/rejects the update.*10052/);
     });
   },

@@ -1,8 +1,10 @@
 import { createPausedSubject } from '../../../config/names/pausedSubject';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { toBackupError } from '../../../errors';
-import type { StreamConfig } from '../../../model';
+import type { StreamConfig, StreamInfo } from '../../../model';
+import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { leaderless } from '../../run/unanswered';
 import { acceptsPublishes, copiedMessageWarnings, unpausedWarning } from './intakeWarnings';
 
 /**
@@ -51,7 +53,7 @@ export class IntakePause {
  * The err_codes for a cluster without a meta leader and for an offline stream. Any other rejection, such as an exceeded
  * account limit, would be repeated, and must not make the stream impossible to delete.
  */
-const unavailableCodes = new Set<number | undefined>([10008, 10118]);
+const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, 10118]);
 
 /**
  * Gives a stream its subjects back if it still has `pausedSubject`. Other changes to its configuration are kept.
@@ -59,10 +61,18 @@ const unavailableCodes = new Set<number | undefined>([10008, 10118]);
  * @returns whether the stream was paused
  */
 export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
-  const config = (await api.findStream(original.name))?.config;
+  const config = (await findLedStream(api, original.name))?.config;
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
   const added = config.subjects.filter((subject) => subject !== pausedSubject);
   const subjects = [...new Set([...(original.subjects ?? []), ...added])];
   await api.updateStream(withoutServerMetadata({ ...config, subjects }));
   return true;
+}
+
+/** Reads a stream, if it exists. @throws BackupError `timeout` if it has no leader, because a replica's reply may be outdated */
+export async function findLedStream(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
+  const info = await api.findStream(stream);
+  const noLeader = info && leaderless(info);
+  if (noLeader !== undefined) throw noLeader;
+  return info;
 }

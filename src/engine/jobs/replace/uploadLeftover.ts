@@ -1,0 +1,37 @@
+/**
+ * An interrupted upload can leave a name or a partial stream in a cluster. Neither can be backed up (2.15.2 reports
+ * "stream assignment not present in clustered mode"), so an ordinary replace cannot remove it.
+ */
+import { fromPlainError, toBackupError } from '../../errors';
+import { cleanUpRestore } from '../recovery/cleanUpRestore';
+import { describeLeftByRestore } from '../recovery/leftByRestores';
+import { follow } from '../run/follow';
+import { withApi, type Target } from './withApi';
+
+/** Returns the plan's warning if a stream is such a leftover. Changes nothing. */
+export async function describeLeftover(
+  target: Target,
+  stream: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    const left = (await cleanUp(target, stream, [], signal))?.left;
+    const warning = `The leftover of the interrupted upload will be deleted without a safety backup.`;
+    return left && `${warning} ${describeLeftByRestore(stream, left)}`;
+  } catch (error) {
+    // The user may not subscribe to uploads, so a leftover cannot be distinguished from a restore in progress.
+    if (toBackupError(error).code === 'permissionDenied') return undefined;
+    throw error;
+  }
+}
+
+/** Deletes a stream if it still is such a leftover. */
+export async function deleteLeftover(target: Target, stream: string, signal: AbortSignal): Promise<void> {
+  const result = await withApi(target, signal, () => cleanUp(target, stream, [stream], signal));
+  if (result?.error !== undefined) throw fromPlainError(result.error);
+}
+
+async function cleanUp({ settings }: Target, stream: string, confirmed: string[], signal: AbortSignal) {
+  const run = cleanUpRestore({ settings, streams: [stream], confirmed }, signal);
+  return (await follow(run, () => undefined)).streams[0];
+}

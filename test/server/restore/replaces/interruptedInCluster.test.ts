@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { planResolution } from '../../../../src/engine/jobs/replace/planResolution';
+import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
+import { resolveOperation } from '../../../../src/engine/jobs/replace/resolveOperation';
+import { useCleanUp } from '../../../support/disk/cleanUp';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun } from '../../../support/engine/engineRun';
+import {
+  backUpStream,
+  deleteRequest,
+  killDuring,
+  planReplace,
+  readPayloads,
+  runReplace,
+} from '../../../support/engine/replaceRun';
+import { eventually } from '../../../support/eventually';
+import { eachCluster } from '../../../support/servers/cluster';
+import { startRelay } from '../../../support/servers/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+eachCluster('an interrupted replace of a replicated stream @full', (cluster) => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  const publish = (name: string, body: string) => withClient(cluster().url, (nc) => nc.jetstream().publish(name, body));
+  const create = (name: string) =>
+    withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, subjects: [name], num_replicas: 3 }));
+
+  it('is rolled back after a kill in the middle of the upload', async () => {
+    const { url } = cluster();
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, bytesPerSecond: 4e6 }), (each) => each.cut());
+    await create('KILLED');
+    for (let count = 0; count < 40; count += 1) await publish('KILLED', randomBytes(150_000).toString('base64'));
+    const source = await backUpStream(url, 'KILLED', temp('sets'));
+    await withClient(url, (_, jsm) => jsm.streams.purge('KILLED'));
+    await publish('KILLED', 'only on the server');
+    const planned = await planReplace(relay.url, 'KILLED', { source, safetyFolder: temp('safe') });
+    await killDuring(planned, relay.passed(relay.sent + relay.received + 3_000_000));
+
+    const [operation] = (await findOperations(temp('safe'))).operations;
+    assert.ok(operation?.isDeleted);
+    const request = {
+      ...deleteRequest(url, 'KILLED', temp('safe')),
+      ...{ folder: operation.folder, resolution: 'rollBack' as const, confirmed: ['KILLED'] },
+    };
+    const plan = (await finishRun(planResolution(request, never))).result;
+    const { result } = await finishRun(resolveOperation(request, plan, never));
+    assert.ok(result.isResolved, JSON.stringify(result));
+    assert.deepEqual(await readPayloads(url, 'KILLED'), ['only on the server']);
+  });
+
+  it('keeps its subjects if its leader crashes while they are swapped', async () => {
+    const { cluster: group } = await create('CRASH');
+    await publish('CRASH', 'first');
+    const leader = cluster().servers.find((_, index) => `n${index + 1}` === group?.leader);
+    const { url } = cluster().servers.find((server) => server !== leader) ?? cluster();
+    let isSwapped = false;
+    let isArmed = false;
+    const late = (bytes: Buffer) => {
+      isSwapped ||= isArmed && bytes.includes('STREAM.UPDATE.CRASH');
+      if (!isSwapped || !isArmed || !bytes.includes('CONSUMER.LIST.CRASH')) return 0;
+      isArmed = false;
+      leader?.signal('SIGKILL');
+      return 100;
+    };
+    const relay = cleanUp(await startRelay({ target: new URL(url).host, late }), (each) => each.cut());
+    const source = await backUpStream(url, 'CRASH', temp('sets'));
+    const planned = await planReplace(relay.url, 'CRASH', { source, safetyFolder: temp('safe') });
+    isArmed = true;
+    const result = await runReplace(planned);
+    assert.deepEqual([isArmed, result.replaced?.now], [false, 'asItWas'], JSON.stringify(result));
+    assert.deepEqual((await findOperations(temp('safe'))).operations, []);
+    await eventually(() => withClient(url, (nc) => nc.jetstream().publish('CRASH', 'next')));
+  });
+});
