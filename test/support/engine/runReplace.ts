@@ -10,7 +10,7 @@ const never = new AbortController().signal;
 /** A planned replace of one stream. */
 export interface PlannedReplace {
   planned: PlannedStream;
-  run(): Promise<StreamRestoreResult>;
+  run: () => Promise<StreamRestoreResult>;
 }
 
 /** Backs up one stream, and returns a function that plans a confirmed replace from that backup. */
