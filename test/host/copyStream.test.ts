@@ -93,7 +93,7 @@ describe('two contexts', () => {
       assert.deepEqual((await readStream(server.url, 'LOST')).messages, messages);
 
       await deleteStream(server.url, 'LOST');
-      await assert.rejects(promote({ as: 'MIRROR' }), /needs the option "confirm" with MIRROR/);
+      await assert.rejects(promote({ as: 'MIRROR' }), /Name MIRROR in the option "confirm"/);
       const itself = { as: 'MIRROR', subjects: ['lost.*'], confirm: 'MIRROR' };
       assert.deepEqual(await promote(itself), [['MIRROR', changed, undefined]]);
       assert.deepEqual((await readStream(server.url, 'MIRROR')).messages, messages);

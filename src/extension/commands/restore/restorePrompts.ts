@@ -1,4 +1,4 @@
-import { workspace } from 'vscode';
+import { commands, workspace } from 'vscode';
 import {
   describeKnownServer,
   inspectSource,
@@ -9,6 +9,7 @@ import {
   type RestoreResult,
   type RestoreRequest,
 } from '../../../engine';
+import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ResultPages } from '../../services/documents/resultPages';
 import type { Transfers } from '../../services/runs/transfers';
@@ -201,12 +202,16 @@ async function decide(
   const isInactive = parts.some(({ streams }) => streams.some(({ outputs }) => outputs === 'inactive'));
   // Of what cannot be read nothing can be changed either.
   const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
+  const resolve = t('Resolve Unfinished Operation…');
+  const isUnfinished = parts.some(({ streams }) => streams.some(({ unfinished }) => unfinished !== undefined));
   const buttons = [
     ...(restorable ? [restoreIt] : []),
     ...(isInactive ? [keepOutputs] : []),
+    ...(isUnfinished ? [resolve] : []),
     ...(isChangeable ? [change] : []),
   ];
   const answer = await showModal(restorable && !deletes ? 'information' : 'warning', text, detail, ...buttons);
+  if (answer === resolve) void commands.executeCommand(commandId('resolveOperation'));
   if (answer === keepOutputs) return 'keepOutputs';
   return answer === restoreIt ? 'restore' : answer === change ? 'change' : undefined;
 }

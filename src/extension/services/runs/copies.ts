@@ -83,7 +83,9 @@ export class Copies {
     try {
       return (result = await use(saved));
     } finally {
-      const isNeeded = result?.streams.some(({ replaced }) => replaced?.savedIn === directory);
+      const isNeeded = result?.streams.some(
+        ({ replaced }) => replaced?.savedIn === directory || replaced?.unfinished === true,
+      );
       // What cannot be removed is a backup like any other, and no failure of the copy.
       if (directory !== undefined && isNeeded !== true) await removeSet(directory).catch(() => undefined);
     }
