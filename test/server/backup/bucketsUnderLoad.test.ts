@@ -71,8 +71,6 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
   });
 
   it('hold every object with all its chunks', async function () {
-    // 2.9.10 omits replaced objects; see busyBucket.test.ts.
-    if (version === '2.9.10') this.skip();
     this.timeout(patienceMs + backups * 10_000);
     const names = Array.from({ length: 30 }, (_, id) => `object ${id}`);
     await withClient(server().url, async (nc) => {
@@ -90,7 +88,9 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
           return names.length - whole.size;
         },
       );
-      assert.deepEqual({ complete, lost }, { complete: backups, lost: 0 });
+      assert.equal(lost, 0);
+      // 2.9.10 omits replaced objects, so its backups are reported as incomplete.
+      if (version !== '2.9.10') assert.equal(complete, backups);
     });
   });
 });

@@ -2,7 +2,18 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { connect, headers, nanos, StorageType, type KV, type KvOptions, type NatsConnection } from 'nats';
+import {
+  connect,
+  AckPolicy,
+  DiscardPolicy,
+  headers,
+  RetentionPolicy,
+  StorageType,
+  type KV,
+  type KvOptions,
+  type NatsConnection,
+} from 'nats';
+import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/omittedSubjects';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
 import { rateSet } from '../../../src/engine/jobs/sets/rateSet';
 import type { ConnectionSettings } from '../../../src/engine/model';
@@ -137,16 +148,37 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result, 'OBJ_O');
   });
 
-  it('reads no further where messages only expired or were deleted @full', async () => {
+  it('attributes only a missing start of the stream to expiry @full', async () => {
+    const kv = await nc.jetstream().views.kv('B', { ttl: 3_600_000 });
+    for (let id = 0; id < fillerCount; id += 1) await kv.put(`key.${id}`, 'value');
+    const { config, state } = await (await nc.jetstreamManager()).streams.info('KV_B');
+    const taken = (firstSeq: bigint, messages: number) =>
+      ({ config, state, summary: { firstSeq, lastSeq: BigInt(fillerCount), messages } }) as never;
+    const after = (ms: number) => ({ lastTime: new Date(Date.parse(state.first_ts) + ms).toISOString() }) as never;
+    assert.equal(wereExpiredOrConsumed(taken(3n, fillerCount - 2), after(3_600_001)), true);
+    assert.equal(wereExpiredOrConsumed(taken(3n, fillerCount - 2), after(2000)), false, 'nothing has expired yet');
+    assert.equal(
+      wereExpiredOrConsumed(taken(3n, fillerCount - 3), after(3_600_001)),
+      false,
+      'a later one is missing too',
+    );
+  });
+
+  it('does not push a full work queue above its limit, and is complete if jobs were consumed @full', async () => {
     const jsm = await nc.jetstreamManager();
-    await jsm.streams.add({ name: 'S', subjects: ['s'], max_msgs: fillerCount, max_age: nanos(3_600_000) });
-    for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish('s', filler());
-    const duringSnapshot = async () => {
-      for (let id = 0; id < fillerCount; id += 1) await nc.jetstream().publish('s', 'new');
+    const limits = { max_msgs: fillerCount, max_msgs_per_subject: 1, discard: DiscardPolicy.New };
+    await jsm.streams.add({ name: 'S', subjects: ['s.*'], retention: RetentionPolicy.Workqueue, ...limits });
+    await jsm.consumers.add('S', { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
+    for (let id = 1; id <= fillerCount; id += 1) await nc.jetstream().publish(`s.${id}`, filler());
+    const replaceJob = async (seq: number) => {
+      await jsm.streams.deleteMessage('S', seq, false);
+      await nc.jetstream().publish(`s.new${seq}`, 'new');
     };
-    const { result } = await backUpAround(request(blind), { duringSnapshot });
-    assert.ok((result.streams[0]?.messages ?? Infinity) < fillerCount);
+    // Job 2 is in the snapshot, and the last one is not. A restore above the limit would drop job 1.
+    const actions = { duringSnapshot: () => replaceJob(fillerCount), beforeTail: () => replaceJob(2) };
+    const { result } = await backUpAround(request(), actions);
     assert.equal(reportBackup(result).status, 'ok');
+    assert.equal(result.streams[0]?.messages, fillerCount - 1, 'the plain snapshot is kept');
   });
 
   it('is incomplete, and no substitute for a complete backup, if the user may not read messages', async () => {

@@ -9,7 +9,7 @@ import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream, StreamBackup } from './backupManifest';
 import { durableConfigs, emptyResult } from './backupStreams';
 import { compareWithServer } from './compareWithServer';
-import { completeSnapshot, mayLackSubjects, type Snapshot, type TailContext } from './completeSnapshot';
+import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
 import { consumersBehind, whyFewer } from './completeness';
 import { describeComparison } from './describeComparison';
 import { consumersOffline, withErrors } from './incompleteBackup';
@@ -37,7 +37,7 @@ export async function acceptSnapshot(
   if (isPaused(snapshot.config) || isPaused(snapshot.summary.config ?? snapshot.config)) throw pausedStreamError(name);
   const comparison = await compareWithServer(server, api, backup, withConsumers, snapshot);
   const { compared, live, missingConsumers, offlineConsumers } = comparison;
-  const tail = mayLackSubjects(snapshot, live?.state) ? await completeSnapshot(context, backup.info, snapshot) : {};
+  const tail = await completeSnapshot(context, backup.info, snapshot, live?.state);
   const { summary, files } = tail.rewritten ?? snapshot;
   if (isListingOutdated(backup, snapshot, live)) {
     await set.writeConfiguration(name, snapshot.config, durableConfigs([...summary.consumers, ...missingConsumers]));
@@ -57,7 +57,7 @@ export async function acceptSnapshot(
     ...(tail.rewritten === undefined ? compared : comparedWithTail(compared, snapshot, summary)),
     ...tellNotRestorable(name, summary),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
-    ...withErrors([tail.error, consumersOffline(name, offlineConsumers)]),
+    ...withErrors([consumersOffline(name, offlineConsumers), tail.error]),
   };
   report(context, result, snapshot.seconds);
   for (const text of consumersBehind(name, summary, backup.consumers ?? [])) context.log('warning', text);

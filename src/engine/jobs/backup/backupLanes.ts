@@ -22,6 +22,7 @@ import { SharedLink, smallBytes } from '../run/sharedLink';
 import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { smallAtOnce, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { BackupRequest } from './backupRequest';
+import { withErrors } from './incompleteBackup';
 import { readersFirst } from './readersFirst';
 import { isConsumerUnreachable, isWorthAnother } from './worthAnother';
 
@@ -260,7 +261,8 @@ export class BackupLanes {
       `Stream ${name} is kept in memory, which nats-server ${this.api.rules.version} cannot snapshot: only its ` +
       `configuration is saved. Servers from 2.15 on can.`;
     this.warn(text);
-    return { ...backup, result: { ...emptyResult(name), error: { code: 'notSupported', message: text } } };
+    const errors = withErrors([backup.result.error, { code: 'notSupported', message: text }]);
+    return { ...backup, result: { ...emptyResult(name), ...errors } };
   }
 }
 

@@ -3,12 +3,12 @@ import { archiveNames } from '../../backupSet/layout/layout';
 import type { PlainError } from '../../errors';
 import type { ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { numberOf, toStreamState } from '../../nats/api/replies';
 import type { BackupTaskResult, TailTask, TailTaskResult } from '../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
 import type { AtMost } from '../../util/atMost';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
+import { countSubjectsAtRisk, wereExpiredOrConsumed } from './omittedSubjects';
 
 /** A longer snapshot leaves a longer tail, so the limit is twice its duration if that is more. */
 const minTimeLimitMs = 60_000;
@@ -37,43 +37,42 @@ export interface TailContext {
 }
 
 /**
- * Whether a snapshot may lack subjects that the stream had throughout. A snapshot can omit a message that is overwritten
- * before the server reads it, and the message that replaced it lies beyond the snapshot's last sequence.
+ * Adds the messages that were published during a snapshot to its archive, if it may lack subjects. If they cannot be added,
+ * the snapshot stays as it is, and `error` says how many subjects may be missing.
  *
  * @param after the stream's state after the snapshot, if it is known
- */
-export function mayLackSubjects({ config, state, summary }: Snapshot, after: StreamState | undefined): boolean {
-  const hasTail = after === undefined || after.lastSeq > summary.lastSeq;
-  if (!hasTail || countOmitted({ state, summary }) <= 0) return false;
-  const hasRollups = config['allow_rollup_hdrs'] === true;
-  // A V1 snapshot keeps what a per-subject limit replaces. It cannot be extended, so expiry must not be mistaken for a loss.
-  if (summary.format === 'v1') return hasRollups && !config['max_age'] && config['allow_msg_ttl'] !== true;
-  return hasRollups || (Number(config['max_msgs_per_subject'] ?? 0) > 0 && config['discard_new_per_subject'] !== true);
-}
-
-function countOmitted({ state, summary }: Pick<Snapshot, 'state' | 'summary'>): number {
-  return toStreamState(state).messages - summary.messages - (summary.uncounted ?? 0);
-}
-
-/**
- * Adds the messages that were published during a snapshot to its archive. If they cannot be read, the snapshot stays as it
- * is, and `error` says how many subjects may be missing.
- *
  * @throws BackupError as `appendTail`
  */
 export async function completeSnapshot(
-  { api, pool, settings, tails, log, signal }: TailContext,
+  context: TailContext,
   info: StreamInfo,
   snapshot: Snapshot,
+  after: StreamState | undefined,
 ): Promise<TailTaskResult> {
-  const { config, state, summary, folder, seconds } = snapshot;
-  const obstacle = summary.format === 'v1' ? cannotExtendV1 : leafLinkRisk(api, info, config);
-  if (obstacle !== undefined) return { error: subjectsMissing(snapshot, obstacle) };
+  const subjects = countSubjectsAtRisk(snapshot, after, context.api.rules);
+  if (subjects === 0) return {};
+  const { config, summary } = snapshot;
+  const obstacle = summary.format === 'v1' ? cannotExtendV1 : leafLinkRisk(context.api, info, config);
+  const result = obstacle === undefined ? await runTailTask(context, info, snapshot) : { error: obstacle };
+  if (result.error === undefined) return result;
+  if (wereExpiredOrConsumed(snapshot, after)) return {};
+  const message =
+    `Up to ${countOf(subjects, 'subject')} of stream ${config.name} may be missing or outdated in the backup. ` +
+    `Messages may have been overwritten during the snapshot, and their replacements could not be added. ` +
+    result.error.message;
+  return { error: { ...result.error, message } };
+}
+
+async function runTailTask(
+  { pool, settings, tails, log, signal }: TailContext,
+  { created }: StreamInfo,
+  { config, state, summary, folder, seconds }: Snapshot,
+): Promise<TailTaskResult> {
   const task: TailTask = {
     kind: 'tail',
     settings,
     stream: config.name,
-    created: info.created,
+    created,
     config,
     state,
     folder,
@@ -81,9 +80,8 @@ export async function completeSnapshot(
     after: summary.lastSeq,
     timeLimitMs: Math.max(minTimeLimitMs, 2000 * seconds),
   };
-  log('info', `Messages of stream ${config.name} were overwritten during the snapshot. Adding their replacements.`);
-  const result = await tails.run(() => pool.run(task, () => undefined, signal));
-  return result.error === undefined ? result : { error: subjectsMissing(snapshot, result.error) };
+  log('info', `Stream ${config.name} changed during its snapshot. Adding the newer messages.`);
+  return await tails.run(() => pool.run(task, () => undefined, signal));
 }
 
 /** A reply above `max_payload` closes a leaf node connection for all its clients, and base64 makes a message a third larger. */
@@ -97,13 +95,4 @@ function leafLinkRisk(api: JetStreamApi, { cluster }: StreamInfo, config: Stream
     `The stream may be behind a leaf node connection, which reading a message above ${formatBytes(safeSize)} would close. ` +
     `Connect directly to the stream's cluster, or set its max_msg_size to ${safeSize} or less.`;
   return { code: 'notSupported', message };
-}
-
-function subjectsMissing({ config, state, summary }: Snapshot, cause: PlainError): PlainError {
-  const omitted = countOmitted({ state, summary });
-  const subjects = Math.min(omitted, numberOf(state['num_subjects']) || omitted);
-  const message =
-    `Up to ${countOf(subjects, 'subject')} of stream ${config.name} may be missing or outdated in the backup. ` +
-    `Messages were overwritten during the snapshot, and their replacements could not be added. ${cause.message}`;
-  return { ...cause, message };
 }

@@ -11,7 +11,7 @@ export function consumersOffline(stream: string, consumers: readonly string[]): 
   return { code: 'timeout', message };
 }
 
-/** Combines the reasons why a kept backup is incomplete into the `error` member of its result. */
+/** Combines the reasons why a kept backup is incomplete into the `error` of its result, which has the first one's code. */
 export function withErrors(errors: readonly (PlainError | undefined)[]): { error?: PlainError } {
   const found = errors.filter((error) => error !== undefined);
   const [first] = found;

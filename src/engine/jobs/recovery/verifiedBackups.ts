@@ -89,7 +89,7 @@ export class VerifiedBackupsReader {
     if (manifest === undefined) return;
     const newer = manifest.streams.filter((entry) => {
       const known = this.newest.get(entry.name)?.backup;
-      const isVerified = entry.outcome === 'backedUp' && entry.verified;
+      const isVerified = entry.outcome === 'backedUp' && entry.verified && entry.error === undefined;
       return isVerified && (known === undefined || known.takenAt < takenAtOf(entry, manifest));
     });
     const folderOf = ({ folder = '' }: ManifestStream) => join(directory, dataFolder, folder);

@@ -127,7 +127,11 @@ export class JetStreamApi {
     const answered = listed.filter(({ name }) => name !== '');
     const offline = listed.filter(({ name }) => name === '').map(({ config }) => config);
     const { entries, missing, unsure } = await this.completed(pages, answered, ({ name }) => name, names, find);
-    return { consumers: entries, missing: withoutEphemeral(missing, offline), ...(unsure && { unsure }) };
+    const silent = withoutEphemeral(missing, offline);
+    // A consumer that is deleted during the listing does not answer either.
+    const assigned = silent.length === 0 ? undefined : await names().catch(() => undefined);
+    const stillMissing = silent.filter((name) => assigned?.names.has(name) ?? true);
+    return { consumers: entries, missing: stillMissing, ...(unsure && { unsure }) };
   }
 
   /** Those that are assigned, also to a stream whose server has nothing of it; none where the servers say that it is not there. */

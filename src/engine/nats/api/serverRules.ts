@@ -14,6 +14,8 @@ export interface ServerRules {
   hasWindowSize: boolean;
   /** Streams in memory can be snapshotted (2.15+). */
   memorySnapshots: boolean;
+  /** Limits and `max_age` remove nothing while a snapshot runs; purges and rollups still do (before 2.10). */
+  snapshotSuspendsLimits: boolean;
   /** `500` without a text at the end of a snapshot proves nothing: a closed error channel won a race (2.12.5 to 2.14). */
   bareErrorEndsSnapshot: boolean;
   /** Understands tombstones in message blocks (2.10+); an older one takes them for messages. */
@@ -126,6 +128,7 @@ function rulesOf(version: string): ServerRules {
     memorySnapshots: since(15),
     bareErrorEndsSnapshot: since(12, 5) && !since(15),
     readsTombstones: since(10),
+    snapshotSuspendsLimits: !since(10),
     readsGaps: since(9, 21),
     streamIndexVersion: indexMinors.filter((minor) => since(minor)).length,
     discardNewKeepsAll: since(10),

@@ -4,7 +4,7 @@ import type { RawMessage } from '../api/storedMessages';
 
 /** Requests in flight. The server drops its whole API queue, for all clients, at 10,000 waiting requests. */
 const [minWindow, maxWindow] = [16, 1024];
-/** Replies in flight, far below the 64 MiB at which the server disconnects a slow client. */
+/** Bytes in flight, estimated from the largest message so far. The server disconnects a client that is 64 MiB behind. */
 const maxWindowBytes = 8 * 1024 * 1024;
 /** How often a round must reach the end of the stream if each of them skipped messages; see {@link readTail}. */
 const endsToConfirm = 3;
@@ -36,7 +36,7 @@ export async function* readTail(request: TailRequest, signal: AbortSignal): Asyn
     throwIfAborted(signal, `The backup of stream ${request.stream}`);
     if (performance.now() > deadline) throw tooBusy(request);
     const start = next;
-    const replies = await Promise.all(Array.from({ length: window }, (_, i) => request.nextMessage(start + BigInt(i))));
+    const replies = await readRound(request, start, window);
     const messages: RawMessage[] = [];
     for (let message = replies[0]; message !== undefined; message = replies[Number(next - start)]) {
       messages.push(message);
@@ -49,6 +49,21 @@ export async function* readTail(request: TailRequest, signal: AbortSignal): Asyn
     // The window has to span what is published during one round trip, or it never reaches the end.
     window = Math.max(minWindow, Math.min(2 * advanced, maxWindow, Math.floor(maxWindowBytes / largest)));
   }
+}
+
+/** Every request within a gap returns the same message, of which only one copy is held. */
+async function readRound(
+  { nextMessage }: TailRequest,
+  start: bigint,
+  size: number,
+): Promise<(RawMessage | undefined)[]> {
+  const bySequence = new Map<bigint, RawMessage>();
+  const read = async (from: bigint): Promise<RawMessage | undefined> => {
+    const message = await nextMessage(from);
+    if (message !== undefined && !bySequence.has(message.seq)) bySequence.set(message.seq, message);
+    return message && bySequence.get(message.seq);
+  };
+  return await Promise.all(Array.from({ length: size }, (_, index) => read(start + BigInt(index))));
 }
 
 function tooBusy({ timeLimitMs }: TailRequest): BackupError {

@@ -8,6 +8,7 @@ import { openArchiveFile } from '../../backupSet/write/openArchiveFile';
 import { removeSnapshot } from '../../backupSet/write/removeSnapshot';
 import { readChunks } from '../../disk/archiveFile';
 import { BackupError, toPlainError } from '../../errors';
+import type { JsonObject, StreamConfig } from '../../model';
 import { hasSubject } from '../../nats/api/streamDetails';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { throwIfAborted } from '../../util/abort';
@@ -62,9 +63,29 @@ async function buildArchive(
     const merged = await mergeMessages(task.config, snapshot, tail);
     const messages = task.stream.startsWith('OBJ_') ? await withWholeObjects(task, connection, merged, tail) : merged;
     const measured = await measureState(messages(), last, task.config.storage);
+    assertWithinLimits(task.config, measured);
     return await rewriteArchive(task, original(), messages(), measured);
   } finally {
     spool.abort();
+  }
+}
+
+/**
+ * The merge cannot see messages that were consumed or deleted after the server had read them. If they push the archive above a
+ * limit, a restore drops the oldest messages, which is right only for a stream that does the same.
+ */
+function assertWithinLimits(config: StreamConfig, state: JsonObject): void {
+  if ((config.retention ?? 'limits') === 'limits' && config['discard'] !== 'new') return;
+  for (const [limit, total] of [
+    ['max_msgs', 'messages'],
+    ['max_bytes', 'bytes'],
+  ] as const) {
+    const max = Number(config[limit] ?? -1);
+    if (max <= 0 || Number(state[total]) <= max) continue;
+    throw new BackupError(
+      'limitExceeded',
+      `The archive would exceed the stream's ${limit}. Raise that limit or back up at a quieter time.`,
+    );
   }
 }
 

@@ -55,7 +55,7 @@ export class CopyPrompts {
     restore: (source: RestoreSource) => Promise<RestoreResult | undefined>,
   ): Promise<RestoreResult | undefined> {
     return await this.copies.through({ from, streams }, async ({ directory, streams: saved }) => {
-      const lost = saved.find(({ outcome }) => outcome !== 'backedUp');
+      const lost = saved.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
       if (directory === undefined || lost !== undefined) throw notReadable(from, lost);
       return await restore({ source: directory, name: t('{0}, as it is now', from), streams, passing: true });
     });

@@ -129,7 +129,7 @@ export class PromotionPrompts {
         return isApplied(await configurations.restoreOnly(context, command.options.streams));
       case 'backupStream': {
         const result = await backups.backUp({ context, data: true, ...command.options });
-        return result?.streams.every(({ outcome }) => outcome === 'backedUp') ?? false;
+        return result?.streams.every(({ outcome, error }) => outcome === 'backedUp' && error === undefined) ?? false;
       }
       default:
         return true;

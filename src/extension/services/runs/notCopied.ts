@@ -18,7 +18,7 @@ export function notCopied(
   { directory, streams }: { directory: string | undefined; streams: BackupResult['streams'] },
 ): StreamRestoreResult[] {
   return streams.flatMap(({ name, outcome, error }) => {
-    if (outcome !== 'backedUp') return [failed(name, error ?? withoutMessages(name, from))];
+    if (outcome !== 'backedUp' || error !== undefined) return [failed(name, error ?? withoutMessages(name, from))];
     return directory === undefined ? [failed(name, cancelled(name))] : [];
   });
 }

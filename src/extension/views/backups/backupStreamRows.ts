@@ -4,6 +4,7 @@ import {
   BackupError,
   filesOfStream,
   formatBytes,
+  isPartial,
   type BackupSource,
   type ChangedFile,
   type ManifestStream,
@@ -132,7 +133,11 @@ class StreamWithoutDataRow extends Row {
       id: `stream:${this.backup.path}:${name}`,
       label: name,
       description: error?.message ?? outcomeNames[outcome],
-      icon: isDamaged ? icons.damaged : outcome === 'configurationOnly' ? icons.configuration : icons.incomplete,
+      icon: isDamaged
+        ? icons.damaged
+        : outcome === 'configurationOnly' && !isPartial(this.entry)
+          ? icons.configuration
+          : icons.incomplete,
       state: isDamaged ? stateNames.damaged : outcomeNames[outcome],
       contextValue: `streamWithoutData ${outcome}`,
       open: 'collapsed' as const,
