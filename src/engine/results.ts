@@ -43,6 +43,7 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   takenAt?: string;
   /** Consumers that the server left out of the snapshot; the manifest holds their configuration and position. */
   missingConsumers: string[];
+  /** Why the stream failed. If its backup was kept, what that backup lacks. */
   error?: PlainError;
 }
 
