@@ -69,4 +69,6 @@ export interface ServerRemovalPlan {
   shrunk: string[];
   /** What could not be looked at, in sentences. */
   notSeen: string[];
+  /** A general warning that the plan may not know every account. Unlike `notSeen`, it needs no confirmation. */
+  caveat?: string;
 }

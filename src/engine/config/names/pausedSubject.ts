@@ -10,7 +10,7 @@ export function createPausedSubject(): string {
 
 /** Returns whether a replace or delete has swapped the stream's subjects. Such a configuration must never be saved. */
 export function isPaused({ subjects }: { subjects?: string[] }): boolean {
-  return subjects?.length === 1 && subjects[0]?.startsWith(prefix) === true;
+  return subjects?.some((subject) => subject.startsWith(prefix)) === true;
 }
 
 /** Returns the error for a stream that cannot be backed up, exported or replaced because it {@link isPaused}. */

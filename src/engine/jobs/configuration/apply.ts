@@ -2,6 +2,7 @@ import { changesBetween } from '../../config/verdict/inFormOf';
 import { withoutUnknownInCluster } from '../../config/verdict/judge';
 import { saveConfigurations } from '../../backupSet/configuration/saved';
 import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../configurationResults';
+import { isPaused } from '../../config/names/pausedSubject';
 import { BackupError, isCancelled, toBackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { JetStreamApi, requestsAtOnce } from '../../nats/api/jetstreamApi';
@@ -59,7 +60,8 @@ export async function carryOut(
       const api = await JetStreamApi.open(watch.connection);
       await assertSameServer(plan, api);
       const updates = wanted.filter(({ change }) => change.action === 'update');
-      if (updates.length > 0) saved = await saveConfigurations(request.undoFolder, savedOf(updates));
+      const undo = savedOf(updates);
+      if (undo.streams.length > 0) saved = await saveConfigurations(request.undoFolder, undo);
       const meter = new CountMeter('apply', wanted.length, (progress) => emit({ kind: 'progress', progress }));
       const applyItem = async (item: PlannedConfiguration) => {
         try {
@@ -168,5 +170,6 @@ function savedOf(items: PlannedConfiguration[]): { streams: StreamConfig[]; cons
     if (change.kind === 'stream') streams.set(change.stream, live as StreamConfig);
     else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), live]);
   }
-  return { streams: [...streams.values()], consumers };
+  // An undo must not put back the placeholder subject of an interrupted replace.
+  return { streams: [...streams.values()].filter((config) => !isPaused(config)), consumers };
 }

@@ -63,7 +63,8 @@ export function buildRemovalPlan(
     atStake: streamsAtRisk([report, ...others], peer),
     moved: changed.filter((stream) => !isStuck(stream)).map(({ name }) => name),
     shrunk: changed.filter(isStuck).map(({ name }) => name),
-    notSeen: [...notSeen([report, ...others], accounts), ...(mayOmitAccounts ? [omittedAccountsWarning] : [])],
+    notSeen: notSeen([report, ...others], accounts),
+    ...(mayOmitAccounts && { caveat: omittedAccountsWarning }),
   };
 }
 

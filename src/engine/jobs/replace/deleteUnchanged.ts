@@ -3,18 +3,17 @@ import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
+import { findAssignedStream } from '../run/findAssignedStream';
 import { withoutStream } from '../run/knownServer';
 import { ServerTurns } from '../run/serverTurns';
 import { leaderless } from '../run/unanswered';
+import { DeletionPending, DeletionUnknown } from './deletionErrors';
 import type { IntakePause } from './intake/intakePause';
 import { isSameStream, readFingerprint, type StreamFingerprint } from './streamFingerprint';
 import { untilAnswered } from './untilAnswered';
 import { withApi, type Target } from './withApi';
 
 type Emit = (event: RunEvent<never>) => void;
-
-/** A delete was sent, and the server could not be asked whether it took effect. */
-export class DeletionUnknown extends BackupError {}
 
 /**
  * How long the last sequence must be stable after the subjects are swapped. The server still stores and acknowledges
@@ -81,9 +80,9 @@ export async function deleteStream(api: JetStreamApi, target: Target, stream: st
     await api.deleteStream(stream);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (await exists(afterFirstWrite(target, stream), stream, emit)) {
-      throw new BackupError(error.code, error.message, error);
-    }
+    if (!(await exists(afterFirstWrite(target, stream), stream, emit))) return;
+    const isPending = api.clustered && error.code === 'timeout';
+    throw new (isPending ? DeletionPending : BackupError)(error.code, error.message, error);
   }
 }
 
@@ -94,7 +93,7 @@ export function afterFirstWrite<T extends Target>(target: T, stream: string): T 
 
 async function exists(target: Target, stream: string, emit: Emit): Promise<boolean> {
   const never = new AbortController().signal;
-  const ask = () => withApi(target, never, async (api) => (await api.findStream(stream)) !== undefined);
+  const ask = () => withApi(target, never, async (api) => (await findAssignedStream(api, stream)) !== undefined);
   try {
     return await untilAnswered(target, `Whether stream ${stream} is deleted is known`, emit, ask);
   } catch (thrown) {

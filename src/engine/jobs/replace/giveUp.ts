@@ -1,4 +1,4 @@
-import { BackupError } from '../../errors';
+import { BackupError, toBackupError } from '../../errors';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../util/abort';
 import { askPatiently } from '../restore/askPatiently';
@@ -9,6 +9,7 @@ import {
   type LossEvidence,
   type StreamAvailability,
 } from '../restore/streamAvailability';
+import { DeletionUnknown } from './deletionErrors';
 
 /** The grounds on which a stream may be deleted without a safety backup. By default the cluster must report it as lost. */
 export interface LossBasis {
@@ -25,6 +26,7 @@ export interface LossBasis {
  *
  * @throws BackupError before anything is deleted: `changedMeanwhile` if the stream is available again, `streamExists` if its
  * server keeps it offline, `confirmationRequired` if the evidence is weaker than the user accepted, `cancelled`
+ * @throws DeletionUnknown if the request was sent and its effect could not be confirmed
  */
 export async function giveUp(
   api: JetStreamApi,
@@ -40,6 +42,9 @@ export async function giveUp(
   await askPatiently(api.connection, `Deleting stream ${stream}`, new AbortController().signal, async () => {
     if (!(await api.streamNames()).includes(stream)) return;
     throw new BackupError('timeout', `The cluster still lists stream ${stream} after the request to delete it.`);
+  }).catch((thrown: unknown) => {
+    const { code, message } = toBackupError(thrown);
+    throw new DeletionUnknown(code, `Stream ${stream} may have been deleted. ${message}`, { cause: thrown });
   });
 }
 

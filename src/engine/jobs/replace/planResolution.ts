@@ -1,3 +1,4 @@
+import { isPaused as hasPausedSubject, pausedStreamError } from '../../config/names/pausedSubject';
 import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -82,6 +83,8 @@ async function findOriginal(api: JetStreamApi, { kind, stream, server, original,
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
   // The unique subject proves that this is the right server, even if all its other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: withoutStream(server, stream) }, api);
+  // Another operation has swapped the subjects, and has to be resolved first.
+  if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);
   if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
     return undefined;
   const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;

@@ -2,9 +2,10 @@ import { toPlainError, type ErrorCode } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemovedFrom, RemoveResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
-import { knownServer } from '../run/knownServer';
+import { assertSameStream, knownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { deleteStream, DeletionUnknown, withDeleteLock } from './deleteUnchanged';
+import { afterFirstWrite, deleteStream, withDeleteLock } from './deleteUnchanged';
+import { DeletionUnknown } from './deletionErrors';
 import { removeWithin, type RemovalWithin } from './removeWithin';
 import { SafeDeletion } from './safeDeletion';
 import type { SaveRequest } from './saveFirst';
@@ -33,7 +34,12 @@ export function removeFromStreams(
   return runEvents(async (emit) => {
     const begin = performance.now();
     const streams: RemovedFrom[] = [];
-    for (const name of request.streams) streams.push(await removeOne(request, name, emit, signal));
+    let target = request;
+    for (const name of request.streams) {
+      const result = await removeOne(target, name, emit, signal);
+      streams.push(result);
+      if (request.removal.kind === 'stream' && result.outcome === 'removed') target = afterFirstWrite(target, name);
+    }
     return { streams, seconds: (performance.now() - begin) / 1000 };
   });
 }
@@ -51,8 +57,9 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
     }
     if (!backUpFirst) {
       await withDeleteLock(request, name, emit, signal, async (api) => {
-        // Otherwise a stream that does not exist would count as deleted.
-        await api.streamInfo(name);
+        // Reading it also keeps a stream that does not exist from counting as deleted.
+        const info = await api.streamInfo(name);
+        if (request.server !== undefined) assertSameStream(request.server, info);
         await deleteStream(api, request, name, emit);
       });
       return { name, outcome: 'removed' };

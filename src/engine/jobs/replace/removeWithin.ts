@@ -4,7 +4,7 @@ import { nextMessage } from '../../nats/api/storedMessages';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
-import { DeletionUnknown } from './deleteUnchanged';
+import { DeletionUnknown } from './deletionErrors';
 import { save, type SaveRequest } from './saveFirst';
 import { assertWayBack } from './wayBack';
 import { withApi } from './withApi';

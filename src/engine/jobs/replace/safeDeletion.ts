@@ -4,8 +4,9 @@ import { BackupError, toBackupError, toPlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results';
 import { throwIfAborted } from '../../util/abort';
-import type { KnownServer } from '../run/knownServer';
-import { afterFirstWrite, deleteUnchanged, DeletionUnknown, withDeleteLock } from './deleteUnchanged';
+import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
+import { afterFirstWrite, deleteUnchanged, withDeleteLock } from './deleteUnchanged';
+import { DeletionPending, DeletionUnknown } from './deletionErrors';
 import { giveUp, type LossBasis } from './giveUp';
 import { IntakePause, resumeIntake } from './intake/intakePause';
 import type { OriginalStream, Replacement } from './record/operationRecord';
@@ -44,6 +45,8 @@ export class SafeDeletion {
     for (let attempt = 1; ; attempt += 1) {
       throwIfAborted(signal, `Deleting stream ${stream}`);
       const before = await withApi(request, signal, (api) => readFingerprint(api, stream));
+      // The replicas of a restored stream report different creation times (2.15.2), and the safety backup covers a mistake.
+      if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
       if (isPaused(before.info.config)) throw pausedStreamError(stream);
       const savedIn = await this.step('backUp', async () => {
         const set = await save(request, stream, emit, signal);
@@ -69,8 +72,7 @@ export class SafeDeletion {
         try {
           await giveUp(api, stream, signal, basis);
         } catch (thrown) {
-          const { code } = toBackupError(thrown);
-          await (code === 'timeout' || code === 'connectionLost' ? this.interrupt() : this.end());
+          await (thrown instanceof DeletionUnknown ? this.interrupt() : this.end());
           throw thrown;
         }
         await this.operation?.markDeleted();
@@ -119,8 +121,9 @@ export class SafeDeletion {
     try {
       isDeleted = await deleteUnchanged(this.request, before, pause, this.emit, this.signal);
     } catch (thrown) {
-      // The server has been unreachable for a minute, so it cannot restore the subjects either.
-      await (thrown instanceof DeletionUnknown ? this.interrupt() : this.rollBack(pause, toBackupError(thrown)));
+      // A server that has been unreachable for a minute cannot restore the subjects either.
+      const isUnreachable = thrown instanceof DeletionUnknown && !(thrown instanceof DeletionPending);
+      await (isUnreachable ? this.interrupt() : this.rollBack(pause, toBackupError(thrown)));
       throw thrown;
     }
     if (!isDeleted) {
@@ -135,15 +138,24 @@ export class SafeDeletion {
 
   /** Restores the subjects, even after a cancel. @param failure the reason why the stream was not deleted */
   private async rollBack(pause: IntakePause, failure?: BackupError): Promise<void> {
-    if (pause.state === 'open') return await this.end();
+    const isDeletePending = failure instanceof DeletionPending;
+    if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
     const { stream } = this;
     const target = afterFirstWrite(this.request, stream);
     const never = new AbortController().signal;
-    const resume = () => withApi(target, never, (api) => resumeIntake(api, pause.original, pause.subject));
+    const { server, ...anyServer } = target;
+    const resume = () =>
+      withApi(anyServer, never, async (api) => {
+        // The unique subject identifies the server. Only its absence means nothing unless the server is the planned one.
+        if (await resumeIntake(api, pause.original, pause.subject)) return true;
+        await assertSameServer({ server }, api);
+        return false;
+      });
     try {
       const wasPaused = await untilAnswered(target, `Stream ${stream} gets its subjects back`, this.emit, resume);
-      // An update without a reply may still be in flight. If it arrives, the record is needed to undo it.
-      await (wasPaused || pause.state === 'paused' ? this.end() : this.interrupt());
+      // A request without a reply may still be in flight. If it arrives, the record is needed to undo it.
+      const isSettled = !isDeletePending && (wasPaused || pause.state === 'paused');
+      await (isSettled ? this.end() : this.interrupt());
     } catch (thrown) {
       await this.interrupt();
       const { code, message } = toBackupError(thrown);

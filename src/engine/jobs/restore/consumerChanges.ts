@@ -1,4 +1,4 @@
-import type { ConsumerInfo, ConsumerListing, ConsumerSnapshot } from '../../model';
+import type { ConsumerInfo, ConsumerListing, ConsumerPosition, ConsumerSnapshot } from '../../model';
 import { countOf } from '../../util/countOf';
 import type { PlannedUpload } from './restorePlan';
 
@@ -37,17 +37,28 @@ export function describeConsumerChanges(
 type Archive = PlannedUpload['summary'];
 
 function describeMove({ name, position }: ConsumerInfo, backedUp: ConsumerSnapshot, archive: Archive): string[] {
-  const [from, to] = [position.ackFloor.stream, backedUp.position.ackFloor.stream];
+  const saved = backedUp.position;
+  const [from, to] = [position.ackFloor.stream, saved.ackFloor.stream];
   const move = `from ack floor ${from} to ${to}`;
   if (from < to) {
     const skipped = countBetween(archive, from, to);
     if (skipped === 0) return [];
     return [`Consumer ${name} moves forward ${move} and skips up to ${countOf(skipped, 'unacknowledged message')}.`];
   }
-  if (from === to) return [];
-  const repeated = countBetween(archive, to, from);
+  const repeated = countBetween(archive, to, lastAcknowledged(position));
+  if (from === to) {
+    const isSame = position.delivered.stream === saved.delivered.stream && position.ackPending === saved.ackPending;
+    if (isSame || repeated === 0) return [];
+    const effect = `up to ${countOf(repeated, 'acknowledged message')} above it will be delivered again`;
+    return [`Consumer ${name} keeps ack floor ${to}, but ${effect}.`];
+  }
   const effect = repeated === 0 ? '' : `: up to ${countOf(repeated, 'acknowledged message')} will be delivered again`;
   return [`Consumer ${name} moves back ${move}${effect}.`];
+}
+
+/** One stuck message holds the ack floor back while later ones are acknowledged. */
+function lastAcknowledged({ delivered, ackFloor, ackPending }: ConsumerPosition): bigint {
+  return delivered.consumer - ackFloor.consumer > ackPending ? delivered.stream : ackFloor.stream;
 }
 
 /** The live ack floor refers to other messages, so any of the backup's unacknowledged messages may have been processed. */

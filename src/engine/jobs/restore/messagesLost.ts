@@ -13,6 +13,8 @@ export interface NewerMessages {
   count: number;
   /** Whether the stream reused sequences of the backup for other messages, because it was recreated or rewound. */
   hasReusedSequences: boolean;
+  /** Whether messages could not be read, so that `count` assumes that the stream continues the backup. */
+  isEstimate?: boolean;
 }
 
 /** Finds the messages that are newer than a backup. Times decide, because a recreated stream reuses sequences. */
@@ -24,36 +26,47 @@ export async function findNewerMessages(
   const { messages, lastSeq, lastTime } = live.state;
   const [announced, archived] = [timeOf(toStreamState(source.state).lastTime), timeOf(summary.lastTime)];
   const backupEnd = announced > archived ? announced : archived;
-  if (timeOf(lastTime) <= backupEnd) return { count: 0, hasReusedSequences: false };
+  if (timeOf(lastTime) <= backupEnd) return { count: 0, hasReusedSequences: lastSeq > summary.lastSeq };
   if (messages === 0) return { count: 0, hasReusedSequences: lastSeq <= summary.lastSeq };
-  const firstNewer = await findFirstNewer(api, live, summary.lastSeq, backupEnd);
+  const estimate = lastSeq > summary.lastSeq ? summary.lastSeq + 1n : live.state.firstSeq;
+  const found = await findFirstNewer(api, live, estimate, backupEnd);
+  const firstNewer = found ?? estimate;
   return {
     count: Math.min(messages, Number(lastSeq - firstNewer) + 1),
     hasReusedSequences: firstNewer <= summary.lastSeq,
+    isEstimate: found === undefined && estimate > live.state.firstSeq,
   };
 }
 
 /** Returns the plan's sentences about the messages that a replace deletes. */
-export function describeMessagesLost({ state }: StreamInfo, { count, hasReusedSequences }: NewerMessages): string {
+export function describeMessagesLost(
+  { state }: StreamInfo,
+  { count, hasReusedSequences, isEstimate }: NewerMessages,
+): string {
   if (state.messages === 0) return 'The existing stream will be deleted. It has no messages.';
   const deleted = `The existing stream will be deleted with its ${countOf(state.messages, 'message')}`;
+  if (count === 0 && hasReusedSequences)
+    return `${deleted}. It is a different stream than the one in the backup, so all of them may be lost.`;
   if (count === 0) return `${deleted}. None is newer than the backup.`;
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const reused = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
-  return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${reused}`;
+  const unchecked = isEstimate === true ? ' More are newer if it was rewound, which could not be checked.' : '';
+  return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${reused}${unchecked}`;
 }
 
-/** Returns the sequence from which all messages are newer than `backupEnd`. The stream's last message must be newer. */
+/**
+ * Returns the sequence from which all messages are newer than `backupEnd`, or undefined if messages cannot be read. The
+ * stream's last message must be newer.
+ */
 async function findFirstNewer(
   api: JetStreamApi,
   { config, state }: StreamInfo,
-  backupLastSeq: bigint,
+  estimate: bigint,
   backupEnd: bigint,
-): Promise<bigint> {
+): Promise<bigint | undefined> {
   if (timeOf(state.firstTime) > backupEnd) return state.firstSeq;
-  const estimate = state.lastSeq > backupLastSeq ? backupLastSeq + 1n : state.firstSeq;
   // A reply above max_payload closes a leaf connection (2.11+), so messages are not read across one.
-  if (!api.answersItself) return estimate;
+  if (!api.answersItself) return undefined;
   try {
     // Binary search. If the stream continues the backup, the first message that is read settles it.
     let [low, high] = [state.firstSeq, estimate > state.firstSeq ? estimate : state.lastSeq];
@@ -67,7 +80,7 @@ async function findFirstNewer(
   } catch (error) {
     if (isCancelled(error)) throw error;
     // The user may not be allowed to read messages.
-    return estimate;
+    return undefined;
   }
 }
 

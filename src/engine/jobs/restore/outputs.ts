@@ -1,9 +1,9 @@
-import { originsOf } from '../../config/names/feeds';
 import { republishedTo } from '../../config/verdict/server/publishedCommands';
-import type { ConsumerSnapshot, StreamConfig } from '../../model';
+import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import { inactiveSubject } from '../../util/inactiveSubject';
 import { foldName } from '../../util/json/repeatedName';
 import type { TargetServer } from './checks/targetServer';
+import { describeConsumingFeed, findConsumingFeeds, originOf, withoutFeeds } from './consumingFeeds';
 import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
 
 /** What a plan does about the outputs of a stream: its push consumers, `republish` and message schedules. */
@@ -31,11 +31,12 @@ export function planOutputs(
   const isSameAccount = isFromTargetContext || server.present.has(source.name);
   const isInactive = inactive === 'copiesInSameAccount' ? isCopy && isSameAccount : inactive;
   if (!isCopy && !isInactive) return { upload, warnings: [] };
-  const inputs = describeWorkQueueInputs(config, server);
-  const active = describeActiveOutputs(upload);
-  if (active.length === 0) return { upload, warnings: inputs };
-  if (!isInactive) return { upload, outputs: 'active', warnings: [...active, ...inputs] };
-  return { upload: deactivate(upload), outputs: 'inactive', warnings: [describeDisabledOutputs(upload), ...inputs] };
+  const feeds = findConsumingFeeds(config, server);
+  const active = [...describeActiveOutputs(upload), ...feeds.map((feed) => describeConsumingFeed(config, feed))];
+  if (active.length === 0) return { upload, warnings: [] };
+  if (!isInactive) return { upload, outputs: 'active', warnings: active };
+  const inactiveUpload = deactivate({ ...upload, config: withoutFeeds(config, feeds) });
+  return { upload: inactiveUpload, outputs: 'inactive', warnings: [describeDisabledOutputs(upload, feeds)] };
 }
 
 /**
@@ -76,7 +77,7 @@ function describeActiveOutputs({ config, summary, source }: PlannedUpload): stri
   ];
 }
 
-function describeDisabledOutputs({ config, summary, source }: PlannedUpload): string {
+function describeDisabledOutputs({ config, summary, source }: PlannedUpload, feeds: readonly JsonObject[]): string {
   const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]);
   const named = consumers
     .slice(0, maxNamed)
@@ -88,15 +89,9 @@ function describeDisabledOutputs({ config, summary, source }: PlannedUpload): st
       : []),
     ...(republishedTo(config) === undefined ? [] : ['republish is removed']),
     ...(hasSchedules(config) ? ['message schedules are off'] : []),
+    ...feeds.map((feed) => `it no longer reads from ${originOf(feed)}`),
   ];
   return `${config.name} is restored inactive: ${disabled.join(', ')}.`;
-}
-
-/** Reading from a work queue removes its messages, so such an input affects the live application too. */
-function describeWorkQueueInputs(config: StreamConfig, { streams }: Pick<TargetServer, 'streams'>): string[] {
-  return [...new Set(originsOf(config))]
-    .filter((origin) => streams.find(origin)?.retention === 'workqueue')
-    .map((origin) => `${config.name} still reads the work queue ${origin} and may remove messages from it.`);
 }
 
 function pushConsumersOf(consumers: readonly ConsumerSnapshot[]): { name: string; subject: string }[] {

@@ -42,13 +42,15 @@ export async function readBack(
   let least = Infinity;
   let deadline = Infinity;
   for (;;) {
+    // A listing waits 4 s for a consumer that has no leader yet, so its result is as old as its start.
+    const startedAt = performance.now();
     const { unsettled, ...found } = await readOnce(api, expected, upload, answer);
     if (unsettled === 0 || !api.clustered) return found;
     if (unsettled < least) {
       least = unsettled;
       deadline = performance.now() + consumersSettleMs;
     }
-    if (performance.now() > deadline) return found;
+    if (startedAt > deadline) return found;
     await delay(200);
   }
 }

@@ -54,17 +54,15 @@ export async function asReplacement(
   // The plan that only checks a safety backup is shown to no user.
   const isInternal = askServer === false && safetyFolder === undefined;
   const intake = isInternal ? [] : await planIntakeWarnings(api, live.config);
+  const consumerChanges = describeConsumerChanges(consumers, upload, newer.hasReusedSequences);
+  const hasCosts = newer.count > 0 || newer.hasReusedSequences || consumerChanges.length > 0;
   return {
     ...planned,
+    ...(hasCosts && { hasCosts }),
     action: 'replace',
     exists: true,
     ...(isProven ? {} : { needsPlacementProbe: true }),
-    warnings: [
-      describeMessagesLost(live, newer),
-      ...describeConsumerChanges(consumers, upload, newer.hasReusedSequences),
-      ...intake,
-      ...planned.warnings,
-    ],
+    warnings: [describeMessagesLost(live, newer), ...consumerChanges, ...intake, ...planned.warnings],
   };
 }
 

@@ -70,6 +70,8 @@ export interface PlannedStream {
   lossEvidence?: LossEvidence;
   /** Set if nothing shows that the cluster can place the stream, so that `probePlacement` must run before the deletion. */
   needsPlacementProbe?: true;
+  /** Set if a replace deletes messages that the backup lacks, or moves or deletes a consumer. */
+  hasCosts?: true;
   /** State of the outputs of a copy or an inactive stream. Absent if it has no push consumer, `republish` or schedules. */
   outputs?: 'active' | 'inactive';
   expected: StreamFigures;

@@ -87,6 +87,13 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   if (!isProven) assertSameAsPlanned(context, server, knownServer(api, assigned(await api.listStreams())));
 }
 
+/** Checks that a stream is the one that the plan saw under its name. @throws BackupError `changedMeanwhile` */
+export function assertSameStream(planned: KnownServer, { config, created }: StreamInfo): void {
+  if ((planned.created.get(config.name) ?? created) === created) return;
+  const text = `Stream ${config.name} has been recreated since the plan was made, at ${created}. Check it, then try again.`;
+  throw new BackupError('changedMeanwhile', text);
+}
+
 /** Checks that two listings are of the same server and account. @throws ServerMismatch */
 export function assertSameAsPlanned(context: string, planned: KnownServer, now: KnownServer): void {
   const difference = differenceOfNames(planned, now) ?? differenceOfStreams(planned, now);

@@ -22,7 +22,7 @@ export function describeAtStake({ peer, atStake }: ServerRemovalPlan): string {
 
 /** What a person reads before a server is removed: each stream that loses something with its backup, the quorum, the unseen. */
 export function removalDetail(
-  { peer, atStake, shrunk, before, after, notSeen }: ServerRemovalPlan,
+  { peer, atStake, shrunk, before, after, notSeen, caveat }: ServerRemovalPlan,
   now: number,
 ): string {
   const of = new Set(atStake.map(({ context }) => context)).size > 1;
@@ -47,6 +47,7 @@ export function removalDetail(
       after.size,
     ),
     ...notSeen,
+    ...(caveat === undefined ? [] : [caveat]),
   ]
     .map(visible)
     .join('\n');

@@ -60,11 +60,15 @@ function describeDeletions(streams: readonly PlannedStream[]): string[] {
 
 function describePart({ from, streams }: RestorePart, most: number): string {
   const more = streams.length > most ? [t('… and {0} more', streams.length - most)] : [];
-  // What a person has to know must not be among those that are only counted.
-  const worthReading = (stream: PlannedStream) => stream.action === 'refused' || stream.warnings.length > 0;
-  const sorted = [...streams.filter(worthReading), ...streams.filter((stream) => !worthReading(stream))];
+  const sorted = streams.toSorted((a, b) => importanceOf(b) - importanceOf(a));
   const shown = more.length > 0 ? sorted : streams;
   return [t('From {0}:', from), ...shown.slice(0, most).map(describePlanned), ...more].map(visible).join('\n');
+}
+
+/** Losses and warnings must not be among the streams that the dialog only counts. Every replace has a warning. */
+function importanceOf({ action, warnings, hasCosts, unanswered }: PlannedStream): number {
+  if (hasCosts === true || unanswered === true) return 2;
+  return action === 'refused' || warnings.length > 0 ? 1 : 0;
 }
 
 /** `ORDERS`, or `ORDERS as COPY` where it gets another name. */

@@ -59,6 +59,23 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
     });
   }
 
+  for (const feed of ['mirror', 'source']) {
+    it(`takes no jobs from a work queue through a ${feed} if it is inactive @full`, async () => {
+      await withClient(server().url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'JOBS', subjects: ['jobs.>'], retention: RetentionPolicy.Workqueue });
+        const origin = feed === 'mirror' ? { mirror: { name: 'JOBS' } } : { sources: [{ name: 'JOBS' }] };
+        await jsm.streams.add({ name: 'READER', ...origin });
+        await nc.jetstream().publish('jobs.1', 'job');
+        await eventually(async () => assert.equal((await jsm.streams.info('READER')).state.messages, 1));
+        const restoreCopy = await backUp();
+        const { warnings } = await restoreCopy({ streams: ['READER'], overrides: {}, inactive: true });
+        assert.equal(warnings?.[0], 'COPY is restored inactive: it no longer reads from JOBS.');
+        const { config, state } = await jsm.streams.info('COPY');
+        assert.deepEqual([config.mirror, config.sources, state.messages], [undefined, undefined, 1]);
+      });
+    });
+  }
+
   it('keeps its push consumer by default, with a warning in the result', async () => {
     await withClient(server().url, async (nc) => {
       const { restoreCopy, worker } = await finishJob(nc);

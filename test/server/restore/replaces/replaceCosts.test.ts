@@ -2,9 +2,11 @@ import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backUpForReplace } from '../../../support/engine/runReplace';
+import { backUpStream, planReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';
+import { withNatsServer } from '../../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const create = (url: string, replicas = 1) =>
@@ -63,6 +65,31 @@ eachServerTiered('the plan of a replace', (server) => {
       'Consumer BILLING moves back from ack floor 250 to 150: up to 100 acknowledged messages will be delivered again.',
       'Consumers that are not in the backup will be deleted: NEW.',
     ]);
+  });
+
+  it('reports acknowledgments above an ack floor that one message holds back @full', async () => {
+    const add = { durable_name: 'STUCK', ack_policy: AckPolicy.Explicit };
+    await withClient(server().url, (_, jsm) => jsm.consumers.add('ORDERS', add));
+    const plan = await backUp();
+    await withClient(server().url, async (nc) => {
+      const consumer = await nc.jetstream().consumers.get('ORDERS', 'STUCK');
+      for await (const message of await consumer.fetch({ max_messages: 20 })) {
+        if (message.seq > 1) await message.ackAck();
+      }
+    });
+    const { warnings, hasCosts } = (await plan()).planned;
+    assert.match(warnings[1] ?? '', /STUCK keeps ack floor 0, but up to 20 acknowledged messages above it/);
+    assert.equal(hasCosts, true);
+  });
+
+  it('does not call an older, longer stream covered by the backup of another one @full', async () => {
+    const plan = await withNatsServer({ version: server().version }, async ({ url }) => {
+      await create(url);
+      await publish(url, 10);
+      const source = await backUpStream(url, 'ORDERS', temp('other'));
+      return (await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp('safe') })).plan;
+    });
+    assert.match(plan.streams[0]?.warnings[0] ?? '', /its 300 messages\. It is a different stream/);
   });
 
   it('does not mention a consumer that keeps its position', async () => {

@@ -4,6 +4,7 @@ import { toBackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { findAssignedStream } from '../../run/findAssignedStream';
 import { leaderless } from '../../run/unanswered';
 import { acceptsPublishes, copiedMessageWarnings, unpausedWarning } from './intakeWarnings';
 
@@ -71,7 +72,7 @@ export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pa
 
 /** Reads a stream, if it exists. @throws BackupError `timeout` if it has no leader, because a replica's reply may be outdated */
 export async function findLedStream(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
-  const info = await api.findStream(stream);
+  const info = await findAssignedStream(api, stream);
   const noLeader = info && leaderless(info);
   if (noLeader !== undefined) throw noLeader;
   return info;

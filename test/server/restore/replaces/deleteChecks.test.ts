@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { planRemoval } from '../../../../src/engine/jobs/replace/planRemoval';
+import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
+import { removeFromStreams } from '../../../../src/engine/jobs/replace/removeFromStreams';
+import { withApi } from '../../../../src/engine/jobs/replace/withApi';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun } from '../../../support/engine/engineRun';
+import { deleteRequest } from '../../../support/engine/replaceRun';
+import { startHubAndLeaf } from '../../../support/servers/hubAndLeaf';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { startRelay } from '../../../support/servers/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+const version = '2.15.2';
+
+describe('a planned deletion of streams @full', () => {
+  const folder = useTempDir();
+
+  for (const backUpFirst of [true, false]) {
+    it(`spares a stream that was recreated since the plan, ${backUpFirst ? 'with' : 'without'} a safety backup`, () =>
+      withNatsServer({ version }, ({ url }) =>
+        withClient(url, async (_, jsm) => {
+          await jsm.streams.add({ name: 'A' });
+          const request = { ...deleteRequest(url, 'A', folder()), backUpFirst };
+          const { server } = await withApi(request, never, (api) => planRemoval(api, request));
+          await jsm.streams.delete('A');
+          await jsm.streams.add({ name: 'A' });
+          const [result] = (await finishRun(removeFromStreams({ ...request, server }, never))).result.streams;
+          assert.match(result?.error?.message ?? '', /has been recreated since the plan/);
+          assert.deepEqual(await jsm.streams.names().next(), ['A']);
+        }),
+      ));
+  }
+
+  it('retries the last of several streams behind a leaf node, where no other stream identifies the server', async () => {
+    const link = await startHubAndLeaf(version, version);
+    const [target = ''] = link.settings.servers;
+    try {
+      await withClient(target, async (nc) => {
+        const jsm = await nc.jetstreamManager({ domain: 'hub' });
+        for (const name of ['A', 'B']) await jsm.streams.add({ name, subjects: [name] });
+        let isArmed = false;
+        const hold = (bytes: Buffer) => {
+          if (!isArmed || !bytes.includes('STREAM.UPDATE.B')) return undefined;
+          isArmed = false;
+          return nc.jetstream().publish('B', 'late');
+        };
+        const relay = await startRelay({ target, hold });
+        try {
+          const settings = { ...link.settings, servers: [new URL(relay.url).host] };
+          const request = { ...deleteRequest(relay.url, 'A', folder()), settings, streams: ['A', 'B'] };
+          const { server } = await withApi(request, never, (api) => planRemoval(api, request));
+          isArmed = true;
+          const { result, messages } = await finishRun(removeFromStreams({ ...request, server }, never));
+          assert.deepEqual(
+            result.streams.map(({ outcome }) => outcome),
+            ['removed', 'removed'],
+            messages.join('\n'),
+          );
+          assert.match(messages.join('\n'), /Stream B changed during its safety backup/);
+          assert.deepEqual((await findOperations(folder())).operations, []);
+        } finally {
+          await relay.cut();
+        }
+      });
+    } finally {
+      await link.stop();
+    }
+  });
+});
