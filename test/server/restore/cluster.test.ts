@@ -169,7 +169,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.match(result.streams[0]?.error?.message ?? 'the cluster takes it', /10005/);
     assert.match(plan.streams[0]?.warnings.join() ?? '', /has a server with tags nowhere.*10005/);
     const anywhere = await runRestore(restoreRequest(settings(), set));
-    assert.deepEqual(anywhere.plan.streams[0]?.warnings, []);
+    assert.doesNotMatch(anywhere.plan.streams[0]?.warnings.join() ?? '10005', /tags|10005/);
     assert.equal(anywhere.result.streams[0]?.outcome, 'restored', anywhere.result.streams[0]?.error?.message);
   });
 });

@@ -95,8 +95,5 @@ function report({ log }: AcceptContext, result: StreamBackupResult, seconds: num
   if (result.error !== undefined) log('error', result.error.message);
   if (missing.length === 0) return;
   const where = 'Their configuration and position are in the manifest.';
-  log(
-    'warning',
-    `Stream ${name}: the server left these consumers out of the snapshot: ${missing.join(', ')}. ${where}`,
-  );
+  log('warning', `Stream ${name}: these consumers are not in the snapshot: ${missing.join(', ')}. ${where}`);
 }

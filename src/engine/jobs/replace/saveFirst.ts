@@ -1,3 +1,5 @@
+import { isPartial } from '../../backupSet/manifest/isPartial';
+import { removeSet } from '../../backupSet/write/removeSet';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import { backup } from '../backup/backup';
@@ -22,6 +24,11 @@ export async function save(request: SaveRequest, stream: string, emit: Emit, sig
   const wanted = { settings, streams: [stream], backupFolder, parallel, workerFile, toolVersion, ...whole };
   const { directory, streams } = await follow(backup(wanted, signal), emit);
   const [saved] = streams;
+  if (directory !== undefined && saved?.error !== undefined && isPartial(saved)) {
+    await removeSet(directory).catch(() => undefined);
+    const { code, message } = saved.error;
+    throw new BackupError(code, `The safety backup of stream ${stream} is incomplete. ${message}`, saved.error);
+  }
   if (saved?.error !== undefined) throw new BackupError(saved.error.code, saved.error.message, saved.error);
   if (saved?.compared === 'notCompared') throw notReplaced(stream, 'was not compared', saved.notComparedBecause);
   if (directory !== undefined && saved?.outcome === 'backedUp' && saved.verified) return directory;

@@ -35,7 +35,7 @@ function detailsOf(stream: StreamBackupResult): string[] {
   const consumers =
     missingConsumers.length === 0
       ? undefined
-      : `${name}: consumers ${missingConsumers.join(', ')} are not in the archive. A restore makes them from the manifest.`;
+      : `${name}: consumers ${missingConsumers.join(', ')} are not in the archive. JetStream Backup restores them from the manifest; the NATS CLI does not.`;
   return [error && `${name}: ${error.message}`, notRestorable, describeComparison(stream), consumers].filter(
     (line) => line !== undefined,
   );

@@ -17,7 +17,6 @@ export function describeConsumerChanges(
 ): string[] {
   const saved = new Map([...summary.consumers, ...source.missingConsumers].map((each) => [each.name, each]));
   const deleted = [...consumers.map(({ name }) => name), ...missing].filter((name) => !saved.has(name));
-  const unknown = missing.filter((name) => saved.has(name));
   const moves = consumers.flatMap((live) => {
     const backedUp = saved.get(live.name);
     if (backedUp === undefined) return [];
@@ -27,8 +26,10 @@ export function describeConsumerChanges(
   return [
     ...moves.slice(0, maxNamed),
     ...(more > 0 ? [`The position of ${countOf(more, 'more consumer')} changes too.`] : []),
-    ...(unknown.length > 0
-      ? [`Consumers that do not reply return to their position in the backup and may redeliver: ${listNames(unknown)}.`]
+    ...(missing.length > 0
+      ? [
+          `The safety backup, and with it the replace, will fail unless these consumers reply by then: ${listNames(missing)}.`,
+        ]
       : []),
     ...(deleted.length > 0 ? [`Consumers that are not in the backup will be deleted: ${listNames(deleted)}.`] : []),
   ];

@@ -234,7 +234,8 @@ async function planStream(
     if (exists) throw new BackupError('streamExists', `Stream ${name} already exist`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
-    const lacking = source.manifestEntry?.error?.message ?? [];
+    const gap = source.manifestEntry?.error?.message;
+    const lacking = gap === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${gap}`];
     const atRisk = [lacking, interestAtRisk(upload)].flat();
     return { ...base, ...check, action: 'restore', warnings: [...warnings, ...atRisk, ...check.warnings] };
   } catch (error) {

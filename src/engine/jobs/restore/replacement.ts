@@ -1,3 +1,4 @@
+import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import type { AccountInfo, StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { planIntakeWarnings } from '../replace/intake/intakeWarnings';
@@ -46,13 +47,14 @@ export async function asReplacement(
 ): Promise<PlannedStream> {
   const { upload } = planned;
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
+  // The plans that check a safety backup or resolve an interrupted operation handle intake themselves.
+  const isInternal = askServer === false && safetyFolder === undefined;
+  if (!isInternal && isPaused(live.config)) return refusePlanned(planned, pausedStreamError(live.config.name));
   const isProven = !api.clustered || provesPlacement(live, upload.config);
   const tooSmall = isProven ? undefined : checkClusterSize(upload.config, api, listed);
   if (tooSmall !== undefined) return refusePlanned(planned, tooSmall);
   const newer = await findNewerMessages(api, live, upload);
   const consumers = await api.consumerListing(live.config.name);
-  // The plan that only checks a safety backup is shown to no user.
-  const isInternal = askServer === false && safetyFolder === undefined;
   const intake = isInternal ? [] : await planIntakeWarnings(api, live.config);
   const consumerChanges = describeConsumerChanges(consumers, upload, newer.hasReusedSequences);
   const hasCosts = newer.count > 0 || newer.hasReusedSequences || consumerChanges.length > 0;

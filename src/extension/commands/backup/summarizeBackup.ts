@@ -94,6 +94,10 @@ function troubleOf(stream: StreamBackupResult): string[] {
     outcome === 'cancelled' ? undefined : error?.message,
     missing.length === 0
       ? undefined
-      : t('{0} without its consumers {1}: they are in the manifest.', name, missing.join(', ')),
+      : t(
+          'Consumers of {0} that are saved only in the manifest, which the NATS CLI does not restore: {1}.',
+          name,
+          missing.join(', '),
+        ),
   ].filter((text) => text !== undefined);
 }

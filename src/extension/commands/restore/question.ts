@@ -76,6 +76,11 @@ function nameOf({ name, renamedFrom }: PlannedStream): string {
   return renamedFrom === undefined ? name : t('{0} as {1}', renamedFrom, name);
 }
 
+/** Whether a restore that deletes nothing can still surprise: its outputs act on the application, or data is missing. */
+function isRisky({ outputs, unfinished, upload }: PlannedStream): boolean {
+  return outputs === 'active' || unfinished !== undefined || upload?.source.manifestEntry?.error !== undefined;
+}
+
 /** One line of the plan: `✓ ORDERS: 500 messages, 143 KiB`, with what to know or why not. */
 function describePlanned(planned: PlannedStream): string {
   const { action, expected, warnings, unfinished = [], error } = planned;
@@ -83,7 +88,9 @@ function describePlanned(planned: PlannedStream): string {
   const figures = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}`;
   switch (action) {
     case 'restore':
-      return warnings.length === 0 ? `✓ ${name}: ${figures}` : `✓ ${name}: ${figures}. ${warnings.join(' ')}`;
+      return warnings.length === 0
+        ? `✓ ${name}: ${figures}`
+        : `${isRisky(planned) ? '⚠' : '✓'} ${name}: ${figures}. ${warnings.join(' ')}`;
     case 'replace':
       return t('⚠ {0}: {1} in the backup. {2}', name, figures, warnings.join(' '));
     case 'update':
