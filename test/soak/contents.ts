@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { NatsError, type JetStreamManager } from 'nats';
+import { NatsError, type ConsumerInfo, type JetStreamManager, type NatsConnection } from 'nats';
 import { inParallel } from '../../src/engine/util/inParallel';
 import { withClient } from '../support/streams/sampleStreams';
 
@@ -19,14 +19,14 @@ const notFound = [10037, 10057, 10059];
 
 /** All streams of an account, by name; undefined for one whose name is taken and which does not answer. */
 export async function readAccount(url: string): Promise<Map<string, Contents | undefined>> {
-  return await withClient(url, async (_, jsm) => {
+  return await withClient(url, async (nc, jsm) => {
     const names = await jsm.streams.names().next();
-    const contents = await inParallel(names, 1, (name) => unlessAbsent(() => readStream(jsm, name)));
+    const contents = await inParallel(names, 1, (name) => unlessAbsent(() => readStream(nc, jsm, name)));
     return new Map(names.map((name, index) => [name, contents[index]]));
   });
 }
 
-async function readStream(jsm: JetStreamManager, name: string): Promise<Contents> {
+async function readStream(nc: NatsConnection, jsm: JetStreamManager, name: string): Promise<Contents> {
   const { created, state } = await jsm.streams.info(name);
   const sequences = Array.from({ length: state.last_seq - state.first_seq + 1 }, (_, index) => state.first_seq + index);
   const messages = new Map<number, string>();
@@ -39,7 +39,11 @@ async function readStream(jsm: JetStreamManager, name: string): Promise<Contents
     const hash = createHash('sha256').update(JSON.stringify([found.subject, found.timestamp, headers]));
     messages.set(seq, hash.update(found.data).digest('hex').slice(0, 16));
   });
-  const consumers = await jsm.consumers.list(name).next();
+  // The client library drops the consumers that have no leader yet, which would make them look deleted.
+  const reply = await nc.request(`$JS.API.CONSUMER.LIST.${name}`, '', { timeout: 10_000 });
+  const { consumers, missing = [] } = reply.json<{ consumers?: ConsumerInfo[]; missing?: string[] }>();
+  if (consumers === undefined || missing.length > 0)
+    throw new Error(`Cannot list the consumers of ${name}: ${reply.string()}`);
   return {
     created,
     messages: new Map([...messages].sort(([a], [b]) => a - b)),
