@@ -95,9 +95,10 @@ eachServerTiered('an operation that is killed', (server, version) => {
   it('gets its subjects back in a rollback after the swap @full', async () => {
     await killReplace('UPDATE');
     await assert.rejects(publish('rejected'), /503/);
-    const { error, replaced } = await runReplace(await plan());
-    assert.match(error?.message ?? '', /does not have its real subjects/);
-    assert.deepEqual(replaced?.steps, [], 'no backup is taken of the swapped configuration');
+    const [planned] = (await plan()).plan.streams;
+    assert.equal(planned?.action, 'refused');
+    assert.match(planned.error?.message ?? '', /does not have its real subjects/);
+    assert.equal(planned.unfinished?.length, 1);
     await assert.rejects(dismiss(), /does not have its real subjects/);
     assert.equal((await resolve('rollBack', [])).restore, undefined);
     await publish('next');

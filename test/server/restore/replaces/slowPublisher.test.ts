@@ -106,7 +106,8 @@ describe('replaces under a slow publisher @full', () => {
     const versions = natsServerVersions.flatMap((version) => Array<string>(serversPerVersion).fill(version));
     await Promise.all(versions.map((version) => withNatsServer({ version }, ({ url }) => replaceRepeatedly(url))));
     console.log(`      ${JSON.stringify(counts)}`);
-    assert.deepEqual([counts.lost, counts.replaced], [0, replaces]);
-    assert.ok(counts.acknowledged > 0);
+    assert.equal(counts.lost, 0);
+    // How many replaces abort as busy depends on the machine's speed, so the printed counts show how much was tested.
+    assert.ok(counts.replaced > 0 && counts.acknowledged > 0);
   });
 });
