@@ -165,8 +165,8 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
   assumeLost?: string | string[];
   /**
    * Whether to disable the outputs of the restored streams: push consumers deliver to `_INACTIVE.<stream>.<subject>`, and
-   * `republish` and `allow_msg_schedules` are removed. Default: false. The result's `warnings` then list each output of a
-   * stream that gets a new name.
+   * `republish` and `allow_msg_schedules` are removed, as is a mirror or source that reads a work queue or uses a named
+   * consumer. Default: false. The result's `warnings` then list each output of a stream that gets a new name.
    */
   inactive?: boolean;
   /** 1 to 5, instead of the backup's. */
