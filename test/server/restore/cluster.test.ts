@@ -169,7 +169,11 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.match(result.streams[0]?.error?.message ?? 'the cluster takes it', /10005/);
     assert.match(plan.streams[0]?.warnings.join() ?? '', /has a server with tags nowhere.*10005/);
     const anywhere = await runRestore(restoreRequest(settings(), set));
-    assert.doesNotMatch(anywhere.plan.streams[0]?.warnings.join() ?? '10005', /tags|10005/);
+    // The stream's messages have IDs, which 2.15.2 forgets in a restore.
+    assert.deepEqual(
+      anywhere.plan.streams[0]?.warnings.filter((text) => !text.includes('Nats-Msg-Id')),
+      [],
+    );
     assert.equal(anywhere.result.streams[0]?.outcome, 'restored', anywhere.result.streams[0]?.error?.message);
   });
 });
