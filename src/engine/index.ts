@@ -153,6 +153,7 @@ export { findOperations, type UnfinishedOperation } from './jobs/replace/record/
 export { describeOperation } from './jobs/replace/record/operationWarnings';
 export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } from './jobs/replace/planResolution';
 export { resolveOperation, type ResolutionResult } from './jobs/replace/resolveOperation';
+export { isInside } from './util/isInside';
 export { fileStamp } from './disk/fileStamp';
 export { makePrivateFolder } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';

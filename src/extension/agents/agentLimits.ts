@@ -1,7 +1,7 @@
 import { realpath } from 'node:fs/promises';
-import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { resolve } from 'node:path';
 import { workspace } from 'vscode';
-import { BackupError } from '../../engine';
+import { BackupError, isInside } from '../../engine';
 import { requiredText, type RawOptions } from '../commands/options/readOptions';
 import { absolutePath } from '../commands/options/restoreOptions';
 import type { BackupSets } from '../services/backups/backupSets';
@@ -46,11 +46,6 @@ export class AgentLimits {
     const text = t('{0} is not in the workspace or in a folder of the Backups view. Open its folder first.', path);
     throw new BackupError('invalidOption', text, { option });
   }
-}
-
-function isInside(folder: string, path: string): boolean {
-  const below = relative(folder, path);
-  return !isAbsolute(below) && below.split(sep)[0] !== '..';
 }
 
 async function isReallyInside(folder: string, path: string): Promise<boolean> {

@@ -20,6 +20,7 @@ export interface PlannedReplace {
 /** Backs up one stream and returns the folder of the set. */
 export async function backUpStream(url: string, stream: string, folder: string): Promise<string> {
   const { result } = await runBackup(backupRequest(plainSettings(url), folder, { streams: [stream] }));
+  assert.equal(result.streams[0]?.outcome, 'backedUp', result.streams[0]?.error?.message);
   assert.ok(result.directory, result.streams[0]?.error?.message);
   return result.directory;
 }
@@ -45,6 +46,17 @@ export async function runReplace(
   const [result] = (await finishRun(replaceStreams(request, plan, signal))).result.streams;
   assert.ok(result);
   return result;
+}
+
+/** Backs up one stream, and returns a function that plans a confirmed replace from that backup. */
+export async function backUpForReplace(url: string, stream: string, folder: string) {
+  const source = await backUpStream(url, stream, join(folder, 'sets'));
+  return async (more: Partial<ReplaceRequest> = {}) => {
+    const replace = await planReplace(url, stream, { source, safetyFolder: join(folder, 'safety') }, more);
+    const [planned] = replace.plan.streams;
+    assert.ok(planned);
+    return { planned, run: () => runReplace(replace) };
+  };
 }
 
 /** Returns the request that deletes one stream after a safety backup. */

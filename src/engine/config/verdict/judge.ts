@@ -204,7 +204,7 @@ function noteOf(
     return 'The mirror becomes a stream of its own and takes no more from its origin.';
   const ofTier = kind === 'stream' ? tierNote(field, to, server) : undefined;
   if (ofTier !== undefined) return ofTier;
-  if (server.clustered && (isWithin(field, 'placement') || field === 'num_replicas')) {
+  if (server.clustered && (isInside(field, 'placement') || field === 'num_replicas')) {
     return 'The servers of the cluster decide whether there are enough of them with room and these tags.';
   }
   if (kind === 'consumer' && field === 'deliver_subject' && from !== '') {
@@ -262,7 +262,7 @@ function blame(
   const blamed = [...changes];
   for (const { fields, reason } of broken) {
     const index = fields
-      .map((field) => blamed.findIndex((change) => isWithin(change.field, field)))
+      .map((field) => blamed.findIndex((change) => isInside(change.field, field)))
       .find((each) => each >= 0);
     const change = index === undefined ? undefined : blamed[index];
     if (index !== undefined && change !== undefined) {
@@ -280,6 +280,6 @@ function isRefusal(verdict: Verdict): boolean {
   return verdict === 'refused' || verdict === 'probablyRefused';
 }
 
-function isWithin(changed: string, field: string): boolean {
+function isInside(changed: string, field: string): boolean {
   return changed === field || changed.startsWith(`${field}.`);
 }

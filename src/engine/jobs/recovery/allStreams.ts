@@ -1,12 +1,12 @@
 import { isBackupError, isCancelled } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
-import { apiRequest, serverCodes } from '../../nats/api/apiRequest';
+import { apiRequest } from '../../nats/api/apiRequest';
 import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../nats/api/replies';
 import type { ServerReport } from '../../nats/api/serverReports';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { assigned } from '../run/unanswered';
+import { assigned, isMetaLeaderMissing } from '../run/unanswered';
 
 /** Streams that are asked for one by one where no listing tells of them: more would take minutes. */
 const mostAsked = 64;
@@ -26,7 +26,7 @@ export async function listingOf(api: JetStreamApi): Promise<StreamListing | unde
   // A listing may take long, and without a leader it never comes.
   const unlessLed = hasMetaLeader(api).then((isLed) => (isLed ? listing : undefined));
   return await Promise.race([listing, unlessLed]).catch((error: unknown) => {
-    if (!isLeaderless(error)) throw error;
+    if (!isMetaLeaderMissing(error)) throw error;
     return undefined;
   });
 }
@@ -36,14 +36,9 @@ async function hasMetaLeader(api: JetStreamApi): Promise<boolean> {
   const answers = () =>
     api.accountInfo().then(
       () => true,
-      (error: unknown) => !isLeaderless(error),
+      (error: unknown) => !isMetaLeaderMissing(error),
     );
   return (await answers()) || (await answers());
-}
-
-/** The API answers so, and in the first seconds without a leader not at all. */
-function isLeaderless(error: unknown): boolean {
-  return isBackupError(error) && (error.serverCode === serverCodes.noMetaLeader || error.code === 'timeout');
 }
 
 /**

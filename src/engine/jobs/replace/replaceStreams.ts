@@ -2,6 +2,7 @@ import { whileRead } from '../../backupSet/manifest/readSigns';
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results';
+import { isInside } from '../../util/isInside';
 import { probePlacement } from '../restore/probePlacement';
 import { restore } from '../restore/restore';
 import { notRestored, type PlannedStream, type RestorePlan, type RestoreRequest } from '../restore/restorePlan';
@@ -9,7 +10,7 @@ import { follow } from '../run/follow';
 import { ServerMismatch, withoutStream } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { afterFirstWrite } from './deleteUnchanged';
-import { isWithin, type Replacement } from './record/operationRecord';
+import type { Replacement } from './record/operationRecord';
 import { SafeDeletion } from './safeDeletion';
 import type { SaveRequest } from './saveFirst';
 import { putBack } from './wayBack';
@@ -127,7 +128,7 @@ function replacementOf({ source }: RestorePlan, planned: PlannedStream): Replace
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
   const removed = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
   return {
-    source: isWithin(source, upload.source.archivePath) ? source : upload.source.folder,
+    source: isInside(source, upload.source.archivePath) ? source : upload.source.folder,
     stream: renamedFrom,
     overrides: { config: { ...removed, ...upload.config } },
     inactive: planned.outputs === 'inactive',

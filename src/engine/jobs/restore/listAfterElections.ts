@@ -3,14 +3,8 @@ import type { AccountInfo, StreamListing } from '../../model';
 import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { untilAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import {
-  awaitStreamLeader,
-  electionTimeoutMs,
-  isLeaderless,
-  isMetaLeaderMissing,
-  isUnreachable,
-  type UnreachableStream,
-} from './streamAvailability';
+import { isMetaLeaderMissing, leaderless } from '../run/unanswered';
+import { awaitStreamLeader, electionTimeoutMs, isUnreachable, type UnreachableStream } from './streamAvailability';
 
 const retryDelayMs = 500;
 
@@ -36,9 +30,11 @@ export async function listAfterElections(
   const [account, listing] = await listWithMetaLeader(api, api.clustered && toReplace.size > 0, signal);
   const keptOffline = { ...listing.keptOffline };
   // A replica that has been without a leader for a while lists the stream itself.
-  const leaderless = listing.streams.filter((info) => toReplace.has(info.config.name) && isLeaderless(info));
-  const streams = listing.streams.filter((info) => !leaderless.includes(info));
-  const missing = new Set([...listing.missing, ...leaderless.map(({ config }) => config.name)]);
+  const withoutLeader = listing.streams.filter(
+    (info) => toReplace.has(info.config.name) && leaderless(info) !== undefined,
+  );
+  const streams = listing.streams.filter((info) => !withoutLeader.includes(info));
+  const missing = new Set([...listing.missing, ...withoutLeader.map(({ config }) => config.name)]);
   const unreachable = new Map<string, UnreachableStream>();
   const waiting = [...missing].filter((name) => toReplace.has(name) && !Object.hasOwn(keptOffline, name));
   const deadline = performance.now() + electionTimeoutMs;
@@ -49,7 +45,7 @@ export async function listAfterElections(
     else missing.delete(name);
     if (found.kind === 'available') streams.push(found.info);
   });
-  const offline = [...listing.offline, ...leaderless].filter(({ config }) => missing.has(config.name));
+  const offline = [...listing.offline, ...withoutLeader].filter(({ config }) => missing.has(config.name));
   return { account, listing: { ...listing, streams, missing: [...missing], offline, keptOffline }, unreachable };
 }
 

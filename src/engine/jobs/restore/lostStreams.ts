@@ -1,4 +1,5 @@
 import { BackupError } from '../../errors';
+import { serverCodes } from '../../nats/api/apiRequest';
 import { countOf } from '../../util/countOf';
 import { checkPlacement } from './checks/checkPlacement';
 import type { TargetServer } from './checks/targetServer';
@@ -27,7 +28,7 @@ export function planOverMissingStream(
   const [unsure] = checkPlacement(upload.config, server);
   if (unsure !== undefined) {
     const text = `Stream ${name} will not be deleted for a restore that may fail. ${unsure}`;
-    return refuse(new BackupError('serverError', text, { option: 'tags', serverCode: 10005 }));
+    return refuse(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
   }
   const loss =
     `The existing stream will be deleted without a safety backup. ${describeEvidence(found)} ` +
@@ -48,7 +49,7 @@ export function keptOfflineError(stream: string, reason: string): BackupError {
   const text =
     `Stream ${stream} cannot be replaced, because its server keeps it offline: ${reason}. Its data is still on that server. ` +
     `Upgrade the server, or restore under a new name.`;
-  return new BackupError('streamExists', text, { serverCode: 10194 });
+  return new BackupError('streamExists', text, { serverCode: serverCodes.keptOffline });
 }
 
 /** Returns the error for a stream that has no leader, but that the cluster does not report as lost. */

@@ -1,10 +1,9 @@
 import { BackupError, toBackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { countOf } from '../../util/countOf';
 import type { PlannedStream } from './restorePlan';
-
-const noPeersCode = 10005;
 
 /**
  * Checks that a cluster can place a planned stream, before the stream that it replaces is deleted. Servers have no dry run
@@ -28,7 +27,7 @@ export async function probePlacement(api: JetStreamApi, { name, upload }: Planne
     await api.createStream(probe);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (error.serverCode === noPeersCode) throw notPlaceable(name, replicas, error, probeName);
+    if (error.serverCode === serverCodes.noPeers) throw notPlaceable(name, replicas, error, probeName);
     if (error.serverCode !== undefined || error.code === 'permissionDenied') return;
   }
   await api.deleteStream(probeName).catch(() => undefined);
@@ -39,5 +38,5 @@ function notPlaceable(stream: string, replicas: number, cause: BackupError, prob
   const text =
     `The cluster cannot place ${countOf(replicas, 'replica')} of stream ${stream}: ${reason} ` +
     `Restore it with fewer replicas or another placement, or start the missing servers.`;
-  return new BackupError('serverError', text, { option: 'replicas', serverCode: noPeersCode, cause });
+  return new BackupError('serverError', text, { option: 'replicas', serverCode: serverCodes.noPeers, cause });
 }

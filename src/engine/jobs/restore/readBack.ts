@@ -7,6 +7,7 @@ import { judgeMessages, type RestoredStream } from './messageCauses';
 import { firstWanted, goesOnAfter, isWorkQueue } from './recreateConsumers';
 import type { PlannedUpload } from './restorePlan';
 import { forgetsSequences } from '../run/announced';
+import { hasNoConsumers } from '../run/hasNoConsumers';
 import { figuresOfState } from '../verify/archiveFigures';
 
 /**
@@ -66,9 +67,7 @@ async function readOnce(
   const recreated = source.missingConsumers;
   // In this order, so that a message that is gone by now is one that the consumers tell of.
   const { state, config } = await api.streamInfo(sent.name);
-  // What a cluster says of their number may be old.
-  const hasNone = !api.clustered && state.consumerCount === 0;
-  const consumers = hasNone ? [] : await api.listConsumers(sent.name);
+  const consumers = hasNoConsumers(api, { state }) ? [] : await api.listConsumers(sent.name);
   const actual = figuresOfState(state, consumers.length);
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
   const positions = summary.consumers.map((saved) => {

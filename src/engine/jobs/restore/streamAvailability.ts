@@ -5,16 +5,12 @@ import { apiRequest, serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../nats/api/replies';
 import { untilAborted } from '../../util/abort';
+import { isMetaLeaderMissing, leaderless } from '../run/unanswered';
 
 /** Time to wait for a leader. An election takes up to 9 s, and a replica without a leader replies only after 10 s. */
 export const electionTimeoutMs = 12_000;
 const replyTimeoutMs = 2000;
 const pollIntervalMs = 500;
-
-/** The server reports all peers of the stream offline. */
-const allPeersOfflineCode = 10118;
-/** The server has the stream but does not load it, for example after a downgrade (2.12+). */
-const keptOfflineCode = 10194;
 
 /**
  * What is known about a stream that cannot be backed up. Only `peersOffline` (10118) shows that it is lost. `noReply` is also what
@@ -57,10 +53,6 @@ export async function awaitStreamLeader(
   }
 }
 
-export function isLeaderless({ cluster }: StreamInfo): boolean {
-  return cluster !== undefined && cluster.leader === undefined;
-}
-
 export function isUnreachable(found: StreamAvailability): found is UnreachableStream {
   return found.kind !== 'available' && found.kind !== 'deleted' && found.kind !== 'keptOffline';
 }
@@ -71,21 +63,15 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
     const tokens = ['STREAM', 'INFO', stream];
     const reply = await apiRequest(api.connection, tokens, `Reading stream ${stream}`, undefined, replyTimeoutMs);
     const info = toStreamInfo(reply);
-    return { kind: isLeaderless(info) ? 'noQuorum' : 'available', info };
+    return { kind: leaderless(info) === undefined ? 'available' : 'noQuorum', info };
   } catch (thrown) {
     const { code, serverCode, message } = toBackupError(thrown);
-    if (serverCode === allPeersOfflineCode) return { kind: 'peersOffline' };
-    if (serverCode === keptOfflineCode) return { kind: 'keptOffline', reason: reasonIn(message) };
+    if (serverCode === serverCodes.allPeersOffline) return { kind: 'peersOffline' };
+    if (serverCode === serverCodes.keptOffline) return { kind: 'keptOffline', reason: reasonIn(message) };
     if (isMetaLeaderMissing(thrown)) return { kind: 'noReply' };
     if (code !== 'streamNotFound') throw thrown;
     return await readAssignment(api, stream);
   }
-}
-
-/** Returns whether an error is one that a cluster causes while it elects a meta leader. */
-export function isMetaLeaderMissing(thrown: unknown): boolean {
-  const { code, serverCode } = toBackupError(thrown);
-  return code === 'timeout' || serverCode === serverCodes.noMetaLeader;
 }
 
 /** The part that a failed restore leaves has a leader and no other replicas, and every listing has it under `missing`. */

@@ -5,6 +5,6 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
  * Whether listing a stream's consumers can be skipped, which saves a request for each of thousands of streams. A cluster's
  * count cannot be trusted: it can be outdated, or cover only the consumers on the stream's leader.
  */
-export function hasNoConsumers(api: JetStreamApi, { state }: StreamInfo): boolean {
+export function hasNoConsumers(api: JetStreamApi, { state }: Pick<StreamInfo, 'state'>): boolean {
   return !api.clustered && state.consumerCount === 0;
 }

@@ -1,5 +1,6 @@
-import { BackupError } from '../../errors';
+import { BackupError, isBackupError } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
 
 /** What is said of a stream that the account has and no server answered for. */
 export function unanswered(stream: string): BackupError {
@@ -27,4 +28,9 @@ export function unansweredConsumer(stream: string, consumer: string): BackupErro
 /** All whose configuration is known, also where nobody answers: their names and subjects are taken. */
 export function assigned({ streams, offline }: StreamListing): StreamInfo[] {
   return offline.length === 0 ? streams : [...streams, ...offline];
+}
+
+/** Returns whether an error is one that a cluster without a meta leader causes. For the first seconds it does not reply at all. */
+export function isMetaLeaderMissing(error: unknown): boolean {
+  return isBackupError(error) && (error.serverCode === serverCodes.noMetaLeader || error.code === 'timeout');
 }

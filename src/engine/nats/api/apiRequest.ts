@@ -20,6 +20,13 @@ export const serverCodes = {
   snapshotFailed: 10064,
   noMetaLeader: 10008,
   peerRemapFailed: 10075,
+  /** The cluster has too few suitable servers for the replicas. */
+  noPeers: 10005,
+  /** The subject and the body of a request name different streams. Servers validate the body first. */
+  streamMismatch: 10056,
+  allPeersOffline: 10118,
+  /** The server has the stream but does not load it, for example after a downgrade (2.12+). */
+  keptOffline: 10194,
 } as const;
 
 /** Whether an err_code says that another stream has the name. */

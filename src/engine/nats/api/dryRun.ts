@@ -1,15 +1,13 @@
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { unusedName } from '../connection/readOnly';
-import { refusalOf, type Refusal } from './apiRequest';
+import { refusalOf, serverCodes, type Refusal } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { listOf, objectOf } from './replies';
 
 /** What a server says to a configuration that it is only asked about. */
 export type DryRunAnswer = { valid: true } | ({ valid: false } & Refusal);
 
-/** The subject and the body of a request for a stream name two streams. It is looked at after the configuration. */
-const streamMismatch = 10056;
 /** An update of a consumer that is not there. */
 const noSuchConsumer = 10149;
 
@@ -30,7 +28,7 @@ export async function askAboutStream(api: JetStreamApi, config: StreamConfig): P
 async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryRunAnswer> {
   const tokens = ['STREAM', 'UPDATE', unusedName()];
   const what = `Asking about stream ${config.name}`;
-  return answerOf(await refusalOf(api.connection, tokens, what, config), streamMismatch, what);
+  return answerOf(await refusalOf(api.connection, tokens, what, config), serverCodes.streamMismatch, what);
 }
 
 /**

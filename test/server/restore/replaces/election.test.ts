@@ -8,7 +8,7 @@ import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings, workerFile } from '../../../support/engine/engineRun';
-import { backUpForReplace } from '../../../support/engine/runReplace';
+import { backUpForReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';

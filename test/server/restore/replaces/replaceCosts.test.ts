@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { backUpForReplace } from '../../../support/engine/runReplace';
-import { backUpStream, planReplace } from '../../../support/engine/replaceRun';
+import { backUpForReplace, backUpStream, planReplace } from '../../../support/engine/replaceRun';
 import { eventually } from '../../../support/eventually';
 import { eachCluster } from '../../../support/servers/cluster';
 import { eachServerTiered } from '../../../support/servers/eachServer';

@@ -54,7 +54,7 @@ export class IntakePause {
  * The err_codes for a cluster without a meta leader and for an offline stream. Any other rejection, such as an exceeded
  * account limit, would be repeated, and must not make the stream impossible to delete.
  */
-const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, 10118]);
+const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, serverCodes.allPeersOffline]);
 
 /**
  * Gives a stream its subjects back if it still has `pausedSubject`. Other changes to its configuration are kept.

@@ -1,12 +1,9 @@
 import { createPausedSubject, isPaused, pausedStreamError } from '../../../config/names/pausedSubject';
 import { toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { refusalOf } from '../../../nats/api/apiRequest';
+import { refusalOf, serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { unusedName } from '../../../nats/connection/readOnly';
-
-/** The err_code for an update whose subject and body name different streams. Servers validate the body first. */
-const streamMismatch = 10056;
 
 /**
  * Returns the plan's warnings about messages that arrive while a stream is replaced or deleted. Changes nothing.
@@ -63,7 +60,7 @@ async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ co
   const what = `Checking whether stream ${config.name} can be updated`;
   try {
     const refusal = await refusalOf(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
-    return refusal?.code === streamMismatch ? undefined : refusal;
+    return refusal?.code === serverCodes.streamMismatch ? undefined : refusal;
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (error.code === 'permissionDenied') return error;

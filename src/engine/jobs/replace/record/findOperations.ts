@@ -4,7 +4,8 @@ import { errorNumber, withFileErrors } from '../../../disk/fileError';
 import { isAbandoned } from '../../../disk/owner';
 import { ifExists, readJsonObject } from '../../../disk/readJson';
 import { BackupError, toBackupError } from '../../../errors';
-import { isWithin, parseRecord, type OperationRecord } from './operationRecord';
+import { isInside } from '../../../util/isInside';
+import { parseRecord, type OperationRecord } from './operationRecord';
 import { operationsFolderName, recordFileName } from './recordedOperation';
 
 /** An operation that has a record in a backup location. */
@@ -69,6 +70,6 @@ export async function findOperationNeeding(set: string): Promise<UnfinishedOpera
   const { operations, problems } = await findOperations(dirname(dirname(set)));
   if (problems[0] !== undefined) throw problems[0];
   return operations.find(({ original, replacement }) =>
-    [original?.savedIn, replacement?.source].some((path) => path !== undefined && isWithin(set, path)),
+    [original?.savedIn, replacement?.source].some((path) => path !== undefined && isInside(set, path)),
   );
 }

@@ -1,8 +1,9 @@
-import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { relative, resolve } from 'node:path';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { heldNameProblem } from '../../../util/heldName';
 import { isObject } from '../../../util/isObject';
+import { isInside } from '../../../util/isInside';
 import { stringifyJson } from '../../../util/json/losslessJson';
 import type { RestoreOverrides } from '../../configuration/plan/overrides';
 import type { KnownServer } from '../../run/knownServer';
@@ -53,7 +54,7 @@ const maxKnownStreams = 100;
 /** Returns the text of a record's file. Paths inside `location` are relative, so that the location can be moved. */
 export function serializeRecord(record: OperationRecord, location: string): string {
   const created = [...record.server.created].filter(([name]) => name !== record.stream).slice(0, maxKnownStreams);
-  const stored = mapPaths(record, (path) => (isWithin(location, path) ? relative(location, path) : path));
+  const stored = mapPaths(record, (path) => (isInside(location, path) ? relative(location, path) : path));
   return `${stringifyJson({ format, ...stored, server: { ...record.server, created } }, 2)}\n`;
 }
 
@@ -63,12 +64,6 @@ export function parseRecord(json: JsonObject, location: string, file: string): O
   const stored = json as unknown as OperationRecord;
   const server = { ...stored.server, created: new Map(stored.server.created) };
   return mapPaths({ ...stored, server }, (path) => resolve(location, path));
-}
-
-/** Returns whether `path` is `folder` or lies inside it. */
-export function isWithin(folder: string, path: string): boolean {
-  const way = relative(folder, path);
-  return way.split(sep)[0] !== '..' && !isAbsolute(way);
 }
 
 function mapPaths(record: OperationRecord, map: (path: string) => string): OperationRecord {

@@ -1,5 +1,6 @@
 import { BackupError } from '../../../errors';
 import type { StreamConfig, StreamInfo } from '../../../model';
+import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countOf } from '../../../util/countOf';
 
@@ -28,5 +29,5 @@ export function checkClusterSize(
   const text =
     `Stream ${name} needs ${countOf(replicas, 'replica')}, but cluster ${clusterName} has only ` +
     `${countOf(advertisedUrls, 'server')} online. Restore it with fewer replicas, or name a larger cluster.`;
-  return new BackupError('serverError', text, { option: 'replicas', serverCode: 10005 });
+  return new BackupError('serverError', text, { option: 'replicas', serverCode: serverCodes.noPeers });
 }

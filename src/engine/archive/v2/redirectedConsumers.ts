@@ -1,0 +1,96 @@
+import type { ConsumerConfig } from '../../model';
+import { isObject } from '../../util/isObject';
+import { stringifyJson } from '../../util/json/losslessJson';
+import { truncated } from '../bytes/failure';
+import { limits, withinLimit } from '../bytes/limits';
+import { parseObject } from '../bytes/metaFile';
+import { VarintReader } from '../bytes/varint';
+import { natsArchiveMagic } from './natsArchive';
+
+/**
+ * Changes the deliver subjects in the uncompressed content of a verified V2 archive. Unlike `readEntries`, it passes the
+ * messages through without parsing them, and buffers at most one consumer.
+ */
+export class RedirectedConsumers {
+  private readonly numbers = new VarintReader();
+  private readonly parts: Buffer[] = [];
+  /** Bytes that the current entry still lacks, if its size is known. */
+  private lacking = 0;
+  private hasMagic = false;
+  /** Number of consumer entries still to come. Undefined until `state.json` is read. */
+  private remaining: number | undefined;
+
+  /**
+   * @param redirect returns a consumer's new deliver subject, or undefined to keep it
+   * @param write receives the new content, in memory that may change afterwards
+   */
+  constructor(
+    private readonly redirect: (config: ConsumerConfig) => string | undefined,
+    private readonly write: (bytes: Uint8Array) => void,
+  ) {}
+
+  /** @throws BackupError `archiveDamaged`, `limitExceeded` */
+  take(bytes: Uint8Array): void {
+    if (this.remaining === 0) return this.write(bytes);
+    this.parts.push(Buffer.from(bytes));
+    this.lacking -= bytes.length;
+    if (this.lacking > 0) return;
+    let held = Buffer.concat(this.parts.splice(0));
+    while (this.remaining !== 0) {
+      const used = this.hasMagic ? this.copyEntry(held) : this.copyMagic(held);
+      if (used === 0) return void this.parts.push(held);
+      held = held.subarray(used);
+    }
+    this.write(held);
+  }
+
+  /** @throws BackupError `archiveTruncated` */
+  finish(): void {
+    if (this.remaining !== 0) throw truncated('it ends before its last consumer');
+  }
+
+  private copyMagic(held: Buffer): number {
+    if (held.length < natsArchiveMagic.length) return 0;
+    this.write(held.subarray(0, natsArchiveMagic.length));
+    this.hasMagic = true;
+    return natsArchiveMagic.length;
+  }
+
+  /** Copies the next entry and returns its size, or 0 if it is incomplete. */
+  private copyEntry(held: Buffer): number {
+    const numbers = this.numbers.at(held, 0, held.length);
+    if (!numbers.read()) return 0;
+    const nameSize = withinLimit(numbers.number, limits.entryName, 'the length of a name');
+    // Time, sequence and header size are copied unchanged.
+    if (!numbers.read() || !numbers.read() || !numbers.read()) return 0;
+    const sizeAt = numbers.position;
+    if (!numbers.read()) return 0;
+    const [nameAt, dataAt] = [numbers.position, numbers.position + nameSize];
+    const end = dataAt + withinLimit(numbers.number, limits.consumer, 'the size of an entry');
+    this.lacking = end - held.length;
+    if (this.lacking > 0) return 0;
+    const data = this.convert(held.subarray(dataAt, end));
+    [held.subarray(0, sizeAt), encodeVarint(data.length), held.subarray(nameAt, dataAt), data].forEach(this.write);
+    return end;
+  }
+
+  private convert(data: Uint8Array): Uint8Array {
+    const json = parseObject(data, 'an entry');
+    if (this.remaining === undefined) {
+      this.remaining = Number(json['consumer_count'] ?? 0);
+      return data;
+    }
+    this.remaining -= 1;
+    const config = isObject(json['config']) ? json['config'] : {};
+    const subject = this.redirect(config);
+    if (subject === undefined) return data;
+    return Buffer.from(stringifyJson({ ...json, config: { ...config, deliver_subject: subject } }));
+  }
+}
+
+function encodeVarint(value: number): Uint8Array {
+  const bytes: number[] = [];
+  let rest = value;
+  for (; rest >= 0x80; rest >>>= 7) bytes.push((rest & 0x7f) | 0x80);
+  return Uint8Array.of(...bytes, rest);
+}
