@@ -7,6 +7,7 @@ import {
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   truncateSync,
   utimesSync,
   writeFileSync,
@@ -252,6 +253,16 @@ describe('the rows of the Backups view', () => {
       const [shown] = await tree.getChildren();
       assert.match(shown?.tooltip()?.value ?? '', /manifest\.json is damaged/);
     });
+  });
+
+  it('show a set that appears in a linked context folder', async () => {
+    mkdirSync(backupFolder);
+    symlinkSync(elsewhere, join(backupFolder, 'local'), 'junction');
+    assert.deepEqual(await read(tree), []);
+    const path = await setOfOrders();
+    await eventually(async () => assert.deepEqual(await read(tree, /1 stream/), ['ORDERS | 3 messages · 120 B']));
+    rmSync(path, { recursive: true });
+    await eventually(async () => assert.deepEqual(await read(tree), []));
   });
 
   it('tell a file that was added to a set', async () => {

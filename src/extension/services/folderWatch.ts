@@ -62,7 +62,15 @@ export class FolderWatch implements Disposable {
    */
   visit(folder: string, visitor = ''): boolean {
     const room = visitor === '' ? mostVisited : mostVisited / 2;
-    if (process.platform !== 'linux' || this.visits >= room) return false;
+    return process.platform === 'linux' && this.visits < room && this.watchDirectly(folder, visitor);
+  }
+
+  /** Watches the folder behind a symbolic link on every platform, because VS Code's watcher does not follow links. */
+  visitLink(link: string): void {
+    this.watchDirectly(link, '');
+  }
+
+  private watchDirectly(folder: string, visitor: string): boolean {
     try {
       const watcher = watchFolder(folder, { persistent: false }, (_, name) => this.changed(join(folder, name ?? '')));
       watcher.on('error', () => watcher.close());

@@ -16,7 +16,7 @@ export interface FolderLook {
   archives: ArchiveFormat[];
   files: string[];
   folders: string[];
-  /** Symbolic links to folders; a search does not follow them, since they may lead round in a circle. */
+  /** Symbolic links to folders; dangling links and link loops are in `files`. */
   linkedFolders: string[];
 }
 
@@ -63,7 +63,8 @@ export async function lookInto(path: string): Promise<FolderLook> {
     for await (const entry of await opendir(path, { bufferSize: 512 })) {
       if (entry.isDirectory()) folders.push(entry.name);
       else if (!entry.isSymbolicLink()) files.push(entry.name);
-      else if ((await ifExists(stat(join(path, entry.name))))?.isDirectory()) linkedFolders.push(entry.name);
+      else if ((await stat(join(path, entry.name)).catch(() => undefined))?.isDirectory())
+        linkedFolders.push(entry.name);
       else files.push(entry.name);
     }
   });

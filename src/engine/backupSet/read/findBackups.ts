@@ -1,11 +1,13 @@
-import { basename, join, resolve } from 'node:path';
+import { access } from 'node:fs/promises';
+import { basename, join, relative, resolve } from 'node:path';
 import { toBackupError, type BackupError } from '../../errors';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { countConfigurations, savedFolders } from './configurationFiles';
 import { archivesInFlatFolder } from './flatFolder';
-import { isConfigurationName, isPartialFolderName, isReadSign, undoFolderName } from '../layout/layout';
+import { isConfigurationName, isPartialFolderName, isReadSign, manifestName, undoFolderName } from '../layout/layout';
 import { isEmptyFolder, isStreamFolder, lookBelow, lookIfThere, type Look, type FolderLook } from '../layout/lookInto';
+import { realPathOf, resolveLinks, type FolderLink } from '../layout/resolveLinks';
 import { isAbandoned } from '../../disk/owner';
 import { readStreamFolder } from './readStreamFolder';
 import type { SetSummary } from '../manifest/summarize';
@@ -13,7 +15,8 @@ import { KnownSummaries } from './knownSummaries';
 
 /** What a search found. `inspectSource` tells more of each but the last two. */
 export type FoundBackup =
-  | { kind: 'set'; path: string; summary: SetSummary }
+  /** `isLink` is true if the set's own folder is a symbolic link. Such a set can be read, but not deleted or renamed. */
+  | { kind: 'set'; path: string; summary: SetSummary; isLink?: true }
   | { kind: 'streamFolder'; path: string }
   | { kind: 'accountFolder'; path: string; streamFolders: number }
   /** Configurations and archives side by side, as `nats backup` wrote them until 2022; those of streams by name. */
@@ -32,11 +35,20 @@ export interface FindOptions {
   depth?: number;
   /** Called with each folder before it is listed, so that a caller who watches it from then on misses nothing. */
   visit?: (folder: string) => void;
+  /** Called with each symbolic link before it is followed. Recursive file watchers do not follow links. */
+  visitLink?: (link: string) => void;
   /** Of an earlier search: a manifest that is as it was is not read again. */
   summaries?: KnownSummaries;
   signal?: AbortSignal;
 }
 
+interface Search extends FindOptions {
+  /** Links that are still to be followed, each with the number of folder levels to search below it. */
+  links: (FolderLink & { depth: number })[];
+}
+
+/** A link may be a context folder or a set. Searching deeper would mix the sets of another location into this one. */
+const maxDepthBelowLink = 1;
 const foldersAtOnce = 16;
 /** Each may be of 10,000 streams, and then has its few milliseconds in every turn of the thread. */
 const manifestsAtOnce = 4;
@@ -48,13 +60,43 @@ export const passedOver: ReadonlySet<string> = new Set(['.git', 'node_modules'])
  * Looks for backups in a folder and below, without opening an archive. Every step waits for the disk off this thread,
  * so that it is never held up. A folder that does not exist holds none.
  *
+ * Symbolic links are followed last. A backup that several paths lead to is reported once, preferably by a path without a link.
+ *
  * @throws BackupError `cancelled`
  */
 export async function* findBackups(root: string, options: FindOptions = {}): AsyncGenerator<FoundBackup, void> {
   const path = resolve(root);
-  beforeListing(path, options);
-  const look = await lookIfThere(path);
-  if (look !== undefined) yield* search(look, await setIn(look, options), options.depth ?? 3, options);
+  const state: Search = { ...options, links: [] };
+  const reported = new Set<string>();
+  async function* searchFrom(start: FolderLink, depth: number): AsyncGenerator<FoundBackup, void> {
+    beforeListing(start.path, options);
+    const look = await lookIfThere(start.path);
+    if (look === undefined) return;
+    for await (const found of search(look, await setIn(look, options), depth, state)) {
+      const realPath = join(start.target, relative(start.path, found.path));
+      if (reported.has(realPath)) continue;
+      reported.add(realPath);
+      yield found;
+    }
+  }
+  yield* searchFrom({ path, target: await realPathOf(path) }, options.depth ?? 3);
+  const linkedSets: FolderLink[] = [];
+  // The search below a link can append more links. Each has a smaller depth, so the loop ends.
+  for (const link of state.links) {
+    options.visitLink?.(link.path);
+    if (await hasManifest(link.path)) linkedSets.push(link);
+    else yield* searchFrom(link, link.depth);
+  }
+  for (const link of linkedSets) {
+    for await (const found of searchFrom(link, 0)) yield found.kind === 'set' ? { ...found, isLink: true } : found;
+  }
+}
+
+async function hasManifest(folder: string): Promise<boolean> {
+  return await access(join(folder, manifestName)).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** @param set what its manifest makes of the folder */
@@ -62,7 +104,7 @@ async function* search(
   look: Look,
   set: FoundBackup | undefined,
   depth: number,
-  options: FindOptions,
+  options: Search,
 ): AsyncGenerator<FoundBackup, void> {
   if ('problem' in look) {
     yield { kind: 'damaged', ...look };
@@ -88,7 +130,7 @@ function isUndoFolder(look: FolderLook): boolean {
   return basename(look.path) === undoFolderName && savedFolders(look).length > 0;
 }
 
-async function* searchBelow(look: FolderLook, depth: number, options: FindOptions): AsyncGenerator<FoundBackup, void> {
+async function* searchBelow(look: FolderLook, depth: number, options: Search): AsyncGenerator<FoundBackup, void> {
   const names = look.folders.filter((name) => !passedOver.has(name) && !isReadSign(name));
   for (const name of names.filter(isPartialFolderName)) {
     const path = join(look.path, name);
@@ -100,6 +142,11 @@ async function* searchBelow(look: FolderLook, depth: number, options: FindOption
   if (await isAccountFolder(below, streamFolders)) {
     yield { kind: 'accountFolder', path: look.path, streamFolders: streamFolders.length };
     return;
+  }
+  for (const link of await resolveLinks(look)) {
+    const name = basename(link.path);
+    if (passedOver.has(name) || isPartialFolderName(name)) continue;
+    options.links.push({ ...link, depth: Math.min(depth - 1, maxDepthBelowLink) });
   }
   const sets = await inParallel(below, manifestsAtOnce, (child) => setIn(child, options));
   for (const [index, child] of below.entries()) yield* search(child, sets[index], depth - 1, options);

@@ -1,12 +1,14 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { BackupError } from '../../errors';
 import { isSetFolderName, setFolderName } from '../layout/layout';
-import { lookIfThere } from '../layout/lookInto';
+import { lookIfThere, type FolderLook } from '../layout/lookInto';
 import { contextFolderName } from '../layout/names';
+import { realPathOf, resolveLinks } from '../layout/resolveLinks';
 
 /**
  * The absolute paths of a context's sets that are named for their time, the newest first. None is opened, so damaged ones are
- * among them. Dates in the future are left out: such a set would stay the newest for good.
+ * among them. Dates in the future are left out: such a set would stay the newest for good. A linked set is included unless
+ * it is a second name for another set.
  *
  * @throws BackupError `fileAccess`
  */
@@ -15,11 +17,20 @@ export async function setsOfContext(backupFolder: string, context: string): Prom
   if (look === undefined) return [];
   if ('problem' in look) throw look.problem;
   const now = setFolderName(new Date());
-  return look.folders
-    .filter((name) => isSetFolderName(name) && name.slice(0, now.length) <= now)
+  return (await findSetNames(look))
+    .filter((name) => name.slice(0, now.length) <= now)
     .sort()
     .reverse()
     .map((name) => join(look.path, name));
+}
+
+async function findSetNames(look: FolderLook): Promise<string[]> {
+  const folder = await realPathOf(look.path);
+  const names = new Map(look.folders.filter(isSetFolderName).map((name) => [join(folder, name), name]));
+  for (const { path, target } of await resolveLinks(look)) {
+    if (isSetFolderName(basename(path)) && !names.has(target)) names.set(target, basename(path));
+  }
+  return [...names.values()];
 }
 
 /** The first of {@link setsOfContext}. @throws BackupError `notABackup`, `fileAccess` */

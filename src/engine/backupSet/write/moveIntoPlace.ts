@@ -39,6 +39,8 @@ export async function removeUpTo(folder: string, topmost: string): Promise<void>
     await rm(folder, { recursive: true, force: true, maxRetries: 3 });
     for (let above = folder; above !== topmost && above !== dirname(above);) {
       above = dirname(above);
+      // On Windows, rmdir removes a link to a folder even if that folder is not empty.
+      if ((await lstat(above)).isSymbolicLink()) return;
       await rmdir(above);
     }
   } catch {

@@ -33,6 +33,10 @@ export interface SetAtStake {
  */
 export async function assertFreeSet(directory: string): Promise<Manifest | undefined> {
   const found = await withFileErrors('look at the backup', directory, () => lstat(directory));
+  if (found.isSymbolicLink()) {
+    const text = `${directory} is a symbolic link, so it is not changed. Remove the link yourself, or open the folder that it points to.`;
+    throw new BackupError('notABackup', text);
+  }
   const manifest = found.isDirectory() ? await ifExists(lstat(join(directory, manifestName))) : undefined;
   if (manifest?.isFile() !== true || isPartialFolderName(basename(directory))) {
     const text = `${directory} is no backup set, so it is left alone. Choose the folder that has the ${manifestName}.`;

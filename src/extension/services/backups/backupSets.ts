@@ -238,7 +238,11 @@ export class BackupSets implements Disposable {
 
   private async search(folder: string): Promise<ListedBackup[]> {
     const listed: ListedBackup[] = [];
-    const options = { visit: (path: string) => void this.watch.visit(path), summaries: this.summaries };
+    const options = {
+      visit: (path: string) => void this.watch.visit(path),
+      visitLink: (path: string) => this.watch.visitLink(path),
+      summaries: this.summaries,
+    };
     for await (const found of findBackups(folder, options)) listed.push(await this.listedOf(found));
     listed.sort((a, b) => rankOf(a) - rankOf(b) || b.time - a.time);
     this.checks.follow(

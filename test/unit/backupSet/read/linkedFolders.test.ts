@@ -1,0 +1,118 @@
+import assert from 'node:assert/strict';
+import { existsSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative } from 'node:path';
+import { findBackups, type FindOptions } from '../../../../src/engine/backupSet/read/findBackups';
+import { setsOfContext } from '../../../../src/engine/backupSet/read/setsOfContext';
+import { removeSet } from '../../../../src/engine/backupSet/write/removeSet';
+import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
+import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { content, writeData } from '../sampleSet';
+
+describe('symbolic links in a backup location', () => {
+  const temp = useTempDir();
+  const name = '2020-01-01T00-00-00Z';
+
+  function link(target: string, ...path: string[]): string {
+    const from = temp('location', ...path);
+    mkdirSync(dirname(from), { recursive: true });
+    symlinkSync(target, from, 'junction');
+    return from;
+  }
+
+  async function writeSet(location: string): Promise<string> {
+    const startedAt = new Date('2020-01-01T00:00:00Z');
+    const set = await createSet({ backupFolder: temp(location), context: 'local', startedAt, streams: ['A'] });
+    await writeData(set, 'A');
+    return await set.finish(content(['A']));
+  }
+
+  async function writeLinkedContext(): Promise<string> {
+    mkdirSync(temp('disk'));
+    link(temp('disk'), 'local');
+    return await writeSet('location');
+  }
+
+  async function list(options?: FindOptions): Promise<string[]> {
+    const found: string[] = [];
+    for await (const each of findBackups(temp('location'), options)) {
+      const mark = each.kind === 'set' && each.isLink === true ? ' (link)' : '';
+      found.push(`${each.kind} ${relative(temp('location'), each.path).replaceAll('\\', '/')}${mark}`);
+    }
+    return found;
+  }
+
+  it('lists the sets of a linked context folder under the path of the link', async () => {
+    const set = await writeLinkedContext();
+    assert.deepEqual(await list(), [`set local/${name}`]);
+    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [set]);
+  });
+
+  it('reports a link to the watcher before listing it', async () => {
+    await writeLinkedContext();
+    const links: string[] = [];
+    await list({ visitLink: (path) => links.push(path) });
+    assert.deepEqual(links, [temp('location', 'local')]);
+  });
+
+  it('lists a linked set and marks it as a link', async () => {
+    const linked = link(await writeSet('archive'), 'local', name);
+    assert.deepEqual(await list(), [`set local/${name} (link)`]);
+    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [linked]);
+  });
+
+  it('lists a set once, under its real path, if links also lead to it', async () => {
+    const set = await writeSet('location');
+    link(dirname(set), 'alias');
+    link(set, 'local', 'latest');
+    link(set, 'local', '2020-01-02T00-00-00Z');
+    assert.deepEqual(await list(), [`set local/${name}`]);
+    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [set]);
+  });
+
+  it('lists a set once if two links lead to its context folder', async () => {
+    await writeLinkedContext();
+    link(temp('disk'), 'second');
+    link(temp('disk', name), 'latest');
+    assert.deepEqual(await list(), [`set local/${name}`]);
+  });
+
+  it('ignores dangling links, link loops and links to a parent folder', async () => {
+    const set = await writeSet('location');
+    writeFileSync(temp('stream_A.json'), '{}');
+    link(temp('missing'), 'dangling');
+    link(temp('location', 'local', 'self'), 'local', 'self');
+    link(temp('location'), 'local', 'up');
+    link(temp(), 'outside');
+    assert.deepEqual(await list(), [`set local/${name}`]);
+    assert.deepEqual(await setsOfContext(temp('location'), 'local'), [set]);
+    assert.deepEqual(await setsOfContext(temp('location'), 'dangling'), []);
+  });
+
+  it('does not search another location through a link', async () => {
+    await writeSet('copies');
+    link(temp('copies'), 'copies');
+    assert.deepEqual(await list(), []);
+  });
+
+  for (const remove of [deleteSet, removeSet]) {
+    it(`${remove.name} keeps the link to the context folder`, async () => {
+      await remove(await writeLinkedContext());
+      assert.deepEqual(readdirSync(temp('disk')), []);
+      assert.ok(lstatSync(temp('location', 'local')).isSymbolicLink());
+    });
+
+    it(`${remove.name} does not follow a link out of the set`, async () => {
+      const [set, other] = [await writeLinkedContext(), await writeSet('archive')];
+      symlinkSync(other, join(set, 'data', basename(other)), 'junction');
+      await remove(set);
+      assert.deepEqual([existsSync(set), existsSync(join(other, 'data', 'A', 'backup.json'))], [false, true]);
+    });
+  }
+
+  it('deleteSet rejects a linked set and explains why', async () => {
+    const linked = link(await writeSet('archive'), 'local', name);
+    await assert.rejects(deleteSet(linked), /is a symbolic link/);
+    assert.ok(existsSync(join(linked, 'manifest.json')));
+  });
+});
