@@ -3,13 +3,13 @@ import { inSlices, S2Decoder } from './s2/s2Stream';
 import { s2Header, storedS2Chunk } from './s2/writeS2';
 import { OlderIndex } from './v1/olderIndex';
 
-/** What a restore sends otherwise than it was saved. */
+/** Describes the changes that a restore makes to the saved archive while sending it. */
 export interface SentOtherwise extends Pick<ArchiveSummary, 'index' | 'ahead'> {
   /** Whether push consumers get their inactive deliver subject; see `redirected`. */
   redirectsConsumers?: true;
 }
 
-/** A file of the archive that is changed in the bytes that go by, and keeps its size. */
+/** A file in the archive that is rewritten as it streams through. Its size does not change. */
 interface ChangedFile {
   place: FilePlace;
   /** Changes the file's next bytes in place. */
@@ -17,12 +17,13 @@ interface ChangedFile {
 }
 
 /**
- * An archive V1 as a server of some version takes it: `index.db` in its own version, see {@link OlderIndex}, and no consumer
- * ahead of the stream. Chunks before and after the files that change stay as they are; from the first to the last of these
- * they are stored uncompressed. In memory there are one or two chunks, whatever the size of either.
+ * Adapts a V1 archive for the target server. Converts `index.db` to the version that the server supports (see
+ * {@link OlderIndex}), and replaces the state of consumers that are ahead of the stream. Chunks from the first changed
+ * file to the last are stored uncompressed; all other chunks pass through unchanged. Holds only one or two chunks in
+ * memory, regardless of the size of the archive or the files.
  *
- * @param indexVersion the newest that the server takes; 0 where it has none
- * @throws BackupError `archiveDamaged`, and what `chunks` throws
+ * @param indexVersion Newest index version that the server supports, or 0 if it does not use `index.db`.
+ * @throws BackupError `archiveDamaged`, and any error from `chunks`.
  */
 export async function* forServer(
   chunks: AsyncIterable<Uint8Array>,
@@ -31,7 +32,7 @@ export async function* forServer(
   indexVersion: number,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const files: ChangedFile[] = ahead.map(replaced);
-  // Before 2.10 there is no such index at all: the plan says what that means.
+  // Servers before 2.10 do not use `index.db` at all. The restore plan reports the consequences.
   if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
     const older = new OlderIndex(index.size, index.version, indexVersion, stream);
     files.push({ place: index, write: (bytes) => older.write(bytes) });

@@ -6,42 +6,48 @@ import { NatsArchiveReader, natsArchiveMagic } from './v2/natsArchive';
 import { S2Decoder } from './s2/s2Stream';
 import { type ContentSummary, TarArchiveReader } from './v1/tarArchive';
 
-/** Checks an archive while it goes by. All work is done inside `write`, in memory that does not grow with the messages' size. */
+/**
+ * Verifies an archive as it streams through. All work happens synchronously in `write`, and memory use does not depend
+ * on message size.
+ */
 export interface ArchiveVerifier {
   /**
-   * Takes the archive's next bytes, in slices of any size. They are not changed, and not needed after the return.
+   * Consumes the next bytes of the archive, in slices of any size. The bytes are neither modified nor retained.
    *
-   * @throws BackupError at the first thing wrong; afterwards always the same one
+   * @throws BackupError at the first problem. Every later call throws the same error.
    */
   write(bytes: Uint8Array): void;
   /**
-   * Does the same with `bytes` from `position` on, but takes nothing after the end of a compressed chunk, so that it never works
-   * for long: 40 GB of zeros are 400 KB of an archive.
+   * Consumes `bytes` starting at `position`, but stops at the end of a compressed chunk. This keeps each call short
+   * even for highly compressed input: 40 GB of zeros compress to 400 KB.
    *
-   * @returns the position after what was taken
-   * @throws as `write`
+   * @returns The position after the last consumed byte.
+   * @throws The same errors as `write`.
    */
   writeChunk(bytes: Uint8Array, position: number): number;
   /**
-   * Ends the archive.
+   * Finishes verification and returns the summary.
    *
-   * @throws BackupError `archiveTruncated` where it is not whole, or what `write` threw
+   * @throws BackupError `archiveTruncated` if the archive is incomplete, or the error that `write` threw.
    */
   end(): ArchiveSummary;
-  /** Known once the first 8 plain bytes were seen. */
+  /** Archive format. Undefined until the first 8 uncompressed bytes have been read. */
   readonly format: ArchiveFormat | undefined;
-  /** Bytes taken so far. */
+  /** Number of archive bytes consumed so far. */
   readonly archiveBytes: number;
-  /** Bytes so far after decompression. */
+  /** Number of uncompressed bytes produced so far. */
   readonly uncompressedBytes: number;
 }
 
 export interface VerifierOptions {
-  /** The stream that the archive should be of. V1 names it and must agree; V2 does not. Used in messages. */
+  /**
+   * Expected stream name, also used in error messages. A V1 archive contains the name, which must match; a V2 archive
+   * does not.
+   */
   stream?: string;
   /**
-   * For a restore: the configuration that will be sent, as far as it is known; for the rest V1 has its own. The summary then
-   * has the `spread` of the messages.
+   * For a restore: the known fields of the configuration that will be sent. For V1, missing fields come from the
+   * archive. If set, the summary includes the `spread` of the messages.
    */
   sent?: Partial<StreamConfig>;
   observer?: MessageObserver | undefined;
@@ -124,7 +130,7 @@ class Verifier implements ArchiveVerifier {
     }
   }
 
-  /** The one place that words what the readers throw: which archive, what, where, and what to do. */
+  /** Turns a reader error into a user-facing error that names the archive, the problem, its location and the remedy. */
   private worded(error: BackupError): BackupError {
     const { stream } = this.options;
     const whose = stream === undefined ? 'The archive' : `The archive of stream "${stream}"`;

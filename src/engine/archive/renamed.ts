@@ -15,9 +15,10 @@ interface Converter {
 }
 
 /**
- * A verified archive V1 as one of a stream of another name: there is no second copy on disk, and a chunk or two in memory.
+ * Rewrites a verified V1 archive for a stream with a different name. Needs no copy on disk, and only one or two chunks
+ * in memory.
  *
- * @throws BackupError `archiveDamaged`, `archiveTruncated`, `limitExceeded`, and what `chunks` throws
+ * @throws BackupError `archiveDamaged`, `archiveTruncated`, `limitExceeded`, and any error from `chunks`.
  */
 export async function* renamed(chunks: AsyncIterable<Uint8Array>, name: string): Chunks {
   yield s2Header;
@@ -39,9 +40,10 @@ export async function* redirected(chunks: AsyncIterable<Uint8Array>, name: strin
 }
 
 /**
- * The tar inside a verified archive V1, as the data directory of a stopped server wants its files.
+ * Yields the uncompressed tar of a verified V1 archive, with its files rewritten for the data directory of a stopped
+ * server.
  *
- * @throws as {@link renamed}
+ * @throws The same errors as {@link renamed}.
  */
 export function tarForStore(chunks: AsyncIterable<Uint8Array>, changes: StreamChanges): Chunks {
   const create = (write: Write) => new RenamedTar(changes.config.name, write, changes);

@@ -4,28 +4,34 @@ import { BackupError } from '../errors';
 import { throwIfAborted } from '../util/abort';
 import { withFileErrors } from './fileError';
 
-/** Tells whether a file is still the one that was looked at before. Plain data: it can cross a thread. */
+/**
+ * File attributes that reveal whether a file was modified or replaced. Plain data, so that it can be sent between
+ * threads.
+ */
 export interface FileIdentity {
   size: number;
-  /** Nanoseconds since 1970, decimal; so are the file system's own numbers for the disk and the file. */
+  /** Modification time in nanoseconds since the Unix epoch. A decimal string, like `device` and `inode`. */
   modified: string;
   device: string;
   inode: string;
 }
 
 export interface ReadOptions {
-  /** Bytes of every chunk but the last; 1 MiB unless told. */
+  /** Size in bytes of every chunk except the last. Default: 1 MiB. */
   chunkSize?: number;
-  /** Chunks that are read before they are asked for; 3 unless told. */
+  /** Number of chunks to read ahead. Default: 3. */
   readAhead?: number;
   signal?: AbortSignal;
-  /** What the file must still be. */
+  /** Identity that the file must still have. */
   identity?: FileIdentity;
-  /** A chunk is good only until the next one is asked for: then all of a file goes through the memory of a few. */
+  /**
+   * Whether to reuse chunk buffers. If true, a chunk is valid only until the next one is requested, and a few buffers
+   * serve the entire file.
+   */
   inPlace?: boolean;
-  /** Gives the memory of a chunk, for a taker who knows when it may be written to again. */
+  /** Allocator for chunk buffers, for a caller that knows when a buffer can be reused. */
   allocate?: (size: number) => Buffer;
-  /** Only the bytes from `begin` on, and before `end`. */
+  /** Byte range to read, from `begin` inclusive to `end` exclusive. */
   range?: { begin: number; end: number };
 }
 
@@ -37,11 +43,10 @@ export async function fileIdentity(path: string): Promise<FileIdentity> {
 }
 
 /**
- * Reads a file from its first byte to its last, ahead of whoever takes the chunks. Unless told otherwise a chunk is the taker's
- * own: it is not written to again.
+ * Reads a file in chunks, with read-ahead. By default the caller owns each chunk, and its buffer is not reused.
  *
- * @throws BackupError `fileAccess`; `archiveMismatch` if the file changed since `identity` was taken, or while it was
- *   read; `cancelled`
+ * @throws BackupError `fileAccess`; `archiveMismatch` if the file changed after `identity` was recorded or during the
+ * read; `cancelled`
  */
 export async function* readChunks(path: string, options: ReadOptions = {}): AsyncGenerator<Buffer, void, undefined> {
   const { chunkSize = 1024 * 1024, readAhead = 3, signal, inPlace = false } = options;
@@ -58,7 +63,7 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
       for (; ahead.length <= readAhead && offset < end; offset += chunkSize) {
         const size = Math.min(chunkSize, end - offset);
         const chunk = readFully(path, file, offset, free.pop()?.subarray(0, size) ?? allocate(size));
-        // Whoever awaits it hears of its failure; until then it is not unhandled.
+        // Prevent an unhandled rejection. The error surfaces when the chunk is awaited.
         chunk.catch(() => undefined);
         ahead.push(chunk);
       }
@@ -66,7 +71,7 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
       const chunk = await ahead.shift();
       if (chunk === undefined) continue;
       yield chunk;
-      // Only the last chunk is shorter, and nothing follows it.
+      // Only the last chunk can be short, so a reused buffer is always large enough.
       if (inPlace) free.push(chunk);
     } while (ahead.length > 0 || offset < end);
     assertSame(path, await identityOfOpen(path, file), identity, 'while it was read');
@@ -76,7 +81,7 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
   }
 }
 
-/** Fills the chunk. */
+/** Reads from `offset` until `chunk` is full. */
 async function readFully(path: string, file: FileHandle, offset: number, chunk: Buffer): Promise<Buffer> {
   for (let filled = 0; filled < chunk.length;) {
     const { bytesRead } = await withFileErrors('read the archive', path, () =>

@@ -4,7 +4,8 @@ import { BackupError } from '../errors';
 import { withFileErrors } from './fileError';
 
 /**
- * A set may come from anywhere: a link in it must not lead a restore to some other file of this machine.
+ * Checks that `file` resolves to a path inside `folder`. A backup set is untrusted input, so a symbolic link in it must
+ * not make a restore read other files on this machine.
  *
  * @throws BackupError `archiveMismatch`, `fileAccess`
  */

@@ -3,7 +3,7 @@ import { access } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { errorNumber } from './fileError';
 
-/** Whether a folder can be written to, or made where it does not exist yet, as far as rights can tell. */
+/** Checks whether permissions allow writing to a folder, or creating it if it does not exist. */
 export async function canWriteBelow(folder: string): Promise<boolean> {
   try {
     await access(folder, constants.W_OK);

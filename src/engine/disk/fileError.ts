@@ -41,8 +41,9 @@ const reasons: Record<string, Reason> = {
 };
 
 /**
- * An error of the file system as a {@link BackupError} `diskFull` or `fileAccess` that names the path, the cause and
- * the next step. `action` completes "Could not", such as `write the manifest`. One of ours stays as it is.
+ * Converts a file system error to a {@link BackupError} (`diskFull` or `fileAccess`) that states the path, the cause
+ * and the next step. `action` completes "Could not …", for example `write the manifest`. A BackupError is returned
+ * unchanged.
  */
 export function fileError(error: unknown, action: string, path: string): BackupError {
   if (isBackupError(error)) return error;
@@ -54,7 +55,7 @@ export function fileError(error: unknown, action: string, path: string): BackupE
   return new BackupError(code, `Could not ${action} (${path}): ${cause}. ${next}`, { cause: error });
 }
 
-/** Runs `body`; what the file system refuses is thrown as {@link fileError} says. */
+/** Runs `body` and converts any error with {@link fileError}. */
 export async function withFileErrors<T>(action: string, path: string, body: () => Promise<T>): Promise<T> {
   try {
     return await body();
@@ -63,7 +64,7 @@ export async function withFileErrors<T>(action: string, path: string, body: () =
   }
 }
 
-/** Node's name for the system's error number (`ENOENT`), if the error has one. */
+/** Returns the Node.js system error code, such as `ENOENT`, if the error has one. */
 export function errorNumber(error: unknown): string | undefined {
   if (!(error instanceof Error) || !('code' in error)) return undefined;
   return typeof error.code === 'string' ? error.code : undefined;

@@ -1,6 +1,8 @@
 import { stat } from 'node:fs/promises';
 
-/** What tells a file from another one at the same place, and from itself before it was written to; `absent` without one. */
+/**
+ * Returns a fingerprint that changes when the file is modified or replaced, or `absent` if the file cannot be accessed.
+ */
 export async function fileStamp(file: string): Promise<string> {
   try {
     const { dev, ino, size, mtimeNs } = await stat(file, { bigint: true });

@@ -3,7 +3,8 @@ import { dirname } from 'node:path';
 import { errorNumber, fileError } from './fileError';
 
 /**
- * Bytes that this user can still write where `path` is, or will be: the nearest folder above it that exists counts.
+ * Returns the disk space in bytes that is available to this user at `path`. If the path does not exist, uses its
+ * nearest existing ancestor.
  *
  * @throws BackupError `fileAccess`
  */

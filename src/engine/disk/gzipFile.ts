@@ -5,9 +5,9 @@ import { withFileErrors } from './fileError';
 import { createNew, privateFileMode } from './privateFile';
 
 /**
- * Writes a new file that holds the bytes inside gzip, flushed. The same bytes give the same file.
+ * Compresses the chunks into a new gzip file and flushes it to disk. The same input produces the same file.
  *
- * @throws BackupError `diskFull`, `fileAccess`, and what `chunks` throws; a part of the file is then there
+ * @throws BackupError `diskFull`, `fileAccess`, and any error from `chunks`. A partial file may be left behind.
  */
 export async function writeGzipFile(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   await withFileErrors('write the file', path, async () => {

@@ -7,12 +7,15 @@ import { errorNumber } from './fileError';
 import { writePrivateFile } from './privateFile';
 import { ifExists, readJsonObject } from './readJson';
 
-/** Says, inside a temporary folder, who writes it; its time of change is the heartbeat. */
+/** Name of the file that identifies the process writing a temporary folder. Its modification time is the heartbeat. */
 export const ownerFile = 'owner.json';
 
 const heartbeatMs = 5_000;
 
-/** A live owner that sleeps with its machine wakes within this. Also bridges clocks that differ on a network disk. */
+/**
+ * Time without a heartbeat after which a folder counts as abandoned. Allows for a machine that sleeps briefly, and for
+ * clock skew on network disks.
+ */
 const silentMs = 10 * 60_000;
 
 export interface Owner {
@@ -21,13 +24,19 @@ export interface Owner {
 }
 
 export interface Heartbeat {
-  /** Resolves when the disk has taken a sign, or refused it; one that hangs is told by that. */
+  /**
+   * Writes a heartbeat. Resolves when the write succeeds or fails, so a promise that stays pending indicates a hung
+   * disk.
+   */
   beat(): Promise<void>;
-  /** Resolves when the disk has taken the last sign: nothing else of the set needs a try before. */
+  /**
+   * Stops the timer and writes a final heartbeat. Await it before other disk operations on the set, to detect a hung
+   * disk first.
+   */
   stop(): Promise<void>;
 }
 
-/** Marks the folder as written by this process, and keeps the mark fresh until it is stopped. */
+/** Marks the folder as owned by this process, and refreshes the heartbeat until it is stopped. */
 export async function claimFolder(folder: string, intervalMs = heartbeatMs): Promise<Heartbeat> {
   const path = join(folder, ownerFile);
   const owner: Owner = { host: thisHost(), pid: process.pid };
@@ -35,8 +44,8 @@ export async function claimFolder(folder: string, intervalMs = heartbeatMs): Pro
   let beating: Promise<void> | undefined;
   const beat = () => {
     const now = new Date();
-    // One at a time: on a disk that hangs each would hold one of the few threads that the whole process has for files.
-    // A beat that fails is a beat missed, nothing more.
+    // Allow one write at a time: on a hung disk, each would block one of the few file I/O threads of the process. A
+    // failed write only counts as a missed heartbeat.
     beating ??= utimes(path, now, now)
       .catch(() => undefined)
       .finally(() => (beating = undefined));
@@ -53,8 +62,8 @@ export async function claimFolder(folder: string, intervalMs = heartbeatMs): Pro
 }
 
 /**
- * Whether nobody writes this temporary folder any more: its process is gone from this machine, or, where that cannot be
- * known, it has been silent for ten minutes.
+ * Checks whether a temporary folder is abandoned: its owner ran on this machine and has exited, or there has been no
+ * heartbeat for ten minutes.
  */
 export async function isAbandoned(folder: string): Promise<boolean> {
   const owner = await readOwner(folder);
@@ -70,12 +79,12 @@ async function readOwner(folder: string): Promise<Owner | undefined> {
       ? { host, pid }
       : undefined;
   } catch {
-    // Half written, or removed just now: the time of change decides.
+    // The file is partly written or was just removed. The caller falls back to the modification time.
     return undefined;
   }
 }
 
-/** The host's name; in a container also its process numbering, since containers may share a name and a disk. */
+/** Returns the host name, plus the PID namespace if available, because containers can share a host name and a disk. */
 function thisHost(): string {
   try {
     return `${hostname()} ${readlinkSync('/proc/self/ns/pid')}`;

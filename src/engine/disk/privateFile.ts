@@ -6,23 +6,23 @@ import { BackupError } from '../errors';
 import { errorNumber, withFileErrors } from './fileError';
 import { ifExists } from './readJson';
 
-/** A file that was written: its name is relative to whatever folder the caller speaks of. */
+/** A file that was written. Its name is relative to a folder that the caller defines. */
 export interface WrittenFile {
   name: string;
-  /** Bytes. */
+  /** Size in bytes. */
   size: number;
-  /** Lowercase hex. */
+  /** SHA-256 digest in lowercase hex. */
   sha256: string;
 }
 
-/** Only the user who made a backup may read it: it holds messages. */
+/** Owner-only file permissions, because a backup contains message data. */
 export const privateFileMode = 0o600;
 export const privateFolderMode = 0o700;
 
-/** Opens a file that must not exist yet, for writing, also where a symbolic link of that name waits. */
+/** Flags that create a file for writing, and fail if the path exists, even as a symbolic link. */
 export const createNew = constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY;
 
-/** Makes a folder, and those above it that are missing; returns the topmost that was made. */
+/** Creates an owner-only folder and any missing parents. Returns the topmost folder that was created. */
 export async function makePrivateFolder(path: string): Promise<string | undefined> {
   const action = 'make the folder';
   return await withFileErrors(action, path, async () => {
@@ -35,8 +35,8 @@ export async function makePrivateFolder(path: string): Promise<string | undefine
 }
 
 /**
- * Node says of a disk that is read-only that the folder does not exist, and of a link that leads nowhere that it is a
- * file. Undefined where it said the cause itself.
+ * Finds the real cause of a failed recursive `mkdir`. Node.js reports a read-only disk as a missing folder, and a
+ * dangling link as a file. Returns undefined if the original error is accurate.
  */
 async function whyNotMade(action: string, path: string): Promise<unknown> {
   let [there, below] = [path, path];
@@ -56,7 +56,7 @@ async function whyNotMade(action: string, path: string): Promise<unknown> {
   }
 }
 
-/** Writes a new file, of one text or of pieces as they come; it is on the disk only after {@link flush}. */
+/** Writes a new file from a string or a stream of strings. The data is durable only after {@link flush}. */
 export async function writePrivateFile(
   path: string,
   text: string | AsyncIterable<string>,
@@ -79,7 +79,7 @@ export async function writePrivateFile(
   return { size, sha256: hash.digest('hex') };
 }
 
-/** Writes a new file on the calling thread, and flushes it there unless somebody does that later. */
+/** Writes a new file synchronously, and flushes it to disk unless the caller opts to flush it later. */
 export function writePrivateFileSync(
   path: string,
   content: string | Uint8Array,
@@ -96,15 +96,15 @@ export function writePrivateFileSync(
   return { size: bytes.length, sha256: sha256Of(bytes) };
 }
 
-/** Writes all bytes: a write on a disk that is nearly full may take only some of them without an error. */
+/** Writes all bytes. On a nearly full disk, a single write can be partial without reporting an error. */
 export function writeAllSync(file: number, bytes: Uint8Array): void {
   for (let done = 0; done < bytes.length;) done += writeSync(file, bytes, done);
 }
 
-/** What network disks and Windows say that have no way to flush a folder, and no need of one. */
+/** Error codes from Windows and from network file systems that neither support nor need flushing a folder. */
 const cannotFlushFolders = ['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'];
 
-/** Flushes a file or folder to the disk. */
+/** Flushes a file or folder to disk. */
 export async function flush(path: string, kind: 'file' | 'folder'): Promise<void> {
   await withFileErrors('flush to disk', path, async () => {
     try {
@@ -120,7 +120,7 @@ export async function flush(path: string, kind: 'file' | 'folder'): Promise<void
   });
 }
 
-/** Flushes what was written to a file until now, on the calling thread. */
+/** Synchronously flushes the data written to a file so far. */
 export function flushSync(path: string): void {
   const file = openSync(path, 'r+');
   try {
@@ -130,7 +130,7 @@ export function flushSync(path: string): void {
   }
 }
 
-/** Lowercase hex. */
+/** Returns the SHA-256 digest of `bytes` in lowercase hex. */
 export function sha256Of(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex');
 }

@@ -7,16 +7,18 @@ import { parseJsonInSlices } from '../util/json/jsonInSlices';
 import { errorNumber, withFileErrors } from './fileError';
 
 /**
- * A JSON file that holds an object, read whole.
+ * Reads a file that contains a JSON object.
  *
- * @throws BackupError `fileAccess`; `limitExceeded` above `maxBytes`; `archiveDamaged` if it is no JSON object
+ * @throws BackupError `fileAccess`; `limitExceeded` if the file is larger than `maxBytes`; `archiveDamaged` if it is
+ * not a JSON object.
  */
 export async function readJsonObject(path: string, maxBytes: number): Promise<JsonObject> {
   return await parseJsonObject(await readSmallFile(path, maxBytes), path);
 }
 
 /**
- * The bytes of a JSON file as an object; `path` is for messages. A long one holds up no other work of this thread.
+ * Parses the contents of a JSON file as an object, without blocking the event loop for large files. `path` is used in
+ * error messages.
  *
  * @throws BackupError `archiveDamaged`
  */
@@ -27,9 +29,10 @@ export async function parseJsonObject(bytes: Buffer, path: string): Promise<Json
 }
 
 /**
- * What `stat`, `readdir` and the like answer, or undefined where there is nothing of that name.
+ * Returns the result of a call such as `stat` or `readdir`, or undefined if the path does not exist.
  *
- * @param absent what the system says then: also that a folder of the path is a file, unless that is worth an error
+ * @param absent Error codes that mean the path does not exist. The default includes `ENOTDIR` (a parent is a file);
+ * omit that code to treat it as an error.
  */
 export async function ifExists<T>(
   answer: Promise<T>,
@@ -43,7 +46,7 @@ export async function ifExists<T>(
   }
 }
 
-/** What the system knows of a file, which must be a regular one. */
+/** Returns the stats of a file, and throws if it is not a regular file. */
 export async function regularFile(path: string): Promise<Stats> {
   const found = await stat(path);
   if (!found.isFile()) throw new BackupError('fileAccess', `${path} is not a regular file.`);
@@ -51,16 +54,16 @@ export async function regularFile(path: string): Promise<Stats> {
 }
 
 /**
- * A file read whole.
+ * Reads an entire file into memory.
  *
- * @throws BackupError `fileAccess`; `limitExceeded` above `maxBytes`
+ * @throws BackupError `fileAccess`; `limitExceeded` if the file is larger than `maxBytes`.
  */
 export async function readSmallFile(path: string, maxBytes: number): Promise<Buffer> {
   return await withFileErrors('read the file', path, () => readWhole(path, maxBytes));
 }
 
 async function readWhole(path: string, maxBytes: number): Promise<Buffer> {
-  // Opening a pipe that somebody gave this name would wait for ever.
+  // Check the file type first, because opening a named pipe would block indefinitely.
   const { size } = await regularFile(path);
   if (size > maxBytes) {
     throw new BackupError('limitExceeded', `${path} is ${size} bytes long; such a file is at most ${maxBytes}.`);

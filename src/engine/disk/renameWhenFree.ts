@@ -2,19 +2,23 @@ import { rename } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorNumber } from './fileError';
 
-/** What Windows says while a virus scanner or another program still holds a file. */
+/** Error codes that Windows reports while a virus scanner or another program has a file open. */
 const held = ['EPERM', 'EACCES', 'EBUSY'];
 
-/** Renames a file or a folder; see {@link whenFree}. @throws what the file system says */
+/**
+ * Renames a file or folder, and retries as described in {@link whenFree}.
+ *
+ * @throws The file system error.
+ */
 export async function renameWhenFree(from: string, to: string, tries?: number): Promise<void> {
   await whenFree(() => rename(from, to), tries);
 }
 
 /**
- * Runs `body`, on Windows again while another program holds what it works on: six tries take three quarters of a
- * second, ten take two.
+ * Runs `body`. On Windows, retries while another program has the file open. Six attempts take 0.75 seconds, and ten
+ * take about 2 seconds.
  *
- * @throws what `body` throws last
+ * @throws The error of the last attempt.
  */
 export async function whenFree<T>(body: () => Promise<T>, tries = 6, platform = process.platform): Promise<T> {
   for (let attempt = 1; ; attempt++) {

@@ -7,16 +7,16 @@ import { ifExists } from './readJson';
 import { renameWhenFree } from './renameWhenFree';
 
 /**
- * Writes a file that only its owner may read, new or in the place of the one that is there: beside its place, flushed,
- * then renamed, so that a reader meets the old text or the new one, also after a power cut. A symbolic link stays one;
- * what it leads to is replaced.
+ * Atomically creates or replaces a file with owner-only permissions. The text is written to a temporary file in the
+ * same folder, flushed and renamed, so a reader sees either the old or the new contents, even after a power failure. If
+ * `path` is a symbolic link, the link is kept and its target is replaced.
  *
- * @throws BackupError `fileAccess`, `diskFull`; then the file is as it was
+ * @throws BackupError `fileAccess`, `diskFull`. The file is then unchanged.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
   await withFileErrors('write the file', path, async () => {
     const target = (await ifExists(realpath(path))) ?? path;
-    // Not made of the file's own name, which may be as long as a name can be.
+    // Do not derive this from the target's name, which may already have the maximum length.
     const temporary = join(dirname(target), `.${randomBytes(6).toString('hex')}.tmp`);
     try {
       await writeFlushed(temporary, text);
@@ -25,7 +25,7 @@ export async function replaceFile(path: string, text: string): Promise<void> {
       await rm(temporary, { force: true });
       throw error;
     }
-    // The content is on the disk. Where this fails, only the rename may come late.
+    // The contents are already on disk. If this flush fails, only the rename may be persisted late.
     await flush(dirname(target), 'folder').catch(() => undefined);
   });
 }
@@ -34,7 +34,8 @@ async function writeFlushed(path: string, text: string): Promise<void> {
   const file = await open(path, createNew, privateFileMode);
   try {
     await file.writeFile(text);
-    // A strange umask may have taken rights from the owner. Some disks know no rights, and refuse to be told any.
+    // An unusual umask may have removed owner permissions. Call chmod only if needed, because some file systems reject
+    // it.
     const { mode } = await file.stat();
     if ((mode & privateFileMode) !== privateFileMode) await file.chmod(privateFileMode);
     await file.sync();

@@ -7,25 +7,31 @@ import { claimFolder, isAbandoned } from './owner';
 import { makePrivateFolder, privateFolderMode } from './privateFile';
 import { ifExists } from './readJson';
 
-/** How often is looked whether it is free. */
+/** Interval between attempts to acquire the lock. */
 const lookMs = 200;
-/** Who waits says so at each look; a sign that is older is of somebody who is gone, or has it by now. */
+/**
+ * Maximum age of a valid waiter marker. A waiter refreshes the marker on every attempt, so an older one belongs to a
+ * process that has exited or acquired the lock.
+ */
 const wantedMs = 3 * lookMs;
-/** Removing a folder takes no longer, so that who began it is gone. */
+/**
+ * Time after which a removal marker is stale. Removing a folder never takes this long, so the process that started it
+ * has exited.
+ */
 const removalMs = 30_000;
 
 /**
- * Waits for a turn at work that must not meet other work of this kind, in whatever process of this machine: who could make
- * the folder has it. One whose process is gone is taken over.
+ * Acquires a lock that is shared by all processes on this machine. The process that creates the folder holds the lock.
+ * A lock whose owner has exited is taken over.
  *
- * @param folder absolute; nothing else is in it
- * @param onWait called once if the turn is somebody else's
- * @returns gives the turn back; never throws
+ * @param folder Absolute path of the lock folder, which must not be used for anything else.
+ * @param onWait Called once if the lock is already held.
+ * @returns A function that releases the lock and never throws.
  * @throws BackupError `cancelled`, `fileAccess`
  */
 export async function takeTurn(folder: string, signal: AbortSignal, onWait: () => void): Promise<() => Promise<void>> {
   await makePrivateFolder(dirname(folder));
-  // Who waits already comes first.
+  // Let a process that is already waiting go first.
   if (await isWanted(folder)) await delay(2 * lookMs);
   let waits = false;
   for (; !(await made(folder)); waits = true) {
@@ -49,7 +55,7 @@ export async function takeTurn(folder: string, signal: AbortSignal, onWait: () =
   }
 }
 
-/** Whether somebody waits for this turn, so that who has it should give it back soon. */
+/** Checks whether another caller is waiting for the lock, in which case the holder should release it soon. */
 export async function isWanted(folder: string): Promise<boolean> {
   const sign = await ifExists(stat(signOf(folder))).catch(() => undefined);
   return sign !== undefined && Date.now() - sign.mtimeMs < wantedMs;
@@ -76,7 +82,10 @@ async function made(folder: string): Promise<boolean> {
   });
 }
 
-/** By one at a time, who looks again: else the second of two would remove the turn that the first has taken by then. */
+/**
+ * Removes an abandoned lock. A second lock serializes removals, and the state is checked again under it. Otherwise one
+ * process could remove the lock that another has just acquired.
+ */
 async function removeAbandoned(folder: string): Promise<void> {
   const removal = `${folder}.removal`;
   if (!(await made(removal))) {

@@ -5,30 +5,37 @@ import { BackupError } from '../errors';
 import { inParallel } from '../util/inParallel';
 
 const processesAtOnce = 16;
-/** What the system calls the namespace of the first process; in a container processes outside are not seen. */
+/**
+ * Identifier of the initial PID namespace. In any other namespace, such as a container, outside processes are not
+ * visible.
+ */
 const allProcesses = 'pid:[4026531836]';
 const serverName = 'nats-server';
-/** The data directory that a server's file is in. */
+/** Pattern that extracts the data directory from the path of a server's file. */
 const storeOfFile = /^(.+\/jetstream)\/[^/]+\/(?:streams|_js_)\//;
-/** Of servers in a sentence; the rest is counted. */
+/** Maximum number of servers listed by name in a message. The rest are only counted. */
 const mostNamed = 3;
 
-/** What has to be typed where the system does not show whether a server runs. */
+/** Confirmation text that the user must enter if the system cannot show whether a server is running. */
 export const stoppedWord = 'stopped';
 
-/** What the processes of this machine say of a folder. */
+/** Usage of a folder by the processes on this machine. */
 export interface FolderUse {
-  /** The other processes that have a file of it open, as `nats-server (process 123)`. */
+  /** Other processes that have a file in the folder open, formatted as `nats-server (process 123)`. */
   openBy: string[];
-  /** Why a server may run on it all the same: a sentence. A server has no file open while it has no stream. */
+  /**
+   * Sentence that explains why a server may be using the folder anyway. A server without streams has no open files
+   * there.
+   */
   doubt?: string;
 }
 
 /**
- * A server leaves no lock in its data directory, and what changes under it is lost or destroys a stream.
+ * Checks that no server is running on a data directory. A server leaves no lock file there, and changes made while it
+ * runs are lost or corrupt a stream.
  *
- * @param confirm {@link stoppedWord} from somebody who knows that no server runs
- * @throws BackupError `fileAccess` where one does; `confirmationRequired` where that cannot be told
+ * @param confirm {@link stoppedWord}, if the user has confirmed that no server is running.
+ * @throws BackupError `fileAccess` if the directory is in use; `confirmationRequired` if that cannot be determined.
  */
 export async function assertStopped(store: string, confirm?: string): Promise<void> {
   const { openBy, doubt } = await whoUses(store);
@@ -41,16 +48,20 @@ export async function assertStopped(store: string, confirm?: string): Promise<vo
   throw new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 
-/** @param folder a data directory: absolute, without links */
+/**
+ * Finds the processes that use a data directory.
+ *
+ * @param folder Absolute path of the data directory, with symbolic links resolved.
+ */
 export async function whoUses(folder: string): Promise<FolderUse> {
   if (process.platform !== 'linux') return { openBy: [], doubt: 'This system does not show which files are open.' };
   const { dev, ino } = await withFileErrors('look at the data directory', folder, () => stat(folder));
   const isIt = async (pid: string, path: string) => {
-    // As that process sees it, which may be in a container.
+    // Resolve the path from the root of that process, which may run in a container.
     const found = await stat(`/proc/${pid}/root${path}`).catch(() => undefined);
     return found && found.dev === dev && found.ino === ino;
   };
-  // This process is no server: what it has open are the files of the streams that it lays there.
+  // Exclude this process. It is not a server, and its open files belong to the streams that it is extracting.
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name) && name !== String(process.pid));
   const seen = await inParallel(pids, processesAtOnce, async (pid) => ({
     told: `${await nameOf(pid)} (process ${pid})`,
@@ -73,8 +84,8 @@ async function nameOf(pid: string): Promise<string> {
 }
 
 /**
- * Where a process has files open: in the folder, or only in the data directories of other servers. What cannot be read is of
- * another user, whose server is told by its name.
+ * Determines whether a process has files open in the folder, or only in other data directories. Returns `unknown`
+ * otherwise, for example for another user's process, which the caller can identify as a server only by its name.
  */
 async function whereOpen(
   pid: string,

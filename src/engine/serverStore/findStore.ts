@@ -4,20 +4,20 @@ import { withFileErrors } from '../disk/fileError';
 import { ifExists } from '../disk/readJson';
 import { BackupError } from '../errors';
 
-/** A server appends this to its `store_dir`. */
+/** Folder name that the server appends to its `store_dir`. */
 const storeName = 'jetstream';
-/** In the folder of an account: one folder a stream. */
+/** Subfolder of an account that contains one folder per stream. */
 export const streamsFolder = 'streams';
-/** Of the system account: what the servers of a cluster agree on. */
+/** Subfolder of the system account that contains the Raft state of a cluster. */
 const clusterFolder = '_js_';
 
-/** The data directory of a server without a cluster, as it is on the disk. */
+/** The data directory of a standalone server. */
 export interface ServerStore {
-  /** Absolute, without links; it holds one folder an account. */
+  /** Absolute path with symbolic links resolved. Contains one folder per account. */
   path: string;
   /** Names of the accounts that have a stream. */
   accounts: string[];
-  /** Whose it is; the server runs as that user. */
+  /** Owner of the directory, which is the user that the server runs as. */
   owner: StoreOwner;
 }
 
@@ -27,10 +27,11 @@ export interface StoreOwner {
 }
 
 /**
- * Looks at a server's data directory.
+ * Locates and inspects a server's data directory.
  *
- * @param directory absolute: the server's `store_dir`, or the folder `jetstream` in it
- * @throws BackupError `invalidOption` where it is none; `notSupported` where it is one of a cluster; `fileAccess`
+ * @param directory Absolute path of the server's `store_dir`, or of the `jetstream` folder inside it.
+ * @throws BackupError `invalidOption` if it is not a data directory; `notSupported` if it belongs to a clustered
+ * server; `fileAccess`
  */
 export async function findStore(directory: string): Promise<ServerStore> {
   const path = await withFileErrors('read the data directory', directory, () => storeIn(directory));
@@ -48,7 +49,7 @@ export async function findStore(directory: string): Promise<ServerStore> {
 async function storeIn(directory: string): Promise<string> {
   const isFolder = async (path: string) => (await ifExists(stat(path)))?.isDirectory() === true;
   for (const path of [join(directory, storeName), directory]) {
-    // One that has streams itself is an account of that name.
+    // A `jetstream` folder that directly contains `streams` is an account with that name.
     if (basename(path) !== storeName || (await isFolder(join(path, streamsFolder)))) continue;
     if (await isFolder(path)) return await realpath(path);
   }
@@ -58,7 +59,7 @@ async function storeIn(directory: string): Promise<string> {
   throw new BackupError('invalidOption', text, { option: 'storeDirectory' });
 }
 
-/** Without those that a server removes at its start. */
+/** Lists subfolders, except those whose name starts with a dot, which the server removes at startup. */
 async function foldersIn(path: string): Promise<string[]> {
   const entries = await withFileErrors('list the folder', path, () => readdir(path, { withFileTypes: true }));
   return entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));

@@ -13,14 +13,17 @@ const mostMetadata = 16 * 1024 * 1024;
 /** The first byte of an `index.db`; the second is its version. */
 const indexMagic = 11;
 
-/** What the data directory of a server tells of one account. */
+/** An account as found in a server's data directory. */
 export interface StoredAccount {
-  /** Absolute path of the folder that holds one folder a stream; it may not be there yet. */
+  /** Absolute path of the folder that contains one folder per stream. It may not exist yet. */
   folder: string;
-  /** Configurations of its streams, without those that cannot be read, as where they are encrypted. */
+  /** Configurations of the account's streams. Excludes unreadable ones, such as those of encrypted streams. */
   streams: StreamConfig[];
   encrypted: boolean;
-  /** The newest version of `index.db` in it: 0 where streams have none, as those of servers before 2.10; absent if unknown. */
+  /**
+   * Newest `index.db` version in the account. 0 if the streams use the format of servers before 2.10, and undefined if
+   * unknown.
+   */
   indexVersion?: number;
 }
 
@@ -30,7 +33,7 @@ interface StoredStream {
   indexVersion?: number;
 }
 
-/** @throws BackupError `invalidOption` where the data directory is of other accounts; `fileAccess` */
+/** @throws BackupError `invalidOption` if the data directory contains only other accounts; `fileAccess` */
 export async function readAccount(store: ServerStore, account: string): Promise<StoredAccount> {
   const folder = join(store.path, account, streamsFolder);
   assertAccount(store, account);
@@ -47,7 +50,10 @@ export async function readAccount(store: ServerStore, account: string): Promise<
   };
 }
 
-/** An account without streams has no folder: where no other has one either, its name cannot be wrong for sure. */
+/**
+ * Validates the account name. An account without streams has no folder, so any valid name is accepted if no account has
+ * one.
+ */
 function assertAccount({ path, accounts }: ServerStore, account: string): void {
   const details = { option: 'account' };
   if (/[/\\\0]/.test(account) || /^\.*$/.test(account)) {
@@ -63,7 +69,7 @@ function assertAccount({ path, accounts }: ServerStore, account: string): void {
 
 async function readStream(folder: string): Promise<StoredStream> {
   const has = async (name: string) => (await ifExists(lstat(join(folder, name)))) !== undefined;
-  // Both are encrypted then.
+  // With a key file, both the configuration and the index are encrypted.
   if (await has('meta.key')) return { encrypted: true };
   const indexVersion = await indexVersionOf(join(folder, 'msgs'));
   const known = indexVersion === undefined ? {} : { indexVersion };
@@ -71,7 +77,7 @@ async function readStream(folder: string): Promise<StoredStream> {
     const config = (await readJsonObject(join(folder, 'meta.inf'), mostMetadata)) as StreamConfig;
     return { encrypted: false, ...known, ...(typeof config.name === 'string' ? { config } : {}) };
   } catch {
-    // A server leaves out what it cannot read either.
+    // The server also skips a stream whose metadata it cannot read.
     return { encrypted: false, ...known };
   }
 }

@@ -6,16 +6,16 @@ import { fileError } from '../disk/fileError';
 import { createNew, flush, privateFileMode, privateFolderMode, writeAllSync } from '../disk/privateFile';
 import type { StoreOwner } from './findStore';
 
-/** What a server has in the folder of a stream. Nothing else is written, wherever a path leads. */
+/** Paths that a server uses in a stream folder. Any other path is rejected, which also prevents path traversal. */
 const known =
   /^(?:meta\.(?:inf|sum)|msgs\/(?:\d+\.(?:blk|idx)|index\.db)|obs\/(?!\.\.?\/)[^/\\\0]+\/(?:meta\.inf|meta\.sum|o\.dat))$/;
 
 /**
- * Writes the files of a tar as the folder of a stream, flushed. Meant for a thread that has nothing else to do.
+ * Extracts a tar into a stream folder and flushes it to disk. Uses blocking I/O, so it should run on a worker thread.
  *
- * @param folder absolute, and not there yet; after a failure it holds a part of the files
- * @param owner who gets them, where that is another user
- * @throws BackupError `archiveDamaged`, `diskFull`, `fileAccess`, and what `chunks` throws
+ * @param folder Absolute path, which must not exist yet. After a failure, it may contain some of the files.
+ * @param owner Owner to assign to the files, if different from the current user.
+ * @throws BackupError `archiveDamaged`, `diskFull`, `fileAccess`, and any error from `chunks`.
  */
 export async function writeStreamFolder(
   folder: string,
@@ -70,7 +70,10 @@ class StreamFolder {
     this.guard(path, () => closeSync(file));
   }
 
-  /** An account gets its folders with its first stream; another one may be written at the same time. */
+  /**
+   * Creates missing parent folders, as needed for an account's first stream. Tolerates another stream creating them
+   * concurrently.
+   */
   private makeAbove(path: string): void {
     if (existsSync(path)) return;
     this.makeAbove(dirname(path));

@@ -3,25 +3,32 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError } from '../errors';
 import { settledWithin } from './withTimeout';
 
-/** @throws BackupError `cancelled` once the signal is aborted */
+/** @throws BackupError `cancelled` if the signal is aborted. */
 export function throwIfAborted(signal: AbortSignal | undefined, what: string): void {
   if (signal?.aborted) throw new BackupError('cancelled', `${what} was cancelled.`);
 }
 
-/** Calls `listener` once, on abort or at once if that has happened; the returned function takes it off. */
+/**
+ * Calls `listener` once when the signal is aborted, or immediately if it already is. Returns a function that removes
+ * the listener.
+ */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal === undefined) return () => undefined;
   if (signal.aborted) {
     listener();
     return () => undefined;
   }
-  // One of a run has a listener for each stream under way.
+  // Disable the listener leak warning: the signal of a run has one listener per stream in progress.
   setMaxListeners(0, signal);
   signal.addEventListener('abort', listener, { once: true });
   return () => signal.removeEventListener('abort', listener);
 }
 
-/** Settles as `work` does, or rejects at once on abort; the work itself is not stopped. @throws BackupError `cancelled` */
+/**
+ * Settles like `work`, or rejects immediately on abort. The work itself is not stopped.
+ *
+ * @throws BackupError `cancelled`
+ */
 export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined, what: string): Promise<T> {
   let stopListening: () => void = () => undefined;
   const aborted = new Promise<never>((_, reject) => {
@@ -34,14 +41,17 @@ export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal | un
   }
 }
 
-/** With what else a run does at its end, the result of one whose disk hangs is there within 2 s. */
+/**
+ * Interval and timeout of the liveness probe. Including the remaining cleanup, a run on a hung disk returns within 2
+ * seconds.
+ */
 const [endMs, answerMs] = [1000, 300];
 
 /**
- * Settles as `work` does. Where it goes on after an abort because what it waits for hangs, it is left to itself and `left`
- * gives the result. What is only slow is waited for: its result is the right one.
+ * Settles like `work`, unless the work is stuck on a hung resource after an abort. In that case the work is abandoned
+ * and `left` provides the result. Work that is merely slow is awaited, because its own result is the accurate one.
  *
- * @param answers settles soon unless that hangs
+ * @param answers Liveness probe that settles quickly unless the resource hangs.
  */
 export async function endSoonAfterAbort<T>(
   work: Promise<T>,

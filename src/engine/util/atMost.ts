@@ -1,4 +1,4 @@
-/** Lets so much work go on at once; the rest waits, first come, first served. */
+/** A weighted semaphore that limits concurrent work. Waiters are served in FIFO order. */
 export class AtMost {
   private readonly waiting: { share: number; begin: () => void }[] = [];
   private free: number;
@@ -7,12 +7,16 @@ export class AtMost {
     this.free = most;
   }
 
-  /** Whether anything waits. */
+  /** Whether any caller is waiting. */
   get hasWaiting(): boolean {
     return this.waiting.length > 0;
   }
 
-  /** @param share what this work takes of the whole; one that is larger than that goes alone */
+  /**
+   * Runs `work` once enough capacity is free.
+   *
+   * @param share Capacity that the work uses. Work that exceeds the total capacity runs alone.
+   */
   async run<T>(work: () => Promise<T>, share = 1): Promise<T> {
     const leave = await this.enter(share);
     try {
@@ -22,7 +26,10 @@ export class AtMost {
     }
   }
 
-  /** The same for work that does not end where it begins. The returned function ends it, and may be called again. */
+  /**
+   * Acquires capacity for work that does not fit into one callback. Returns a release function that is safe to call
+   * more than once.
+   */
   async enter(share = 1): Promise<() => void> {
     const taken = Math.min(share, this.most);
     if (this.waiting.length === 0 && this.free >= taken) this.free -= taken;
@@ -36,7 +43,11 @@ export class AtMost {
     };
   }
 
-  /** Work under way goes on. @param most no less than any share */
+  /**
+   * Changes the capacity without affecting work in progress.
+   *
+   * @param most New capacity. Must be at least as large as every share.
+   */
   resize(most: number): void {
     this.free += most - this.most;
     this.most = most;

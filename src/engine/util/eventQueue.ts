@@ -1,6 +1,7 @@
 /**
- * What several workers report, as one async iterable. Values wait until they are taken; `end` and `fail` come after
- * all of them, and what is pushed later is dropped. Producers must bound their own rate.
+ * Merges the events of several producers into one async iterable. Values are buffered until they are consumed. `end`
+ * and `fail` take effect after all buffered values, and later values are dropped. There is no backpressure, so
+ * producers must limit their own rate.
  */
 export class EventQueue<T> implements AsyncIterable<T> {
   private readonly values: T[] = [];

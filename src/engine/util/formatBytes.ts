@@ -1,6 +1,6 @@
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
-/** `13 MiB`, `1.5 GiB`: binary units, one decimal below ten. */
+/** Formats a size in binary units, with one decimal for values below ten: `13 MiB`, `1.5 GiB`. */
 export function formatBytes(bytes: number): string {
   let value = bytes;
   let unit = 0;

@@ -2,7 +2,7 @@ import type { Integer } from '../model';
 
 const second = 1_000_000_000n;
 
-/** From two days on hours are counted in days. */
+/** Units of a minute or more, each with the minimum duration at which it is used. Days are used from 48 hours. */
 const parts: [unit: string, length: bigint, from: bigint][] = [
   ['d', 86_400n * second, 172_800n * second],
   ['h', 3600n * second, 3600n * second],
@@ -16,7 +16,9 @@ const small: [unit: string, length: bigint][] = [
   ['ns', 1n],
 ];
 
-/** `24 h`, `7 d 12 h`, `1 min 30 s`, `1.5 ms`: exactly these nanoseconds. Negative ones get a minus sign. */
+/**
+ * Formats nanoseconds without rounding: `24 h`, `7 d 12 h`, `1 min 30 s`, `1.5 ms`. Negative values get a minus sign.
+ */
 export function formatDuration(nanoseconds: Integer): string {
   const total = BigInt(nanoseconds);
   if (total < 0n) return `-${formatDuration(-total)}`;

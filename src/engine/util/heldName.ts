@@ -1,12 +1,13 @@
 import { BackupError } from '../errors';
 import { tokenProblem } from './token';
 
-/** Longest name of a stream or consumer in bytes of UTF-8, as servers have it. */
+/** The server's maximum length for a stream or consumer name, in UTF-8 bytes. */
 const maxNameBytes = 255;
 
 /**
- * Why no server ever held a stream or consumer of this name, to complete "because it …"; undefined if one may have. A
- * slash is allowed: servers before 2.10 took it, and what they held can be backed up.
+ * Returns the reason why no server version accepts this stream or consumer name, as a phrase that completes "because it
+ * …". Returns undefined for a valid name. A slash is allowed, because servers before 2.10 accepted it and their streams
+ * can be backed up.
  */
 export function heldNameProblem(name: string): string | undefined {
   const problem = tokenProblem(name);
@@ -15,7 +16,10 @@ export function heldNameProblem(name: string): string | undefined {
   return size > maxNameBytes ? `is ${size} bytes long, and at most ${maxNameBytes} are allowed` : undefined;
 }
 
-/** The same as half a sentence that follows what has the name: `names the stream "A B", but …`. */
+/**
+ * Describes an invalid name as a sentence predicate, such as `names the stream "A B", but …`. Returns undefined for a
+ * valid name.
+ */
 export function wrongName(kind: 'stream' | 'consumer', name: string): string | undefined {
   const problem = heldNameProblem(name);
   if (problem === undefined) return undefined;
@@ -24,9 +28,9 @@ export function wrongName(kind: 'stream' | 'consumer', name: string): string | u
 }
 
 /**
- * Refuses streams that somebody asks for and that no server can have, before one is asked.
+ * Rejects stream names that cannot exist on any server, before a request is sent.
  *
- * @param option the option that names them
+ * @param option Name of the option that contains the stream names.
  * @throws BackupError `invalidOption`
  */
 export function checkStreamNames(names: readonly string[] | undefined, option = 'streams'): void {

@@ -1,9 +1,9 @@
 import { Turns } from './turns';
 
 /**
- * Calls `body` for every item, at most `limit` at a time, and returns the answers in the order of the items. After a
- * failure no further item is begun; it is thrown when those under way have ended. Other work of the thread has its turn
- * meanwhile, also where thousands wait for nothing.
+ * Calls `body` for every item, at most `limit` concurrently, and returns the results in item order. After a failure, no
+ * new item is started, and the error is thrown once the running calls have settled. Yields to the event loop regularly,
+ * even if thousands of calls resolve without I/O.
  */
 export async function inParallel<T, R>(
   items: readonly T[],

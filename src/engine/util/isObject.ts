@@ -1,6 +1,6 @@
 import type { JsonObject } from '../model';
 
-/** Whether a JSON value is an object: no list, and not null. */
+/** Checks whether a value is a JSON object, as opposed to an array, null or a primitive. */
 export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

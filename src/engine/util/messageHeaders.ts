@@ -1,6 +1,6 @@
 /**
- * The headers of a message, from the bytes between its subject and its body: a line `NATS/1.0`, then one for each header. What
- * is no header is left out.
+ * Parses a message's header block, which has a `NATS/1.0` line followed by one line per header. Skips lines that are
+ * not headers.
  */
 export function readMessageHeaders(block: Uint8Array): [name: string, value: string][] {
   const lines = Buffer.from(block.buffer, block.byteOffset, block.length).toString().split('\r\n').slice(1);

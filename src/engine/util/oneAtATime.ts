@@ -1,9 +1,16 @@
-/** Runs one at a time. Who asks for a run meanwhile is served by one more, which sees all that had changed before it. */
+/**
+ * Runs a task without overlap. All requests that arrive during a run are merged into one follow-up run, which sees
+ * every earlier change.
+ */
 export class OneAtATime {
   private running = false;
   private again = false;
 
-  /** @throws what `body` throws; to those who were served by another's run nothing */
+  /**
+   * Runs `body`, or schedules a follow-up run and returns immediately if a run is in progress.
+   *
+   * @throws Any error from `body`, but only to the caller that started the run.
+   */
   async run(body: () => Promise<void>): Promise<void> {
     this.again = true;
     if (this.running) return;

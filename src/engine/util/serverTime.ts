@@ -1,19 +1,23 @@
 const form = /^\d{4}-\d\d-\d\dT([01]\d|2[0-3]):[0-5]\d:[0-5]\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
-/** Whether a server can read the text as a time: RFC 3339, and a day that is in the calendar. */
+/** Checks whether a server can parse the text as a timestamp: RFC 3339 with a valid calendar date. */
 export function isServerTime(text: string): boolean {
   const day = text.slice(0, 10);
   const begin = new Date(`${day}T00:00:00Z`);
   return form.test(text) && !Number.isNaN(begin.getTime()) && begin.toISOString().startsWith(day);
 }
 
-/** Nanoseconds since 1970 of a time in RFC 3339. @throws RangeError for another text */
+/**
+ * Converts an RFC 3339 timestamp to nanoseconds since the Unix epoch.
+ *
+ * @throws RangeError if the text cannot be parsed.
+ */
 export function nanosecondsOf(time: string): bigint {
   const [fraction = ''] = /\.\d+/.exec(time) ?? [];
   return BigInt(Date.parse(time.replace(fraction, ''))) * 1_000_000n + BigInt(fraction.slice(1, 10).padEnd(9, '0'));
 }
 
-/** RFC 3339 with all nanoseconds. */
+/** Formats nanoseconds since the Unix epoch as RFC 3339 with nine fractional digits. */
 export function timeOfNanoseconds(nanoseconds: bigint): string {
   const second = 1_000_000_000n;
   const fraction = ((nanoseconds % second) + second) % second;

@@ -1,10 +1,16 @@
-/** Whether a text is a subject, perhaps with wildcards: no spaces, no empty token, and nothing after `>`. */
+/**
+ * Checks whether the text is a valid subject with optional wildcards: no spaces, no empty tokens, and nothing after
+ * `>`.
+ */
 export function isSubjectFilter(text: string): boolean {
   const tokens = text.split('.');
   return !/[ \p{Cc}]/u.test(text) && !tokens.includes('') && !tokens.slice(0, -1).includes('>');
 }
 
-/** Tells whether a filter takes the subject of a message, in which `*` and `>` are tokens like any other. */
+/**
+ * Returns a function that tests a message subject against `filter`. In the message subject, `*` and `>` are literal
+ * tokens.
+ */
 export function subjectMatcher(filter: string): (subject: string) => boolean {
   const wanted = filter.split('.');
   const isOpen = wanted.at(-1) === '>';

@@ -1,13 +1,16 @@
-/** What would end a token, match others, or end the line of the protocol that the token stands in. */
+/** Characters that would end a token, act as a wildcard, or break the protocol line that contains the token. */
 const refused: readonly [RegExp, string][] = [
   [/\./, 'a dot'],
   [/[*>]/, 'a wildcard'],
   [/[ \t\r\n\f]/, 'a space or line break'],
-  // Sent as another character than it is.
+  // A lone surrogate would be sent as a different character.
   [/\p{Cs}/u, 'half a character'],
 ];
 
-/** Why the text is not one token of a subject, to complete "because it …"; undefined if it is one. */
+/**
+ * Returns the reason why the text is not a single subject token, as a phrase that completes "because it …". Returns
+ * undefined for a valid token.
+ */
 export function tokenProblem(token: string): string | undefined {
   if (token === '') return 'is empty';
   const found = refused.find(([pattern]) => pattern.test(token));

@@ -1,17 +1,19 @@
 import { setImmediate } from 'node:timers/promises';
 
-/** How long work goes on before other work of the thread has its turn, in ms. */
+/** Time in milliseconds that work may run before it yields to the event loop. */
 const turnMs = 8;
 
 /**
- * For long work on a thread that others need: gives them their turn every few milliseconds, and at first, since what was
- * done right before it may have been long too.
+ * Yields to the event loop every few milliseconds during long-running work. The first call always yields, because the
+ * preceding work may also have been long.
  */
 export class Turns {
   private begin = -Infinity;
   private pause: Promise<void> | undefined;
 
-  /** To be called between two pieces of work, each of which is short. Those that work side by side share one turn. */
+  /**
+   * Yields if the time slice is used up. Call it between short units of work. Concurrent callers share one time slice.
+   */
   async next(): Promise<void> {
     if (performance.now() - this.begin < turnMs) return;
     this.pause ??= setImmediate().then(() => {
@@ -22,7 +24,7 @@ export class Turns {
   }
 }
 
-/** Calls `body` for each of what may be thousands of items, and lets other work of the thread have its turn meanwhile. */
+/** Maps a potentially large number of items with `body`, and yields to the event loop periodically. */
 export async function inTurns<T, R>(items: Iterable<T>, body: (item: T) => R): Promise<R[]> {
   const turns = new Turns();
   const results: R[] = [];

@@ -1,4 +1,4 @@
-/** Rejects with `late()` unless `work` settles within `milliseconds`; the work itself is not stopped. */
+/** Rejects with `late()` unless `work` settles within `milliseconds`. The work itself is not stopped. */
 export async function withTimeout<T>(work: Promise<T>, milliseconds: number, late: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<never>((_, reject) => {
@@ -11,7 +11,7 @@ export async function withTimeout<T>(work: Promise<T>, milliseconds: number, lat
   }
 }
 
-/** Resolves when `work` has settled, whatever came of it, or after `milliseconds`; tells whether it has. */
+/** Waits up to `milliseconds` for `work` to resolve or reject, and returns whether it did. */
 export async function settledWithin(work: Promise<unknown>, milliseconds: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<false>((resolve) => {

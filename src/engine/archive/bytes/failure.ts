@@ -1,11 +1,14 @@
 import { BackupError } from '../../errors';
 
-/** An error for bytes that cannot be right. `text` says where and what; `open.ts` adds which archive. */
+/**
+ * Creates an `archiveDamaged` error. `text` describes the problem and its location; `open.ts` adds the name of the
+ * archive.
+ */
 export function damaged(text: string, cause?: unknown): BackupError {
   return new BackupError('archiveDamaged', text, { cause });
 }
 
-/** An error for bytes that are missing at the end. */
+/** Creates an `archiveTruncated` error, for input that ends too early. */
 export function truncated(text: string): BackupError {
   return new BackupError('archiveTruncated', text);
 }

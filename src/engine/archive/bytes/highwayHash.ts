@@ -1,23 +1,25 @@
 import { createHash } from 'node:crypto';
 import { loadWasm } from './wasm';
 
-/** Bytes that go into the state at a time. */
+/** Number of bytes that the hash state consumes per round. */
 const packetSize = 32;
 const hashSize = 8;
-/** Bytes that are copied at a time, so that little of the memory for them is ever used. */
+/** Number of bytes copied per call, so that only a small part of the WebAssembly input buffer is ever touched. */
 const sliceSize = 64 * 1024;
 
-/** HighwayHash-64 of the whole of `bytes`: the eight bytes as NATS stores them (little-endian). */
+/**
+ * Computes the HighwayHash-64 of `bytes`. Returns the eight bytes in the order that NATS stores them (little-endian).
+ */
 export function hash64(key: Uint8Array, bytes: Uint8Array): Uint8Array {
   const hash = new RunningHash(key);
   hash.append(bytes);
   return hash.digest();
 }
 
-/** A hash over bytes that come in slices. */
+/** Computes a HighwayHash-64 incrementally. */
 export class RunningHash {
   private readonly state: Uint8Array;
-  /** What does not fill a packet yet. */
+  /** Buffered bytes that do not fill a packet yet. */
   private readonly rest = new Uint8Array(packetSize);
   private restBytes = 0;
 
@@ -43,7 +45,7 @@ export class RunningHash {
     this.restBytes = bytes.length - at;
   }
 
-  /** Of all so far. */
+  /** Returns the hash of all bytes appended so far. */
   digest(): Uint8Array {
     const wasm = loadWasm();
     wasm.state.set(this.state);
@@ -63,9 +65,9 @@ function hashKey(text: string): Uint8Array {
   return createHash('sha256').update(text).digest();
 }
 
-/** The keys that a file store hashes with: all of them come from the stream's name. */
+/** Hash keys of the file store. Each is derived from the stream name. */
 export const hashKeys = {
-  /** For the stream's `meta.inf` and for `index.db`. */
+  /** Key for the stream's `meta.inf` and `index.db`. */
   stream: (stream: string): Uint8Array => hashKey(stream),
   block: (stream: string, index: number): Uint8Array => hashKey(`${stream}-${index}`),
   consumer: (stream: string, consumer: string): Uint8Array => hashKey(`${stream}/${consumer}`),

@@ -1,13 +1,15 @@
 import { withinLimit } from './limits';
 
 /**
- * Looks at `bytes[start..end)`, which begin with an item, and says how far it goes: the number of its bytes, which may
- * pass `end` (the rest is then skipped unread), or, where too little is there to say, minus the number of bytes that
- * are wanted. It may change the bytes of the item.
+ * Parses the item at the start of `bytes[start..end)` and returns its size in bytes. The size may extend past `end`, in
+ * which case the remainder is skipped. If more input is needed to determine the size, returns the required number of
+ * bytes as a negative number. The function may modify the bytes of the item.
  */
 export type ReadItem = (bytes: Uint8Array, start: number, end: number) => number;
 
-/** Cuts slices of any size into items. Only an item that crosses slices is copied, never more than `maxItem` bytes. */
+/**
+ * Splits input slices of any size into items. Copies only items that span slices, and never more than `maxItem` bytes.
+ */
 export class ItemReader {
   private held = new Uint8Array(64);
   private heldBytes = 0;
@@ -19,7 +21,7 @@ export class ItemReader {
     private readonly maxItem: number,
   ) {}
 
-  /** Whether an item has begun that has not ended. */
+  /** Whether the input so far ends in the middle of an item. */
   get inItem(): boolean {
     return this.heldBytes > 0 || this.skip > 0;
   }
@@ -48,7 +50,7 @@ export class ItemReader {
     }
   }
 
-  /** Adds what the held item wants, and tries again once it is there. */
+  /** Buffers more of the incomplete item, and parses it again once the required number of bytes is available. */
   private continueHeld(bytes: Uint8Array, start: number): number {
     const position = Math.min(bytes.length, start + this.wanted - this.heldBytes);
     this.hold(bytes, start, position);
@@ -58,7 +60,7 @@ export class ItemReader {
       this.want(-used);
       return position;
     }
-    // An item may turn out to be shorter than what was wanted for it: give the rest back.
+    // The item may be shorter than the number of bytes requested for it, so rewind over the excess.
     const unused = Math.max(0, this.heldBytes - used);
     this.skip = Math.max(0, used - this.heldBytes);
     this.heldBytes = 0;

@@ -3,52 +3,71 @@ import { BackupError } from '../../errors';
 const KiB = 1024;
 const MiB = 1024 * KiB;
 
-/** What a value inside an archive may be at most. Asked before anything is allocated for it. */
+/** Upper limits for values read from an archive. Each is checked before memory is allocated for the value. */
 export const limits = {
-  /** Bytes of one S2 block before compression: what a server's own reader takes. */
+  /** Maximum uncompressed size of an S2 block in bytes. Matches the limit of the server's reader. */
   s2Block: 4 * MiB,
-  /** Bytes of one S2 block before compression inside a Snappy stream. */
+  /** Maximum uncompressed size of a block in a Snappy stream, in bytes. */
   snappyBlock: 64 * KiB,
-  /** Bytes of one compressed S2 block: the size that incompressible input of {@link limits.s2Block} grows to, rounded up. */
+  /**
+   * Maximum size of a compressed S2 block in bytes: the encoded size of {@link limits.s2Block} incompressible bytes,
+   * rounded up.
+   */
   s2Compressed: 5 * MiB,
-  /** Bytes of the extended header in front of a tar entry; servers write under 400. */
+  /** Maximum size of the extended header before a tar entry, in bytes. Servers write fewer than 400 bytes. */
   paxHeader: 64 * KiB,
-  /** Bytes of a stream's or a consumer's `meta.inf`, of `errors.txt` and of `state.json`. */
+  /** Maximum size in bytes of a stream's or consumer's `meta.inf`, of `errors.txt` and of `state.json`. */
   metadata: 16 * MiB,
-  /** Bytes of a consumer's `o.dat` or V2 entry, which grows with its pending messages. */
+  /** Maximum size in bytes of a consumer's `o.dat` or V2 entry, which grows with the number of pending messages. */
   consumer: 256 * MiB,
-  /** Bytes of a block's `N.idx`, which grows with its deleted messages, and of its `N.fss`, which does with its subjects. */
+  /**
+   * Maximum size in bytes of a block's `N.idx`, which grows with its deleted messages, or `N.fss`, which grows with its
+   * subjects.
+   */
   blockIndex: 64 * MiB,
-  /** Bytes of a file that has to wait in memory until what it belongs to is known: an `index.db` of a million subjects. */
+  /**
+   * Maximum size in bytes of a file that is buffered until the data it depends on has been read. Fits an `index.db`
+   * with a million subjects.
+   */
   heldFile: 64 * MiB,
-  /** Bytes of one record in a message block: the server's own bound. */
+  /** Maximum size of a record in a message block, in bytes. Matches the server's limit. */
   record: 32 * MiB,
   /**
-   * Sequences that a block may leave out between its messages. Servers skip 65,536 there; only behind messages that were purged by
-   * a sequence could there be more. So many take 2.14.9 eight seconds and 0.5 GiB.
+   * Maximum number of sequences missing between the messages of one block. Servers skip up to 65,536 there; more are
+   * possible only after messages that were purged by sequence. At this limit, server 2.14.9 needs eight seconds and 0.5
+   * GiB.
    */
   missingInBlock: 64 * MiB,
-  /** Bytes of one message in V2, which may come from memory, where that bound does not hold. Nothing is kept of it. */
+  /**
+   * Maximum size of a V2 message in bytes. It may come from a memory stream, where the record limit does not apply. The
+   * message is not buffered.
+   */
   message: 1024 * MiB,
-  /** Bytes of the name of a V2 entry: the server's own bound. */
+  /** Maximum length of a V2 entry name in bytes. Matches the server's limit. */
   entryName: 1 * MiB,
-  /** Bytes of one subject in `index.db`. */
+  /** Maximum length of a subject in `index.db`, in bytes. */
   subject: 64 * KiB,
-  /** Consumers of one stream. */
+  /** Maximum number of consumers per stream. */
   consumers: 1_000_000,
-  /** Bytes of the configurations of all consumers of a stream, as they are written. */
+  /** Maximum total size of the serialized consumer configurations of a stream, in bytes. */
   configurations: 512 * MiB,
-  /** Message blocks of one stream: 16 TB of messages. */
+  /** Maximum number of message blocks per stream, which is 16 TB of messages. */
   blocks: 2_000_000,
-  /** Bytes of memory for a set of sequences. Eight billion in a row take it all, or four million far apart. */
+  /**
+   * Maximum memory for a sequence set in bytes. Fits eight billion consecutive sequences, or four million widely spaced
+   * ones.
+   */
   sequences: 1024 * MiB,
 } as const;
 
-/** A server marks its records in the two highest bits of a sequence, and a stream must be able to go on after its last. */
+/**
+ * Highest accepted sequence. The server uses the top two bits of a sequence as record flags, and a stream needs room
+ * for new messages after its last one.
+ */
 export const highestSequence = 3n * 2n ** 60n;
 
 /**
- * Gives `value` back if it is an integer from 0 to `max`.
+ * Returns `value` if it is an integer from 0 to `max`.
  *
  * @throws BackupError `limitExceeded`
  */

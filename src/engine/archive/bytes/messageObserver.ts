@@ -1,22 +1,24 @@
 import type { SequenceSet } from './sequenceSet';
 
-/** Which records of an archive V1 are messages still: deleted ones stay in their blocks. */
+/** Identifies the records of a V1 archive that are still live. Deleted messages remain in their blocks. */
 export interface KeptRecords {
   sequences: SequenceSet;
-  /** By the number of each block, where `index.db` counts: records outside of these bounds are deleted too. */
+  /** Sequence bounds by block number, if `index.db` is authoritative. Records outside these bounds are deleted too. */
   blocks?: ReadonlyMap<number, { firstSeq: bigint; lastSeq: bigint }>;
 }
 
-/** Is told where the messages of an archive are while it is verified. Positions are bytes after decompression. */
+/**
+ * Receives the locations of messages while an archive is verified. Positions are offsets into the uncompressed content.
+ */
 export interface MessageObserver {
-  /** A compressed chunk begins at this byte of the archive, and its content at this position. */
+  /** Reports a chunk that starts at offset `compressed` in the archive and whose content starts at `position`. */
   chunk(compressed: number, position: number): void;
-  /** V1: the messages that follow are of this block, and their offsets count from its position. */
+  /** Reports the start of a V1 block. The offsets of the following messages are relative to `position`. */
   block(index: number, position: number): void;
-  /** @param high of the sequence, in two halves with `low` */
+  /** Reports a message. `high` and `low` are the 32-bit halves of its sequence. */
   message(offset: number, size: number, high: number, low: number, nanoseconds: number): void;
-  /** Of the message before, in `bytes[start..end)`. */
+  /** Reports the subject of the preceding message, in `bytes[start..end)`. */
   subject(bytes: Uint8Array, start: number, end: number): void;
-  /** V1: once, after all messages. */
+  /** Reports the live records. Called once after all messages, for V1 only. */
   kept(records: KeptRecords): void;
 }

@@ -4,22 +4,25 @@ import { wholeNumber } from './wholeNumber';
 const mostParts = 1024;
 
 /**
- * Takes the messages of an archive together in at most 1,024 parts, in memory that does not grow: when there is no room for
- * another part, each two neighbours become one.
+ * Groups the messages of an archive into at most 1,024 parts, using constant memory. When the limit is reached,
+ * adjacent parts are merged in pairs.
  */
 export class MessageParts {
   private readonly sizes = new Float64Array(mostParts);
   private readonly bytes = new Float64Array(mostParts);
-  /** Nanoseconds since 1970, near enough. */
+  /** Oldest timestamp of each part, in nanoseconds since the Unix epoch (approximate). */
   private readonly oldest = new Float64Array(mostParts);
   private readonly lastHigh = new Uint32Array(mostParts);
   private readonly lastLow = new Uint32Array(mostParts);
   private count = 0;
   private partSize = 1;
-  /** Messages that the last part still takes. */
+  /** Number of messages that still fit into the last part. */
   private room = 0;
 
-  /** @param high of the sequence, in two halves as `low`, which is above that of the message before */
+  /**
+   * Adds a message. `high` and `low` are the 32-bit halves of its sequence, which must be greater than the previous
+   * one.
+   */
   add(high: number, low: number, bytes: number, nanoseconds: number): void {
     if (this.room === 0) this.begin(nanoseconds);
     const at = this.count - 1;
@@ -31,17 +34,21 @@ export class MessageParts {
     this.room--;
   }
 
-  /** The last sequence of each part. */
+  /** Returns the last sequence of each part. */
   ends(): bigint[] {
     return Array.from({ length: this.count }, (_, at) => wholeNumber(this.lastHigh[at]!, this.lastLow[at]!));
   }
 
-  /** The number of messages in each part. */
+  /** Returns the number of messages in each part. */
   messages(): number[] {
     return [...this.sizes.subarray(0, this.count)];
   }
 
-  /** @param kept messages that are left of each part; their bytes are not known, and counted as if all were there */
+  /**
+   * Returns the non-empty parts.
+   *
+   * @param kept Number of live messages in each part. Their size is unknown, so byte counts include deleted messages.
+   */
   parts(kept: readonly number[]): MessagePart[] {
     return kept.flatMap((messages, at) =>
       messages === 0 ? [] : [{ messages, bytes: this.bytes[at]!, oldest: this.oldest[at]! / 1e6 }],

@@ -11,7 +11,7 @@ const seconds: Readonly<Record<string, number>> = {
 };
 const duration = /^[+-]?(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/;
 
-/** The time to live that headers, at `bytes[start..end)`, give a message of its own (servers from 2.11 on), as it is written. */
+/** Returns the raw per-message TTL (server 2.11 and later) from the headers in `bytes[start..end)`. */
 export function ttlOf(bytes: Uint8Array, start: number, end: number): string | undefined {
   const headers = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start);
   const at = headers.indexOf(header);
@@ -22,8 +22,8 @@ export function ttlOf(bytes: Uint8Array, start: number, end: number): string | u
 }
 
 /**
- * Whether servers can read it: "never", whole seconds, or a duration of Go from one second on. A stream without
- * `allow_msg_ttl` takes messages with any other text too.
+ * Checks whether a server can parse the TTL: "never", a whole number of seconds, or a Go duration of at least one
+ * second. A stream without `allow_msg_ttl` also accepts messages with any other value.
  */
 export function isReadableTtl(ttl: string): boolean {
   if (ttl === '' || ttl.toLowerCase() === 'never') return true;

@@ -6,17 +6,20 @@ import { isServerTime } from '../../util/serverTime';
 import { damaged } from './failure';
 import { hash64 } from './highwayHash';
 
-/** A `meta.inf` and the `meta.sum` beside it, in whichever order they come; checked as soon as both are there. */
+/**
+ * A `meta.inf` file and its `meta.sum`. They can arrive in either order, and the checksum is verified as soon as both
+ * are present.
+ */
 export class MetaFile {
-  /** The JSON of `meta.inf`, not to be believed before {@link check} has passed. */
+  /** Parsed `meta.inf`. Unverified until {@link check} succeeds. */
   json: JsonObject | undefined;
   private expectedSum: string | undefined;
   private sum: string | undefined;
 
   /**
-   * @param path of the folder, for messages: empty or ending with a slash
-   * @param hashKeyOf gives the key of the hash for what `meta.inf` says
-   * @param exact names of members that the store adds beside one that differs only in case
+   * @param path Folder path for error messages. Empty, or ends with a slash.
+   * @param hashKeyOf Returns the hash key for the parsed `meta.inf`.
+   * @param exact Names of properties that the file store adds next to a property that differs only in case.
    */
   constructor(
     private readonly path: string,
@@ -37,7 +40,11 @@ export class MetaFile {
     this.compare();
   }
 
-  /** The JSON of `meta.inf`, proved. @throws BackupError `archiveDamaged` where one of the two is missing */
+  /**
+   * Returns the verified contents of `meta.inf`.
+   *
+   * @throws BackupError `archiveDamaged` if either file is missing.
+   */
   check(): JsonObject {
     if (this.json === undefined) throw damaged(`${this.path}meta.inf is missing`);
     if (this.sum === undefined) throw damaged(`${this.path}meta.sum is missing`);
@@ -50,10 +57,10 @@ export class MetaFile {
   }
 }
 
-/** A server takes no byte order mark in front of JSON, so none is left out. */
+/** Decoder that preserves a byte order mark, because the server rejects JSON that starts with one. */
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** @throws BackupError `archiveDamaged` where `bytes` are not a JSON object */
+/** @throws BackupError `archiveDamaged` if `bytes` is not a JSON object. */
 export function parseObject(bytes: Uint8Array, what: string, exact?: readonly string[]): JsonObject {
   try {
     const value = parseJson(utf8.decode(bytes), exact);
@@ -64,7 +71,11 @@ export function parseObject(bytes: Uint8Array, what: string, exact?: readonly st
   throw damaged(`${what} is not a JSON object`);
 }
 
-/** A stream's configuration and creation time from its `meta.inf`. @throws BackupError `archiveDamaged` */
+/**
+ * Extracts a stream's configuration and creation time from its `meta.inf`.
+ *
+ * @throws BackupError `archiveDamaged`
+ */
 export function streamFromMeta(meta: JsonObject): { config: StreamConfig; created: string | undefined } {
   const { Created: created, ...config } = meta;
   checkTime(created, 'the time of creation');
@@ -75,9 +86,10 @@ export function streamFromMeta(meta: JsonObject): { config: StreamConfig; create
 }
 
 /**
- * A server restores a consumer under the name that its configuration has, whatever the archive calls it.
+ * Checks that a consumer's name in the archive matches its configuration. The server restores a consumer under the name
+ * in its configuration, regardless of the name in the archive.
  *
- * @throws BackupError `archiveDamaged` where these are two names
+ * @throws BackupError `archiveDamaged` if the names differ.
  */
 export function checkConsumerName(name: string, { name: configured, durable_name: durable }: ConsumerConfig): void {
   const other = [durable, configured].find((each) => (each ?? '') !== '' && each !== name);
@@ -85,13 +97,13 @@ export function checkConsumerName(name: string, { name: configured, durable_name
   throw damaged(`the configuration of consumer ${name} names it ${JSON.stringify(other)}`);
 }
 
-/** @throws BackupError `archiveDamaged` where a server could not read the time */
+/** @throws BackupError `archiveDamaged` if a server could not parse the timestamp. */
 export function checkTime(value: JsonValue | undefined, what: string): void {
   if (value === undefined || value === null || (typeof value === 'string' && isServerTime(value))) return;
   throw damaged(`${what} is none`);
 }
 
-/** A consumer's configuration from its `meta.inf`, without what the store adds. */
+/** Extracts a consumer's configuration from its `meta.inf`, without the properties that the file store adds. */
 export function consumerFromMeta(meta: JsonObject): ConsumerConfig {
   const config = { ...meta };
   checkTime(config.Created, 'the time of creation');

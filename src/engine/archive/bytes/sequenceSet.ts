@@ -1,6 +1,6 @@
 import { limits, withinLimit } from './limits';
 
-/** Members of one chunk of 65,536 sequences: a sorted list while they are few, then one bit each. */
+/** Members within a range of 65,536 sequences. Stored as a sorted list while sparse, and as a bitmap otherwise. */
 interface Chunk {
   size: number;
   list: Uint16Array;
@@ -8,40 +8,42 @@ interface Chunk {
 }
 
 const chunkSpan = 0x1_0000;
-/** Beyond this a list takes more room than the bits. */
+/** Maximum list length. A longer list would use more memory than the bitmap. */
 const maxList = 4096;
-/** Bytes that a chunk takes before it has any member, as measured. */
+/** Measured memory use of an empty chunk, in bytes. */
 const emptyChunkBytes = 250;
-/** Of a chunk that has bits. */
+/** Placeholder list for chunks that use a bitmap. */
 const noList = new Uint16Array(0);
 
 /**
- * A set of 64-bit sequences: near one bit a member where they are dense, two bytes where they are not, and a chunk for
- * each where nothing is near it. A sequence is given in two unsigned halves, since a bigint for each message would be slow.
+ * A set of 64-bit sequences. Uses about one bit per member in dense ranges, two bytes in sparse ranges, and one chunk
+ * for each isolated member. Sequences are passed as two unsigned 32-bit halves, because a bigint per message would be
+ * slow.
  *
- * It takes {@link limits.sequences} bytes at most, whatever an archive names: then `add` throws BackupError `limitExceeded`.
+ * Memory use is capped at {@link limits.sequences} bytes, regardless of the archive's contents. Beyond that, `add`
+ * throws BackupError `limitExceeded`.
  */
 export class SequenceSet {
   /** Number of members. */
   size = 0;
   private readonly chunks = new Map<number, Chunk>();
-  /** Keys of the chunks in rising order; undefined after one was added. */
+  /** Chunk keys in ascending order. Reset to undefined when a chunk is added. */
   private sortedKeys: Float64Array | undefined;
   private bytes = 0;
   private lastKey = -1;
   private lastChunk: Chunk | undefined;
 
-  /** @param mostBytes of memory */
+  /** @param maxBytes Memory limit in bytes. */
   constructor(private readonly mostBytes: number = limits.sequences) {}
 
-  /** False where it was a member before. */
+  /** Adds a sequence. Returns false if it was already a member. */
   add(high: number, low: number): boolean {
     const chunk = this.chunkFor(chunkKey(high, low));
     const member = low & 0xffff;
     const room = chunk.list.length;
     const added = chunk.bits === undefined ? addToList(chunk, member) : addToBits(chunk.bits, member);
     if (!added) return false;
-    // The bits take as much as the longest list, which they replace.
+    // Only list growth is counted, because the bitmap is the same size as the longest list, which it replaces.
     if (chunk.list.length > room) this.take((chunk.list.length - room) * chunk.list.BYTES_PER_ELEMENT);
     chunk.size++;
     this.size++;
@@ -53,7 +55,7 @@ export class SequenceSet {
     return chunk !== undefined && chunkHas(chunk, low & 0xffff);
   }
 
-  /** Takes out every member of `other`; gives the number of those that were in. */
+  /** Removes every member of `other` from this set, and returns the number of members removed. */
   deleteAll(other: SequenceSet): number {
     let deleted = 0;
     for (const [key, theirs] of other.chunks) {
@@ -67,7 +69,7 @@ export class SequenceSet {
     return deleted;
   }
 
-  /** Number of members that both sets have. */
+  /** Returns the size of the intersection with `other`. */
   countCommon(other: SequenceSet): number {
     let count = 0;
     for (const [key, theirs] of other.chunks) {
@@ -78,7 +80,9 @@ export class SequenceSet {
     return count;
   }
 
-  /** Number of members from `first` to `last`, both included, in a time that does not grow with the range. */
+  /**
+   * Counts the members from `first` to `last` inclusive. The cost depends on the chunks in the range, not on its width.
+   */
   countRange(first: bigint, last: bigint): number {
     let count = 0;
     const firstKey = Number(first >> 16n);
@@ -130,7 +134,7 @@ export class SequenceSet {
   }
 }
 
-/** Exact: 48 bits at most. */
+/** Returns the key of the chunk that contains a sequence. The key has at most 48 bits, so it is exact as a number. */
 function chunkKey(high: number, low: number): number {
   return high * chunkSpan + (low >>> 16);
 }
@@ -138,7 +142,7 @@ function chunkKey(high: number, low: number): number {
 function addToList(chunk: Chunk, member: number): boolean {
   const { list, size } = chunk;
   let at = size;
-  // Sequences nearly always come in rising order, so the end is the place to look first.
+  // Sequences almost always arrive in ascending order, so check the end of the list first.
   if (size > 0 && list[size - 1]! >= member) {
     at = lowerBound(list, size, member);
     if (list[at] === member) return false;
@@ -157,7 +161,7 @@ function addToList(chunk: Chunk, member: number): boolean {
   return true;
 }
 
-/** @returns the number of members that were taken out */
+/** @returns The number of members removed. */
 function deleteFromList({ list, size }: Chunk, others: Chunk): number {
   let kept = 0;
   for (let at = 0; at < size; at++) if (!chunkHas(others, list[at]!)) list[kept++] = list[at]!;
@@ -189,7 +193,7 @@ function chunkHas(chunk: Chunk, member: number): boolean {
   return at < chunk.size && chunk.list[at] === member;
 }
 
-/** First place in the sorted list whose member is not below the one given; `size` where all are. */
+/** Returns the index of the first element that is not less than `member`, or `size` if there is none. */
 function lowerBound(list: Uint16Array | Float64Array, size: number, member: number): number {
   let from = 0;
   let to = size;
@@ -201,7 +205,7 @@ function lowerBound(list: Uint16Array | Float64Array, size: number, member: numb
   return from;
 }
 
-/** Number of members below `bound`, which may be one past the last possible member. */
+/** Counts the members below `bound`, which may be one past the highest possible member. */
 function countBelow(chunk: Chunk, bound: number): number {
   if (bound === chunkSpan) return chunk.size;
   if (chunk.bits === undefined) return lowerBound(chunk.list, chunk.size, bound);
@@ -222,7 +226,7 @@ function bitsOf({ list, size }: Chunk): Uint32Array {
   return bits;
 }
 
-/** All members in rising order. */
+/** Yields all members in ascending order. */
 function* membersOf(chunk: Chunk): Generator<number> {
   if (chunk.bits === undefined) {
     for (let i = 0; i < chunk.size; i++) yield chunk.list[i]!;

@@ -2,18 +2,21 @@ import type { SourcePosition } from '../../model';
 
 const header = Buffer.from('\r\nNats-Stream-Source:');
 
-/** Bytes of names that are kept at most: of some 100,000 usual sources. A position beyond is not known. */
+/**
+ * Maximum total size of the stored source names in bytes, enough for about 100,000 typical sources. Further sources are
+ * not tracked.
+ */
 const mostNames = 8 * 1024 * 1024;
 
-/** Keeps, while the messages of a sourcing stream go by, how far it has read each source: its last message from there says it. */
+/** Tracks how far a sourcing stream has read each of its sources, based on the last message from each source. */
 export class SourceTally {
   private readonly positions = new Map<string, { at: number; seq: string; identity: string | undefined }>();
   private room = mostNames;
 
   /**
-   * Looks at the headers of a message, at `bytes[start..end)`.
+   * Inspects the message headers in `bytes[start..end)`.
    *
-   * @param at the message's own sequence, near enough to tell an older one from a newer one
+   * @param at The message's own sequence. It only needs to be precise enough to order messages.
    */
   add(at: number, bytes: Uint8Array, start: number, end: number): void {
     const headers = Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start);
@@ -21,7 +24,8 @@ export class SourceTally {
     if (found < 0) return;
     const from = found + header.length;
     const to = headers.indexOf('\r\n', from);
-    // `ORDERS 10 filter destination subject identity`: before 2.15 without the last, up to 2.9 only the first two.
+    // Format: `ORDERS 10 filter destination subject identity`. Servers before 2.15 omit the last field, and 2.9 and
+    // earlier write only the first two.
     const [name = '', seq = '', filter, destination, , identity] = headers
       .toString('utf8', from, to < 0 ? headers.length : to)
       .trim()
@@ -36,7 +40,7 @@ export class SourceTally {
     this.positions.set(source, { at, seq, identity });
   }
 
-  /** Of each source that left a message. */
+  /** Returns the position of each source that has a message in the stream. */
   sum(): SourcePosition[] {
     return [...this.positions].map(([source, { seq, identity }]) => {
       return { source, seq: BigInt(seq), ...(identity === undefined ? {} : { identity }) };

@@ -2,15 +2,15 @@ import type { MessageSpread, StreamConfig } from '../../model';
 import { MessageParts } from './messageParts';
 import { SubjectCounts } from './subjectCounts';
 
-/** Collects, while the messages of an archive go by, what the limits of a stream would remove of them. */
+/** Collects the statistics needed to predict which messages of an archive a stream's limits would remove. */
 export class SpreadTally {
   readonly parts = new MessageParts();
-  /** Only where a limit needs them: they cost some time. */
+  /** Message counts by subject. Collected only if there is a per-subject limit, because counting costs time. */
   readonly subjects: SubjectCounts | undefined;
-  /** Messages that a subject keeps; Infinity for all. */
+  /** Maximum number of messages per subject, or Infinity if there is no limit. */
   readonly perSubject: number;
 
-  /** @param sent the configuration that a restore will send */
+  /** @param sent The configuration that the restore will send. */
   constructor(sent: Pick<StreamConfig, 'max_msgs_per_subject'>) {
     const limit = Number(sent.max_msgs_per_subject ?? 0);
     this.perSubject = limit > 0 ? limit : Infinity;
@@ -18,8 +18,8 @@ export class SpreadTally {
   }
 
   /**
-   * @param kept messages that are left of each part, where some were deleted after they were added
-   * @param above messages that are too many of their subject, where that is known better than it was counted here
+   * @param kept Number of live messages in each part, if some messages were deleted after being added.
+   * @param above Exact number of messages over the per-subject limit, if known. Overrides the count collected here.
    */
   sum(kept?: readonly number[], above?: number): MessageSpread {
     const all = this.parts.messages();

@@ -1,21 +1,23 @@
 const leastSlots = 1024;
-/** Two hashes of the subject, and its messages. */
+/** Words per slot: two hashes of the subject, and its message count. */
 const slotSize = 3;
 
 /**
- * Counts messages by subject, which is known by 64 bits of hash. Beyond some 3 million subjects memory does not grow any
- * more, and {@link above} is too high, never too low.
+ * Counts messages per subject, identifying each subject by a 64-bit hash. Memory stops growing at about 3 million
+ * subjects. Beyond that, {@link above} may overestimate, but never underestimates.
  */
 export class SubjectCounts {
   private slots = new Uint32Array(leastSlots * slotSize);
   private subjects = 0;
-  /** Messages of subjects that found no place. */
+  /** Number of messages whose subject did not fit into the table. */
   private others = 0;
 
-  /** @param mostSlots of 12 bytes each, a power of two; three quarters of them are used at most */
+  /**
+   * @param maxSlots Maximum number of 12-byte slots. Must be a power of two. At most three quarters of them are used.
+   */
   constructor(private readonly mostSlots = 4 * 1024 * 1024) {}
 
-  /** Counts a message of the subject at `bytes[start..end)`. */
+  /** Counts a message with the subject in `bytes[start..end)`. */
   add(bytes: Uint8Array, start: number, end: number): void {
     let a = 0x811c_9dc5;
     let b = end - start;
@@ -23,21 +25,21 @@ export class SubjectCounts {
       a = Math.imul(a ^ bytes[at]!, 0x0100_0193);
       b = Math.imul(b, 0x5bd1_e995) + bytes[at]!;
     }
-    // The upper bits say the most, and the lower ones choose the place.
+    // Fold the better-distributed upper bits into the lower bits, which select the slot.
     this.count((a ^ (a >>> 15)) >>> 0, b >>> 0);
   }
 
-  /** The number of subjects, which is too low unless {@link exact}. */
+  /** Number of distinct subjects. An underestimate unless {@link exact} is true. */
   get size(): number {
     return this.subjects;
   }
 
-  /** Whether every subject has a place of its own. */
+  /** Whether every subject fit into the table. */
   get exact(): boolean {
     return this.others === 0;
   }
 
-  /** Messages that are too many where each subject keeps `limit`. */
+  /** Returns the number of messages that exceed a per-subject limit of `limit`. */
   above(limit: number): number {
     let sum = this.others;
     for (let at = slotSize - 1; at < this.slots.length; at += slotSize) sum += Math.max(0, this.slots[at]! - limit);
@@ -62,7 +64,7 @@ export class SubjectCounts {
     this.slots[at + 2]! += 1;
   }
 
-  /** Where a subject is, or the free place where it belongs. */
+  /** Returns the offset of the subject's slot, or of the free slot where it belongs. */
   private find(a: number, b: number): number {
     const { slots } = this;
     let at = (a & (slots.length / slotSize - 1)) * slotSize;

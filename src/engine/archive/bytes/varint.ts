@@ -2,8 +2,8 @@ import { damaged } from './failure';
 import { wholeNumber } from './wholeNumber';
 
 /**
- * Reads Go's varints from `bytes[position..end)`. A value is left in `high` and `low`, 32 bits each and unsigned, so that
- * all 64 bits are exact without a bigint for every message.
+ * Reads Go varints from `bytes[position..end)`. Each value is stored in `high` and `low` as unsigned 32-bit halves,
+ * which keeps all 64 bits exact without allocating a bigint per message.
  */
 export class VarintReader {
   bytes: Uint8Array = new Uint8Array(0);
@@ -20,9 +20,9 @@ export class VarintReader {
   }
 
   /**
-   * Reads an unsigned varint. False where the bytes end first; then nothing was read.
+   * Reads an unsigned varint. Returns false without consuming anything if the input ends first.
    *
-   * @throws BackupError `archiveDamaged` where it passes 64 bits
+   * @throws BackupError `archiveDamaged` if the value exceeds 64 bits.
    */
   read(): boolean {
     const bytes = this.bytes;
@@ -56,12 +56,12 @@ export class VarintReader {
     return this.high * 0x1_0000_0000 + this.low;
   }
 
-  /** The last value, exact. */
+  /** The last value as a bigint. */
   get bigint(): bigint {
     return wholeNumber(this.high, this.low);
   }
 
-  /** The last value as a signed number in zig-zag form, exact. */
+  /** The last value, decoded as a zigzag-encoded signed integer. */
   get signed(): bigint {
     const value = this.bigint;
     return (value & 1n) === 0n ? value >> 1n : -((value + 1n) >> 1n);

@@ -1,6 +1,6 @@
 import { wasmCode } from './wasmCode';
 
-/** What `assembly/` exports; what each does is said there. Addresses and sizes are numbers below 2^31. */
+/** Exports of the WebAssembly module, which are documented in `assembly/`. Addresses and sizes are below 2^31. */
 interface Exports {
   memory: { buffer: ArrayBuffer };
   crc32c(at: number, size: number): number;
@@ -18,14 +18,14 @@ interface Exports {
   resultsAt: { value: number };
 }
 
-/** What `record` and `entry` say of a message, and why they may fail. */
+/** Message flags and negative error codes returned by `record` and `entry`. */
 export const messageFlags = {
-  /** Of its subject or its headers: no client library sends such. */
+  /** The subject or the headers have a form that no client library sends. */
   hasOddForm: 1,
   hasTtl: 2,
-  /** Of an entry: its five numbers are there. */
+  /** V2 entries only: the five numbers of the entry header were read. */
   found: 4,
-  /** Of an entry: subject and headers too. */
+  /** V2 entries only: the subject and the headers were read too. */
   isSeen: 8,
   subjectTooLong: -1,
   headersTooLong: -2,
@@ -33,19 +33,20 @@ export const messageFlags = {
   numberTooLong: -4,
 } as const;
 
-/** Words of results at most. */
+/** Maximum number of 32-bit result words. */
 const mostResults = 16;
 
 /**
- * The compiled code for what costs most of a byte, with its memory, of which a thread has one. Everything happens within one
- * call from outside, so all archives of a thread can share it: nothing there is kept for the next one.
+ * Wraps the WebAssembly module that does the expensive per-byte work. Each thread has one instance and one memory. All
+ * archives on a thread can share it, because each operation is synchronous and does not depend on data left by an
+ * earlier one.
  */
 export class Wasm {
-  /** All of the memory. */
+  /** View of the entire WebAssembly memory. */
   readonly memory: Uint8Array;
-  /** What a call gives back beside its result. */
+  /** Additional outputs of the last call, other than its return value. */
   readonly results: Uint32Array;
-  /** Where the content of a block is decoded to. */
+  /** Address of the buffer that blocks are decoded into. */
   readonly plainAt: number;
   private readonly broughtAt: number;
   private key: Uint8Array | undefined;
@@ -60,9 +61,13 @@ export class Wasm {
     this.broughtAt = call.broughtAt.value;
   }
 
-  /** Where `bytes[start..end)` are in the memory, at most 32 MiB; those that are elsewhere are copied there until the next call. */
+  /**
+   * Returns the address of `bytes[start..end)` (at most 32 MiB) in WebAssembly memory. Bytes outside that memory are
+   * copied in, and the copy is valid until the next call.
+   */
   addressOf(bytes: Uint8Array, start: number, end: number): number {
-    // Of the same slice there are thousands of records, and asking for its buffer takes as long as half of one.
+    // Cache the result: a slice holds thousands of records, and reading its `buffer` costs half as much as processing a
+    // record.
     if (bytes === this.lastHere) return this.lastAddress + start;
     if (bytes.buffer === this.memory.buffer) {
       this.lastHere = bytes;
@@ -73,7 +78,7 @@ export class Wasm {
     return this.broughtAt;
   }
 
-  /** Begins a hash with this key, or with the state that {@link state} gave. */
+  /** Initializes the hash state with `key`. Does nothing if the state is already initialized with that key. */
   beginHash(key: Uint8Array): void {
     if (key === this.key) return;
     this.memory.set(key, this.call.keyAt.value);
@@ -81,7 +86,7 @@ export class Wasm {
     this.key = key;
   }
 
-  /** The state of the hash under way, in which it can be changed. */
+  /** Writable view of the current hash state. */
   get state(): Uint8Array {
     this.key = undefined;
     const { stateAt, stateBytes } = this.call;
@@ -91,12 +96,12 @@ export class Wasm {
 
 let loaded: Wasm | undefined;
 
-/** That of this thread. */
+/** Returns this thread's instance, and creates it on first use. */
 export function loadWasm(): Wasm {
   return (loaded ??= new Wasm(instantiate()));
 }
 
-/** Its types are part of those of a browser, which the engine does without. */
+/** Minimal WebAssembly typings. The standard ones are part of the DOM library, which the engine does not include. */
 interface WebAssemblyApi {
   Module: new (code: Uint8Array) => object;
   Instance: new (module: object) => { exports: unknown };

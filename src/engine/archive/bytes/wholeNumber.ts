@@ -1,9 +1,12 @@
-/** An unsigned number of 64 bits from its halves, which are read apart because a bigint for each would be slow. */
+/**
+ * Combines two 32-bit halves into an unsigned 64-bit integer. Values are read as halves because a bigint for each would
+ * be slow.
+ */
 export function wholeNumber(high: number, low: number): bigint {
   return (BigInt(high >>> 0) << 32n) | BigInt(low);
 }
 
-/** Compares two such numbers by their halves. */
+/** Checks whether one unsigned 64-bit integer is greater than another, given their 32-bit halves. */
 export function isAbove(high: number, low: number, thanHigh: number, thanLow: number): boolean {
   return high > thanHigh || (high === thanHigh && low > thanLow);
 }

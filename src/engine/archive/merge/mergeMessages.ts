@@ -7,11 +7,14 @@ import { filterEntries, forEachEntry, type MessageSource } from './messageSource
 /** The merge holds about 150 bytes for each subject of the newer messages, and nothing for the older ones. */
 const maxNewerSubjects = 500_000;
 
-/** What the newer messages remove. */
+/** Messages that the newer messages supersede. */
 interface Removals {
   /** Messages below this sequence were removed by a rollup of the whole stream. */
   allBelow: bigint;
-  /** The same for each subject that a newer message affects; 0 if only its per-subject limit applies. */
+  /**
+   * For each subject that a newer message affects, the sequence below which its messages were removed, or 0 if only the
+   * per-subject limit applies.
+   */
   bySubject: Map<string, bigint>;
 }
 
@@ -53,7 +56,7 @@ async function findRemovals(config: StreamConfig, limit: number, newer: MessageS
   const removals: Removals = { allBelow: 0n, bySubject: new Map() };
   const { bySubject } = removals;
   await forEachEntry(newer(), ({ name, seq, headers: block }) => {
-    // A header that occurs twice counts with its first value, as on the server.
+    // If a header occurs twice, use its first value, as the server does.
     const headers = new Map(readMessageHeaders(block).reverse());
     const rollup = config['allow_rollup_hdrs'] === true ? headers.get('Nats-Rollup')?.toLowerCase() : undefined;
     if (rollup === 'all') removals.allBelow = seq;

@@ -1,9 +1,12 @@
 import type { ArchiveEntry, EntryBatches } from '../v2/readEntries';
 
-/** Messages by rising sequence. Each call starts a new pass, so that a merge can reread them instead of holding them. */
+/**
+ * Yields messages in ascending sequence order. Each call starts a new pass, so that a merge can reread messages instead
+ * of buffering them.
+ */
 export type MessageSource = () => EntryBatches;
 
-/** Passes on the entries that `keep` accepts. */
+/** Yields the entries that `keep` accepts. */
 export async function* filterEntries(
   entries: EntryBatches,
   keep: (entry: ArchiveEntry) => boolean,

@@ -13,16 +13,19 @@ import type { MessageRecord } from './messageRecords';
 import { readSections, type ArchiveBytes } from './readSections';
 import { hashTokens } from './subjectSieve';
 
-/** Sections that are read before it is asked whether they gave enough, where an archive can be read at any place. */
+/**
+ * Maximum number of sections read in one batch from a seekable archive, before checking whether enough messages were
+ * found.
+ */
 const mostAtOnce = 16;
-/** Bytes; the longest line that a server takes unless it is told otherwise. */
+/** Maximum subject length in bytes. Matches the server's default limit for a protocol line. */
 const mostOfSubject = 4096;
 const afterAll = 2n ** 64n;
 
 /**
- * A page of the messages of an archive. Only sections are read that may have something for it.
+ * Reads one page of messages from an archive. Reads only the sections that may contain matching messages.
  *
- * @throws as {@link readSections}
+ * @throws The same errors as {@link readSections}.
  */
 export async function readArchivePage(
   index: MessageIndex,
@@ -46,7 +49,7 @@ export async function readArchivePage(
   return { ...shown(found.slice(0, limit)), hasOlder, hasNewer: found.length > limit };
 }
 
-/** Finds messages of a subject. */
+/** Searches an archive for messages that match a subject filter. */
 class Search {
   private readonly sections: Section[];
   private readonly matches: ((subject: string) => boolean) | undefined;
@@ -66,7 +69,7 @@ class Search {
     return await this.first(sections, count, ({ seq }) => seq >= from);
   }
 
-  /** The sequence of the first message of that time or later. */
+  /** Returns the sequence of the first message at or after `time`. */
   async sequenceAt(time: bigint): Promise<bigint> {
     const sections = this.sections.filter(({ newest }) => newest >= Number(time));
     const [first] = await this.first(sections, 1, ({ nanoseconds }) => nanoseconds >= time);
@@ -99,7 +102,7 @@ class Search {
     return found;
   }
 
-  /** Each as large as all before it: most pages need one section, and a long search few reads. */
+  /** Yields batches that double in size, so that a typical page reads one section and a long search needs few reads. */
   private *batches(sections: readonly Section[]): Generator<Section[], void> {
     const most = this.archive.canSeek ? mostAtOnce : Infinity;
     for (let at = 0, size = 1; at < sections.length; at += size, size = Math.min(at, most)) {
@@ -112,7 +115,7 @@ class Search {
   }
 }
 
-/** With bytes of its own. A subject and headers beyond what a server takes are cut as a body is. */
+/** Copies a record into its own buffer. The subject, headers and body are each truncated to a maximum length. */
 function copyOf(record: MessageRecord): MessageRecord {
   const part = (at: number, size: number, most: number) => record.bytes.subarray(at, at + Math.min(size, most));
   const subject = part(record.subjectAt, record.subjectSize, mostOfSubject);

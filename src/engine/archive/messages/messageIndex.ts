@@ -6,48 +6,54 @@ import type { SequenceSet } from '../bytes/sequenceSet';
 import { isAbove, wholeNumber } from '../bytes/wholeNumber';
 import { SubjectSieve } from './subjectSieve';
 
-/** Records that follow each other in an archive, and are read together. */
+/** A run of consecutive records in an archive that is read as a unit. */
 export interface Section {
-  /** Positions after decompression: of its first record, and behind its last. */
+  /** Uncompressed offset of the first record. `end` is the offset after the last record. */
   begin: number;
   end: number;
-  /** Its number in V1. */
+  /** Block number (V1 only). */
   block: number;
   firstSeq: bigint;
   lastSeq: bigint;
-  /** The latest time in it: nanoseconds since 1970, rounded. */
+  /** Newest timestamp in the section, in nanoseconds since the Unix epoch (rounded). */
   newest: number;
   subjects: SubjectSieve | undefined;
 }
 
-/** Where decompression can begin: a byte of the archive, and the position of what it gives. */
+/** A point where decompression can start: an offset in the archive and the corresponding uncompressed offset. */
 export interface SeekPoint {
   compressed: number;
   position: number;
 }
 
-/** Where the messages of a verified archive are. */
+/** Locations of the messages in a verified archive. */
 export interface MessageIndex {
   format: ArchiveFormat;
-  /** In the order of the archive, which is that of sequences. Each has a message at least. */
+  /** Sections in archive order, which is also sequence order. Each contains at least one message. */
   sections: Section[];
-  /** The last one is the end of the archive. */
+  /** Seek points. The last one marks the end of the archive. */
   points: SeekPoint[];
-  /** V1: the sequences within the sections that are not deleted, about a bit for each. */
+  /** V1 only: the sequences in the sections that are not deleted. Uses about one bit per sequence. */
   kept: SequenceSet | undefined;
   /** See {@link ArchiveSummary.exact}. */
   exact: boolean;
 }
 
-/** Sections after so many have no sieve, and are read for every subject: all sieves are 32 MiB at most. */
+/**
+ * Maximum number of sections with a Bloom filter, which caps the filters at 32 MiB. Later sections are read for every
+ * subject.
+ */
 const mostSieves = 16 * 1024;
 
-/** Sections grow from 4 GiB on, so that their number grows with the logarithm of an archive's size. */
+/**
+ * Returns the target section size at `position`. Sections grow after 4 GiB, so that their number is logarithmic in the
+ * archive size.
+ */
 function sectionBytesAt(position: number): number {
   return Math.max(1024 * 1024, position / 4096);
 }
 
-/** Makes the index of an archive from what its verifier tells. */
+/** Builds the message index of an archive from the verifier's callbacks. */
 export class MessageIndexer implements MessageObserver {
   private readonly sections: Section[] = [];
   private readonly points: SeekPoint[] = [];
@@ -88,7 +94,7 @@ export class MessageIndexer implements MessageObserver {
     this.records = records;
   }
 
-  /** @throws BackupError `archiveDamaged` where other messages would be shown than were verified */
+  /** @throws BackupError `archiveDamaged` if the indexed messages differ from the verified ones. */
   end(summary: ArchiveSummary): MessageIndex {
     this.close();
     const { records } = this;

@@ -5,7 +5,7 @@ import { ItemReader } from '../bytes/itemReader';
 import { limits } from '../bytes/limits';
 import { VarintReader } from '../bytes/varint';
 
-/** A message in an archive, with its parts as places in `bytes`. Of a long body only the beginning is there. */
+/** A message in an archive, with its parts as offsets into `bytes`. A long body may be only partly included. */
 export interface MessageRecord {
   bytes: Buffer;
   seq: bigint;
@@ -15,21 +15,24 @@ export interface MessageRecord {
   headersAt: number;
   headersSize: number;
   bodySize: number;
-  /** Of all of it in the archive. */
+  /** Size of the entire record in the archive, in bytes. */
   size: number;
 }
 
-/** A record, or the number of bytes that are needed to tell its parts. */
+/** Parses a record header. Returns the record, or the number of bytes needed to locate its parts. */
 type ReadHead = (bytes: Buffer) => MessageRecord | number;
 
-/** A server takes no message above 64 MiB, whose headers may be all of it. */
+/**
+ * Maximum number of bytes buffered per record. The server accepts messages of up to 64 MiB, all of which may be
+ * headers.
+ */
 const mostHeld = 2 * limits.record + limits.entryName;
 
 /**
- * Reads the records of one section of a verified archive, from slices of any size. Erased records and tombstones of V1 come
- * with their flags in the sequence, which is then above that of any message.
+ * Creates a reader for the records of one section of a verified archive. It accepts slices of any size. Erased records
+ * and tombstones in V1 keep their flag bits in the sequence, which makes it greater than that of any message.
  *
- * @param take is given bytes that are good until it returns
+ * @param onRecord Receives each record. Its bytes are valid only during the call.
  */
 export function createRecordReader(format: ArchiveFormat, take: (record: MessageRecord) => void): ItemReader {
   const readHead = format === 'v1' ? readBlockRecord : readEntry;
@@ -43,7 +46,10 @@ export function createRecordReader(format: ArchiveFormat, take: (record: Message
   }, mostHeld);
 }
 
-/** Length, sequence, time, length of the subject; subject; headers with their length; body; checksum. */
+/**
+ * Parses a V1 record: length, sequence, timestamp, subject length, subject, optional header length and headers, body,
+ * checksum.
+ */
 const readBlockRecord: ReadHead = (bytes) => {
   const [subjectAt, checksumSize] = [22, 8];
   if (bytes.length < subjectAt) return subjectAt;
@@ -59,7 +65,10 @@ const readBlockRecord: ReadHead = (bytes) => {
   return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };
 };
 
-/** Length of the subject, time, sequence, lengths of headers and body; then these three. */
+/**
+ * Parses a V2 entry: subject length, timestamp, sequence, header length and body length, followed by the subject,
+ * headers and body.
+ */
 const readEntry: ReadHead = (bytes) => {
   const numbers = new VarintReader().at(bytes, 0, bytes.length);
   const more = bytes.length + 1;

@@ -4,14 +4,14 @@ import { s2Header } from '../s2/writeS2';
 import type { MessageIndex, Section, SeekPoint } from './messageIndex';
 import { createRecordReader, type MessageRecord } from './messageRecords';
 
-/** The S2 stream of an archive. */
+/** Range access to the S2 stream of an archive. */
 export interface ArchiveBytes {
-  /** False where each read goes through all that is before it, as inside gzip. */
+  /** False if every read must process all preceding bytes, as with gzip. */
   canSeek: boolean;
   read(begin: number, end: number): AsyncIterable<Uint8Array>;
 }
 
-/** Sections that are decompressed in one go. */
+/** Sections that are decompressed in a single pass. */
 interface Stretch {
   from: SeekPoint;
   to: SeekPoint;
@@ -21,9 +21,9 @@ interface Stretch {
 type Take = (record: MessageRecord) => void;
 
 /**
- * Hands out the messages of some sections, in their order and without deleted ones.
+ * Passes the messages of the given sections to a callback in order, skipping deleted messages.
  *
- * @throws BackupError `archiveDamaged`, and what reading throws
+ * @throws BackupError `archiveDamaged`, and any error from reading the archive.
  */
 export async function readSections(
   index: MessageIndex,
@@ -52,7 +52,7 @@ export async function readSections(
 }
 
 function readerOf({ format, kept }: MessageIndex, { firstSeq, lastSeq }: Section, take: Take): ItemReader {
-  // Of a sequence that was written twice a server keeps the first.
+  // If a sequence was written twice, the server keeps the first record.
   let next = firstSeq;
   return createRecordReader(format, (record) => {
     const { seq } = record;

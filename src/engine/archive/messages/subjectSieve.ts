@@ -2,8 +2,8 @@ const bits = 16 * 1024;
 const dot = 0x2e;
 
 /**
- * Tells in 2 KiB which subjects are certainly not among some messages: a Bloom filter of each token with its place, so that
- * it also answers for a filter with wildcards.
+ * A 2 KiB Bloom filter that rules out subjects for a group of messages. It stores each token with its position, so it
+ * also works for subject filters with wildcards.
  */
 export class SubjectSieve {
   private readonly words = new Uint32Array(bits / 32);
@@ -23,7 +23,11 @@ export class SubjectSieve {
     }
   }
 
-  /** @param tokens what {@link hashTokens} gives for a filter */
+  /**
+   * Returns false if no added subject can match the subject filter.
+   *
+   * @param tokens Result of {@link hashTokens} for the subject filter.
+   */
   mayHave(tokens: readonly number[]): boolean {
     return tokens.every((hash) => this.has(hash) && this.has(hash >>> 16));
   }
@@ -37,7 +41,7 @@ export class SubjectSieve {
   }
 }
 
-/** The tokens of a filter that are no wildcards, as a {@link SubjectSieve} knows them. */
+/** Hashes the non-wildcard tokens of a subject filter for lookup in a {@link SubjectSieve}. */
 export function hashTokens(filter: string): number[] {
   return filter
     .split('.')

@@ -5,23 +5,23 @@ import { isBackupError, messageOf } from '../../errors';
 import { damaged, truncated } from '../bytes/failure';
 import { S2Writer, s2Header } from './writeS2';
 
-/** Zeros that are written at a time. */
+/** Maximum number of zero bytes written at a time. */
 const sliceSize = 1024 * 1024;
 const tarBlock = 512;
 
 /**
- * An archive inside gzip, as preview servers of 2020 made it, as an S2 stream that every server takes: the same tar,
- * stored as it is. The same file gives the same bytes each time. In memory there is a slice or two, whatever its size.
+ * Converts a gzip archive, as written by the 2020 preview servers, to an S2 stream that every server accepts. The tar
+ * is stored uncompressed. The output is deterministic, and only one or two slices are held in memory.
  *
- * Zeros after the end of the tar are left out: servers from 2.12.6 to 2.14 wait for ever for somebody to read them.
+ * Extra zeros after the end of the tar are dropped, because servers 2.12.6 to 2.14 never read them and hang.
  *
- * @throws BackupError `archiveDamaged`, `archiveTruncated`, and what `chunks` throws
+ * @throws BackupError `archiveDamaged`, `archiveTruncated`, and any error from `chunks`.
  */
 export async function* gzipToS2(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   yield s2Header;
   const gunzip = createGunzip({ chunkSize: 256 * 1024 });
   const piped = pipeline(Readable.from(chunks, { objectMode: false }), gunzip);
-  // Its failure is that of the loop.
+  // A pipeline error also surfaces in the loop below.
   piped.catch(() => undefined);
   const tar = new EndedTar();
   try {
@@ -35,11 +35,11 @@ export async function* gzipToS2(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   }
 }
 
-/** Cuts the end of a tar to the two blocks of zeros that belong to it. */
+/** Trims the trailing zeros of a tar to its two end-of-archive blocks. */
 class EndedTar {
   private readonly s2 = new S2Writer();
   private total = 0;
-  /** Zeros that came last, and that may be the end. */
+  /** Number of trailing zero bytes held back because they may be the end of the tar. */
   private zeros = 0;
 
   *add(bytes: Uint8Array): Generator<Uint8Array, void> {

@@ -1,13 +1,17 @@
 import { damaged } from '../bytes/failure';
 import { loadWasm } from '../bytes/wasm';
 
-/** Length of a block's content, and the number of bytes that say it. */
+/** Uncompressed length of a block, and the number of bytes that encode this length. */
 export interface BlockLength {
   length: number;
   used: number;
 }
 
-/** Reads the length in front of an S2 block, at most five bytes. @throws BackupError `archiveDamaged` */
+/**
+ * Reads the length prefix of an S2 block, which has at most five bytes.
+ *
+ * @throws BackupError `archiveDamaged`
+ */
 export function readBlockLength(source: Uint8Array, start: number, end: number): BlockLength {
   let length = 0;
   for (let used = 0; used < 5 && start + used < end; used++) {
@@ -18,14 +22,15 @@ export function readBlockLength(source: Uint8Array, start: number, end: number):
   throw damaged('the length of a compressed block is unreadable');
 }
 
-/** The element that is wrong, by the number that the compiled code has for it. */
+/** Descriptions of the invalid element, indexed by the error code of the WebAssembly decoder. */
 const faults = ['', 'a literal', 'a copy'];
 
 /**
- * Decodes the elements of one S2 block, `source[start..end)` without the length in front, into exactly `length` bytes, at most
- * 4 MiB. They are good until the next block.
+ * Decodes the S2 block in `source[start..end)`, excluding its length prefix, into exactly `length` bytes (at most 4
+ * MiB). The result is valid until the next block is decoded.
  *
- * @throws BackupError `archiveDamaged` where an element passes either end or copies from before the beginning
+ * @throws BackupError `archiveDamaged` if an element overruns the input or output, or copies from before the start of
+ * the output.
  */
 export function decodeBlock(source: Uint8Array, start: number, end: number, length: number): Uint8Array {
   const wasm = loadWasm();
@@ -38,7 +43,10 @@ export function decodeBlock(source: Uint8Array, start: number, end: number, leng
   throw damaged(`a compressed block is corrupt: ${faults[fault]} at its byte ${reached} passes its bounds`);
 }
 
-/** `source[start..end)`, at most 4 MiB, where {@link decodeBlock} has its content: compiled code copies what is elsewhere. */
+/**
+ * Copies `source[start..end)` (at most 4 MiB) into the output buffer of {@link decodeBlock}. Data outside WebAssembly
+ * memory would have to be copied in for every later call.
+ */
 export function storedBlock(source: Uint8Array, start: number, end: number): Uint8Array {
   const { memory, plainAt: at } = loadWasm();
   memory.set(source.subarray(start, end), at);

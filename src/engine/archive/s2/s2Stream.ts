@@ -14,32 +14,36 @@ const snappyIdentifier = 'sNaPpY';
 const headerSize = 4;
 const crcSize = 4;
 
-/** Bytes that are decompressed at a time. */
+/** Number of compressed bytes passed to the decoder at a time. */
 const sliceSize = 4 * 1024;
 
-/** Cuts what an {@link S2Decoder} is given, so that what many small chunks hold is not in memory all at once. */
+/**
+ * Splits input for an {@link S2Decoder} into small slices, so that the output of many small chunks is not in memory at
+ * the same time.
+ */
 export function* inSlices(bytes: Uint8Array): Generator<Uint8Array, void> {
   for (let at = 0; at < bytes.length; at += sliceSize) yield bytes.subarray(at, at + sliceSize);
 }
 
 /**
- * Takes an S2 stream in slices of any size and hands out its content, every chunk checked against its CRC.
+ * Decodes an S2 stream from slices of any size, and verifies the CRC of every chunk.
  *
- * Concatenated streams are read as one. Memory stays at one chunk and its content, whatever the stream's length.
+ * Concatenated streams are read as one. Only one chunk and its content are held in memory, regardless of the stream's
+ * length.
  */
 export class S2Decoder {
-  /** Bytes taken so far. */
+  /** Number of compressed bytes consumed so far. */
   compressedBytes = 0;
-  /** Bytes handed out so far. */
+  /** Number of uncompressed bytes emitted so far. */
   plainBytes = 0;
-  /** Chunks seen so far, the one under way included. */
+  /** Number of chunks seen so far, including the current one. */
   chunks = 0;
-  /** Where the chunk begins whose content is being handed out: in the stream, and in the content. */
+  /** Start of the current chunk, as an offset in the compressed stream and in the uncompressed content. */
   readonly chunkStart = { compressed: 0, plain: 0 };
 
   private readonly header = new Uint8Array(headerSize);
   private body = new Uint8Array(64 * 1024);
-  /** Bytes of the header, then of the body, that are still to come. */
+  /** Number of bytes still needed to complete the current chunk header or body. */
   private missing = headerSize;
   private inHeader = true;
   private bodySize = 0;
@@ -47,7 +51,9 @@ export class S2Decoder {
   private identified = false;
   private maxBlock: number = limits.s2Block;
 
-  /** @param onPlain is given memory that is good until it returns, and may overwrite it */
+  /**
+   * @param onPlain Receives decoded bytes. They are valid only during the call, and the callback may overwrite them.
+   */
   constructor(private readonly onPlain: (bytes: Uint8Array) => void) {}
 
   /** @throws BackupError `archiveDamaged` */
@@ -56,9 +62,9 @@ export class S2Decoder {
   }
 
   /**
-   * Takes `bytes` from `position` on, but nothing after the end of a chunk: so it never hands out more than one has.
+   * Consumes `bytes` starting at `position`, but stops at the end of a chunk, so that one call emits at most one chunk.
    *
-   * @returns the position after what was taken
+   * @returns The position after the last consumed byte.
    * @throws BackupError `archiveDamaged`
    */
   writeChunk(bytes: Uint8Array, position: number): number {
@@ -78,7 +84,7 @@ export class S2Decoder {
     return position;
   }
 
-  /** @throws BackupError `archiveTruncated` unless a chunk has just ended */
+  /** @throws BackupError `archiveTruncated` unless the input ends at a chunk boundary. */
   end(): void {
     if (!this.identified) throw truncated('it does not reach the end of its first 10 bytes');
     if (!this.inHeader || this.missing !== headerSize) {
@@ -90,7 +96,7 @@ export class S2Decoder {
     if (this.inHeader) {
       const at = headerSize - this.missing;
       for (let i = 0; i < count; i++) this.header[at + i] = bytes[position + i]!;
-      // Nothing but an S2 stream begins with this byte: say so before waiting for a body that never comes.
+      // Every S2 stream starts with this byte. Fail early instead of waiting for a body that never arrives.
       if (!this.identified && this.header[0] !== identifierChunk) throw notS2(this.header);
     } else if (!this.skipping) {
       this.body.set(bytes.subarray(position, position + count), this.bodySize - this.missing);
@@ -121,7 +127,8 @@ export class S2Decoder {
       if (size < crcSize || size - crcSize > this.maxBlock)
         throw damaged(`a stored block of ${size} bytes is not possible`);
     } else {
-      // S2 allows more types to be skipped (0x80 and up). No server writes one, and one flipped bit makes one of data.
+      // S2 defines more skippable types (0x80 and up), but no server writes them, and one flipped bit would turn a data
+      // chunk into one.
       throw damaged(`chunk type 0x${type.toString(16)} is one that no server writes`);
     }
   }

@@ -6,18 +6,18 @@ const storedChunk = 0x01;
 const headerSize = 4;
 const crcSize = 4;
 
-/** Bytes in one chunk, as servers have them at most. */
+/** Uncompressed bytes per chunk. Matches the largest chunks that servers write. */
 const sliceSize = 1024 * 1024;
 
-/** What an S2 stream begins with. */
+/** Stream identifier chunk at the start of every S2 stream. */
 export const s2Header: Uint8Array = Uint8Array.of(0xff, 6, 0, 0, ...Buffer.from('S2sTwO'));
 
-/** `bytes` (at most 4 MiB) as one S2 chunk that stores them as they are; every server reads it. */
+/** Wraps `bytes` (at most 4 MiB) in one uncompressed S2 chunk, which every server can read. */
 export function storedS2Chunk(bytes: Uint8Array): Uint8Array {
   return chunkOf(storedChunk, bytes, bytes);
 }
 
-/** The same, compressed where that makes it smaller: what S2 reads includes all that Snappy writes. */
+/** Wraps `bytes` in one S2 chunk, compressed if that is smaller. Uses Snappy, whose output is valid S2. */
 export function smallS2Chunk(bytes: Uint8Array): Uint8Array {
   const compressed = compress(bytes);
   return compressed.length < bytes.length ? chunkOf(compressedChunk, bytes, compressed) : storedS2Chunk(bytes);
@@ -32,7 +32,7 @@ function chunkOf(type: number, plain: Uint8Array, body: Uint8Array): Uint8Array 
   return chunk;
 }
 
-/** Cuts what it is given, in slices of any size, into chunks of an S2 stream; the same bytes give the same chunks. */
+/** Splits input slices of any size into S2 chunks. The same bytes always produce the same chunks. */
 export class S2Writer {
   private readonly slice = new Uint8Array(sliceSize);
   private filled = 0;
@@ -40,7 +40,7 @@ export class S2Writer {
   /** @param toChunk {@link storedS2Chunk} or {@link smallS2Chunk} */
   constructor(private readonly toChunk = storedS2Chunk) {}
 
-  /** @returns the chunks that are full by now */
+  /** @returns The chunks that this call completed. */
   write(bytes: Uint8Array): Uint8Array[] {
     const chunks: Uint8Array[] = [];
     for (let at = 0; at < bytes.length;) {
@@ -53,7 +53,7 @@ export class S2Writer {
     return chunks;
   }
 
-  /** @returns the last chunk, if anything is left for it */
+  /** @returns The final chunk, if any bytes are still buffered. */
   end(): Uint8Array[] {
     const rest = this.slice.subarray(0, this.filled);
     this.filled = 0;

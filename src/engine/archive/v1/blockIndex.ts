@@ -6,10 +6,12 @@ import { VarintReader } from '../bytes/varint';
 const magic = 22;
 const version = 1;
 const checksumSize = 8;
-/** Readers of a server take this flag off every number. */
+/** Flag that the server clears from every number it reads. */
 const erasedBit = 1n << 63n;
 
-/** A block's `N.idx` of a 2.9 server: the only place where that server notes interior deletes. */
+/**
+ * A block's `N.idx` file, as written by server 2.9. It is the only place where that version records interior deletes.
+ */
 export class BlockIndex {
   private readonly firstHigh: number;
   private readonly firstLow: number;
@@ -19,12 +21,12 @@ export class BlockIndex {
     readonly bytes: bigint,
     readonly firstSeq: bigint,
     readonly lastSeq: bigint,
-    /** The last eight bytes of the block when this was written. */
+    /** The last eight bytes of the block at the time the index was written. */
     readonly checksum: Uint8Array,
     private deleted: SequenceSet,
     /**
-     * Whether it counts more deletes than it names, or not as many as its messages leave: after a purge up to a deleted
-     * message a server may read removed ones again (measured 2.9.10).
+     * Whether the delete count exceeds the listed deletes or is inconsistent with the message count. After a purge up
+     * to a deleted message, a server may then load removed messages again (measured on 2.9.10).
      */
     readonly miscounts = false,
   ) {
@@ -32,32 +34,37 @@ export class BlockIndex {
     this.firstLow = Number(firstSeq & 0xffff_ffffn);
   }
 
-  /** Whether the server takes a record of this sequence as gone; so also where the block is newer than its index. */
+  /**
+   * Checks whether the server treats a record with this sequence as deleted. This also applies if the block is newer
+   * than its index.
+   */
   isDeleted(high: number, low: number): boolean {
     if (high < this.firstHigh || (high === this.firstHigh && low < this.firstLow)) return true;
     return this.deleted.has(high, low);
   }
 
-  /** Whether it names all sequences from `first` to `last` as deleted; none is between two that follow each other. */
+  /**
+   * Checks whether the index marks all sequences from `first` to `last` as deleted. Returns true for an empty range.
+   */
   explainsGap(first: bigint, last: bigint): boolean {
     const begin = first > this.firstSeq ? first : this.firstSeq;
     return last < begin || BigInt(this.deleted.countRange(begin, last)) === last - begin + 1n;
   }
 
-  /** Gives their memory back once the block was read. */
+  /** Releases the set of deleted sequences after the block has been read. */
   forgetDeletes(): void {
     this.deleted = new SequenceSet();
   }
 }
 
-/** What no block ends with. */
+/** Placeholder checksum that matches no block. */
 const noChecksum = new Uint8Array(0);
 
 /**
- * Reads a whole `N.idx`. Where its own numbers do not agree the server keeps nothing of it but the first sequence, and
- * rebuilds the block.
+ * Parses a complete `N.idx`. If its numbers are inconsistent, the server keeps only the first sequence and rebuilds the
+ * block.
  *
- * @throws BackupError `archiveDamaged` where it is no index at all
+ * @throws BackupError `archiveDamaged` if the file is not a block index.
  */
 export function readBlockIndex(bytes: Uint8Array): BlockIndex {
   if (bytes[0] !== magic || bytes[1] !== version) throw damaged('it does not begin as a block index');
@@ -81,10 +88,11 @@ export function readBlockIndex(bytes: Uint8Array): BlockIndex {
   if (messages !== lastSeq - firstSeq + 1n - deletedCount) {
     return new BlockIndex(messages, size, firstSeq, lastSeq, noChecksum, deleted, true);
   }
-  // The server counts before it drops what lies before the first message, so that fewer may follow than were counted.
+  // The server counts deletes before dropping those that precede the first message, so the list may be shorter than the
+  // count.
   for (let i = 0n; i < deletedCount && reader.read(); i++) {
     const distance = reader.bigint & ~erasedBit;
-    // A server takes the first message itself for the end of the list.
+    // The server treats a distance of zero, which is the first message itself, as the end of the list.
     if (distance === 0n) break;
     const seq = firstSeq + distance;
     deleted.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn));

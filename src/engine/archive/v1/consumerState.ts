@@ -7,8 +7,8 @@ const magic = 22;
 const flagBit = 1n << 63n;
 
 /**
- * Reads a consumer's `o.dat`, version 1 or 2. It holds no checksum: what can be proved is that every number in it can be
- * read and that nothing follows.
+ * Parses a consumer's `o.dat`, version 1 or 2. The file has no checksum, so verification is limited to checking that
+ * every number can be parsed and that there are no trailing bytes.
  *
  * @throws BackupError `archiveDamaged`
  */
@@ -27,7 +27,7 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
   const ackFloor = { consumer: next(), stream: next() };
   const delivered = { consumer: next(), stream: next() };
   if (version === 1) {
-    // Version 1 wrote what comes next, counted from the ack floor.
+    // Version 1 stores the next sequence to deliver, relative to the ack floor.
     if (ackFloor.consumer > 1n) delivered.consumer += ackFloor.consumer - 1n;
     if (ackFloor.stream > 1n) delivered.stream += ackFloor.stream - 1n;
   }
@@ -39,7 +39,7 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
   for (let i = 0; i < ackPending; i++) {
     const seq = ackFloor.stream + next();
     skip(version === 1 ? 1 : 2);
-    // A server keeps them by their sequence, so two that are the same would be one.
+    // The server keys pending messages by sequence, so duplicates would collapse into one.
     if (seq >= flagBit || !pending.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn))) {
       throw damaged(`it names sequence ${seq} twice, or it is impossible`);
     }
@@ -50,7 +50,9 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
   return { delivered, ackFloor, ackPending, redelivered };
 }
 
-/** Every entry takes two bytes or more, so a count beyond the file's size is never true. */
+/**
+ * Converts an entry count to a number. Every entry takes at least two bytes, so a count above the file size is invalid.
+ */
 function countOf(value: bigint, fileSize: number): number {
   if (value > BigInt(fileSize)) throw damaged('it names more entries than it can hold');
   return Number(value);

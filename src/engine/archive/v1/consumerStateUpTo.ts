@@ -2,28 +2,32 @@ import type { ConsumerPosition, SequencePair } from '../../model';
 import { VarintReader } from '../bytes/varint';
 import { StateWriter } from './stateWriter';
 
-/** Magic and version, as they stay. */
+/** Size of the magic and version bytes, which are copied unchanged. */
 const headSize = 2;
 
-/** Messages that a consumer's state names, each by its distance from the ack floor and `more` numbers. */
+/**
+ * A list of messages in a consumer state. Each entry is an offset from the ack floor, followed by `more` further
+ * numbers.
+ */
 interface Entries {
   at: number;
   count: number;
   more: number;
 }
 
-/** A state in no more bytes than the given one had; servers do not look at what follows it. */
+/** A truncated consumer state, never larger than the original. Servers ignore any bytes that follow it. */
 export interface CutState {
   bytes: Uint8Array;
   position: ConsumerPosition;
 }
 
 /**
- * A consumer's `o.dat` without what it knows of messages after `lastSeq`. Servers up to 2.14 save consumers after the
- * messages, so that those of a stream in use have already delivered what the archive lacks. Restored like that, each skips
- * as many of the messages that are published next (measured 2.9.10, 2.14.9).
+ * Removes all references to messages after `lastSeq` from a consumer's `o.dat`. Servers up to 2.14 snapshot consumers
+ * after the messages, so the consumers of an active stream may have delivered messages that the archive does not
+ * contain. If restored unchanged, each consumer would skip that many newly published messages (measured on 2.9.10 and
+ * 2.14.9).
  *
- * @param bytes read as `position`
+ * @param bytes The `o.dat` that `position` was parsed from.
  */
 export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition, lastSeq: bigint): CutState {
   const { ackFloor, delivered, ackPending } = position;
@@ -59,7 +63,7 @@ export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition,
       out.copy(from, to);
     };
     out.copy(0, headSize);
-    // Version 1 counts what was delivered from the ack floor.
+    // Version 1 stores the delivered sequences relative to the ack floor.
     const above = (number: bigint, base: bigint) => (isFirstVersion && base > 1n ? number - (base - 1n) : number);
     for (const number of [floor.consumer, floor.stream]) out.number(number);
     out.number(above(delivered.consumer, floor.consumer));
@@ -72,7 +76,7 @@ export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition,
     const cut = { delivered: { consumer: delivered.consumer, stream: lastSeq }, ackFloor: floor };
     return { bytes: out.written(), position: { ...cut, ackPending: stillPending, redelivered: stillAgain } };
   };
-  // Once nothing waits for an answer any more a server moves the floor up.
+  // The server advances the ack floor once no acknowledgments are pending.
   const settled = ackPending > 0 && stillPending === 0 && stillAgain === 0;
   const moved = settled ? write({ consumer: delivered.consumer, stream: lastSeq }) : undefined;
   if (moved !== undefined && moved.bytes.length <= bytes.length) return moved;

@@ -1,16 +1,16 @@
 import type { SequenceSet } from '../bytes/sequenceSet';
 
-/** Sequences of which both ends are included. */
+/** An inclusive range of sequences. */
 export interface SequenceRange {
   firstSeq: bigint;
   lastSeq: bigint;
 }
 
 /**
- * How many members of `kept` are in each part of a stream, as far as `ranges` cover it.
+ * Counts the members of `kept` in each part of a stream. Only sequences within `ranges` are counted.
  *
- * @param ends the last sequence of each part, rising
- * @param ranges rising too
+ * @param ends Last sequence of each part, in ascending order.
+ * @param ranges Ranges to include, in ascending order.
  */
 export function countInParts(kept: SequenceSet, ends: readonly bigint[], ranges: readonly SequenceRange[]): number[] {
   const counts = ends.map(() => 0);

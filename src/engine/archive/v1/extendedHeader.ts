@@ -1,26 +1,29 @@
 import { damaged } from '../bytes/failure';
 
-/** What the extended header (PAX) in front of a tar entry says of it. */
+/** Attributes from the extended (PAX) header that precedes a tar entry. */
 export interface ExtendedHeader {
-  /** Replaces that of the entry's own header. */
+  /** Path that overrides the one in the entry's own header. */
   path?: string;
 }
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** The records that servers write, and what each may hold. All others change how a server reads the entry, or nothing. */
+/**
+ * Records that servers write, with their allowed values. Any other record either changes how a server reads the entry
+ * or has no effect.
+ */
 const known: Readonly<Record<string, RegExp>> = { mtime: /^\d{1,12}(\.\d{1,9})?$/, path: /^[^\0]+$/ };
 
 /**
- * Reads an extended header. Parsers leave out in silence what they do not understand, each something else; so whatever no
- * server writes is refused.
+ * Parses an extended header. Tar parsers silently ignore what they do not understand, and they differ in what that is,
+ * so this function rejects anything that no server writes.
  *
  * @throws BackupError `archiveDamaged`
  */
 export function readExtendedHeader(text: Buffer): ExtendedHeader {
   const values = new Map<string, string>();
   for (let start = 0; start < text.length;) {
-    // Each record says its own length.
+    // Each record starts with its own length.
     const space = text.indexOf(0x20, start);
     const digits = text.toString('latin1', start, Math.max(start, space));
     const end = start + Number(digits);

@@ -2,10 +2,13 @@ import { Header } from 'tar/header';
 import { Pax } from 'tar/pax';
 
 const blockSize = 512;
-/** What the header itself has room for; the extended one before it has all of the path. */
+/** Maximum path length in the basic tar header. The preceding extended header holds the full path. */
 const shortPath = 100;
 
-/** What stands in a tar in front of a file that no server wrote, in blocks as they are read. Its size is still missing. */
+/**
+ * Builds the tar header blocks for a file that is added to an archive. The file size is left at 0, to be filled in
+ * later.
+ */
 export function fileHeaders(path: string): Uint8Array[] {
   const extended = new Pax({ path }).encode();
   const short = path.replace(/[^\x20-\x7e]/g, '').slice(0, shortPath);

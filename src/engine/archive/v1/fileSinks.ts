@@ -1,7 +1,11 @@
 import type { FileSink } from './tarReader';
 import { withinLimit } from '../bytes/limits';
 
-/** Collects a small file and gives all of it to `whenDone`. @throws BackupError `limitExceeded` before anything is kept */
+/**
+ * Creates a sink that buffers a small file and passes its contents to `whenDone`.
+ *
+ * @throws BackupError `limitExceeded`, before any memory is allocated.
+ */
 export function collectFile(size: number, max: number, whenDone: (bytes: Uint8Array) => void): FileSink {
   const content = new Uint8Array(withinLimit(size, max, 'its size in bytes'));
   let position = 0;
@@ -14,7 +18,11 @@ export function collectFile(size: number, max: number, whenDone: (bytes: Uint8Ar
   };
 }
 
-/** For a file whose content does not matter. @throws BackupError `limitExceeded` */
+/**
+ * Creates a sink that discards a file's contents.
+ *
+ * @throws BackupError `limitExceeded`
+ */
 export function ignoredFile(size: number, max: number): FileSink {
   withinLimit(size, max, 'its size in bytes');
   return { write: () => undefined, end: () => undefined };

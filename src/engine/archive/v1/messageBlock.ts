@@ -10,7 +10,7 @@ import { loadWasm, messageFlags } from '../bytes/wasm';
 import { isAbove, wholeNumber } from '../bytes/wholeNumber';
 
 const hasHeadersBit = 0x8000_0000;
-/** Flags in the upper half of a sequence: erased or skipped, and tombstone (servers from 2.10 on). */
+/** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */
 const erasedBit = 0x8000_0000;
 const tombstoneBit = 0x4000_0000;
 
@@ -18,76 +18,83 @@ const headSize = 22;
 const hashSize = 8;
 const smallestRecord = headSize + hashSize;
 
-/** What the records of all blocks say together. */
+/** Totals over the records of all blocks. */
 export interface RecordTally {
   /** Sequences with a record that is not erased; tombstones are not applied to it. */
   live: SequenceSet;
-  /** Sequences that a tombstone calls deleted, possibly in an earlier block. */
+  /** Sequences that a tombstone marks as deleted. The message may be in an earlier block. */
   tombstones: SequenceSet;
   /** Bytes of the live records as the file store counts them. */
   liveBytes: number;
-  /** Live records with a time to live of their own. */
+  /** Number of live records with a per-message TTL. */
   expiring: number;
-  /** Live records with headers, or a subject, that no client library sends. */
+  /** Number of live records whose headers or subject have a form that no client library sends. */
   oddMessages: number;
-  /** Nanoseconds since 1970 of the oldest and the newest live record, if there is one. */
+  /**
+   * Timestamps of the oldest and newest live record, in nanoseconds since the Unix epoch. Undefined if there are no
+   * live records.
+   */
   times?: { first: bigint; last: bigint };
   hasTombstones: boolean;
-  /** A live record has others before it in its block that do not follow each other by one. */
+  /** Set if a live record follows non-consecutive sequences within its block. */
   hasGaps?: true;
-  /** Of the live records, where a restore needs it. */
+  /** Distribution of the live records. Collected only for a restore. */
   spread?: SpreadTally;
-  /** Of a sourcing stream that is to be restored. */
+  /** Source positions. Collected only for the restore of a sourcing stream. */
   sources?: SourceTally;
-  /** Is told of each live record. */
+  /** Observer that is notified of each live record. */
   observer?: MessageObserver | undefined;
 }
 
-/** One block after its last record. */
+/** Result of scanning one block. */
 export interface ScannedBlock {
   index: number;
-  /** Bytes of the whole block. */
+  /** Size of the block in bytes. */
   size: number;
-  /** The block's last eight bytes, zeros where it is empty: what an index must name to be trusted. */
+  /** The block's last eight bytes, or zeros if it is empty. An index is trusted only if it contains this checksum. */
   lastChecksum: Uint8Array;
-  /** Live records of this block alone. */
+  /** Number of live records in this block. */
   messages: number;
   bytes: number;
-  /** Highest sequence that any record names, 0 where there is none. */
+  /** Highest sequence in any record, or 0 if there is none. */
   lastSeq: bigint;
 }
 
 /**
- * Reads the records of one message block from slices of any size: each is checked against its HighwayHash-64 and added
- * to the tally, by the rules a server rebuilds a block by.
+ * Parses the records of one message block from slices of any size. Verifies the HighwayHash-64 of each record and adds
+ * it to the tally, following the rules that the server uses to rebuild a block.
  */
 export class MessageBlockScanner {
   private readonly items = new ItemReader((bytes, start, end) => this.readRecord(bytes, start, end), limits.record);
   private readonly wasm = loadWasm();
-  /** Of the last record, in two halves. */
+  /** Checksum of the last record, as two 32-bit halves. */
   private checksumLow = 0;
   private checksumHigh = 0;
   private offset = 0;
   private messages = 0;
   private bytes = 0;
-  /** Highest sequence so far of any record but tombstones, in two halves: what comes below is superseded. */
+  /**
+   * Highest sequence so far, excluding tombstones, as two 32-bit halves. Later records at or below it are superseded.
+   */
   private lastHigh = 0;
   private lastLow = 0;
-  /** Some record so far did not follow the one before it by one. */
+  /** Whether any record so far had a non-consecutive sequence. */
   private isUneven = false;
-  /** Sequences after the first live record that are in no record. */
+  /** Number of sequences after the first live record that have no record. */
   private missing = 0;
   private tombstoneHigh = 0;
   private tombstoneLow = 0;
-  /** Nanoseconds since 1970 of this block's oldest and newest live record, in two halves. */
+  /**
+   * Timestamps of this block's oldest and newest live record, in nanoseconds since the Unix epoch, as 32-bit halves.
+   */
   private firstTimeHigh = -1;
   private firstTimeLow = 0;
   private lastTimeHigh = 0;
   private lastTimeLow = 0;
 
   /**
-   * @param key what {@link hashKeys.block} gives for this block
-   * @param blockIndex of a 2.9 server: the deletes it names leave no other trace
+   * @param key Result of {@link hashKeys.block} for this block.
+   * @param blockIndex Block index written by server 2.9, which is the only record of the deletes it lists.
    */
   constructor(
     private readonly index: number,
@@ -96,12 +103,16 @@ export class MessageBlockScanner {
     private readonly blockIndex: BlockIndex | undefined,
   ) {}
 
-  /** Overwrites parts of `bytes`. @throws BackupError `archiveDamaged`, `limitExceeded` */
+  /**
+   * Consumes the next bytes of the block, and overwrites parts of `bytes`.
+   *
+   * @throws BackupError `archiveDamaged`, `limitExceeded`
+   */
   write(bytes: Uint8Array): void {
     this.items.write(bytes);
   }
 
-  /** @throws BackupError `archiveDamaged` where the block ends inside a record */
+  /** @throws BackupError `archiveDamaged` if the block ends inside a record. */
   end(): ScannedBlock {
     if (this.items.inItem) throw damaged(`the record at byte ${this.offset} passes the end of the block`);
     this.tellTimes();
@@ -114,7 +125,7 @@ export class MessageBlockScanner {
       lastChecksum: new Uint8Array(Uint32Array.of(this.checksumLow, this.checksumHigh).buffer),
       messages: this.messages,
       bytes: this.bytes,
-      // An empty block ends before what its index calls its first message.
+      // The last sequence of an empty block is one less than the first sequence in its index.
       lastSeq: this.messages === 0 && indexed > 0n ? indexed - 1n : last > tombstone ? last : tombstone,
     };
   }
@@ -160,7 +171,11 @@ export class MessageBlockScanner {
     return damaged(`${record}, sequence ${sequence}, does not match its checksum`);
   }
 
-  /** @returns whether the record is live */
+  /**
+   * Adds a record to the tally.
+   *
+   * @returns Whether the record is live.
+   */
   private count(flagged: number, low: number, size: number): boolean {
     const high = (flagged & ~(erasedBit | tombstoneBit)) >>> 0;
     if ((flagged & tombstoneBit) !== 0) {
@@ -173,7 +188,8 @@ export class MessageBlockScanner {
       return false;
     }
     if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
-      // Written again: servers from 2.10 on keep the first, and 2.9, which never wrote such a block, both.
+      // Repeated sequence. Servers 2.10 and later keep the first record. Server 2.9 would keep both, but never writes
+      // such a block.
       this.isUneven = true;
       if (this.blockIndex === undefined || (flagged & erasedBit) !== 0) return false;
       throw damaged(`the record at byte ${this.offset}, sequence ${wholeNumber(high, low)}, comes after a later one`);
@@ -190,7 +206,10 @@ export class MessageBlockScanner {
     return true;
   }
 
-  /** The index of an old server must know of every gap: no other trace is left of a message that was deleted there. */
+  /**
+   * Checks for a gap before this sequence. A 2.9 block index must account for every gap, because it is the only record
+   * of deleted messages.
+   */
   private checkGap(high: number, low: number): void {
     const isFirst = this.lastHigh === 0 && this.lastLow === 0;
     if (isFirst || (high === this.lastHigh && low === this.lastLow + 1)) return;
@@ -202,7 +221,10 @@ export class MessageBlockScanner {
     throw damaged(`messages are missing between sequences ${last} and ${seq}`);
   }
 
-  /** A server takes each of them by itself, with memory for it. Before the first message it passes over all at once. */
+  /**
+   * Counts missing sequences and enforces their limit. The server processes each one individually and allocates memory
+   * for it, except for those before the first message, which it skips in one step.
+   */
   private keepMissing(count: number): void {
     if (this.messages === 0) return;
     this.missing += count;

@@ -3,38 +3,37 @@ import { hashKeys, RunningHash } from '../bytes/highwayHash';
 import { deletedNodeSize, deletedWords } from './streamIndex';
 
 const hashSize = 8;
-/** Bytes of the longest number that Go reads. */
+/** Maximum length of a varint that Go accepts, in bytes. */
 const longestNumber = 10;
 
-/** What comes next in an index: so many bytes to pass over, or one of these. */
+/** Field type: a varint. Field types are negative; a non-negative value is a number of bytes to skip. */
 const varint = -1;
-/** A varint that also takes the room of the next one, which the older version does not have. */
+/** Field type: a varint that is padded to cover the next varint, which the older version does not have. */
 const widened = -2;
-/** A number of 32 bits. */
+/** Field type: a 32-bit integer. */
 const word = -3;
-/** The byte with the version. */
+/** Field type: the version byte. */
 const version = -4;
 
 /**
- * Turns an `index.db` into one of an older server, in the bytes that go by. A server takes no index of a newer one: it
- * reads the blocks instead, where messages that limits removed are still there, and they are back.
+ * Converts an `index.db` to an older version as it streams through. A server ignores an index of a newer version and
+ * scans the blocks instead, which brings back messages that were removed by limits.
  *
- * Every entry keeps its place and length, so nothing around the file changes: what the older version lacks becomes
- * padding of the number before it, as Go's varints allow. Nothing of it is kept in memory, whatever its size.
+ * Every entry keeps its offset and length, so the rest of the archive is unaffected. A field that the older version
+ * lacks becomes padding of the preceding number, which Go varints allow. The file is not buffered, regardless of its
+ * size.
  */
 export class OlderIndex {
   private readonly layout: Generator<number, void, number>;
   private next = 0;
   private value = 0;
-  /** Bytes of the number under way, with those whose room it takes. */
+  /** Number of bytes read for the current number, including those of any numbers that it absorbs as padding. */
   private digits = 0;
   private inPadding = false;
   private readonly hash: RunningHash;
   private sum: Uint8Array | undefined;
 
-  /**
-   * @param left bytes of the file that are still to come, at first all
-   */
+  /** @param left Number of bytes of the file that remain to be processed. Initially the file size. */
   constructor(
     private left: number,
     from: number,
@@ -46,7 +45,11 @@ export class OlderIndex {
     this.advance();
   }
 
-  /** Changes the next bytes of the file in place. @throws BackupError `limitExceeded` where a number has no room */
+  /**
+   * Converts the next bytes of the file in place.
+   *
+   * @throws BackupError `limitExceeded` if a padded number would be too long.
+   */
   write(bytes: Uint8Array): void {
     const content = Math.max(0, Math.min(bytes.length, this.left - hashSize));
     for (let at = 0; at < content;) at += this.take(bytes, at, content);
@@ -79,7 +82,11 @@ export class OlderIndex {
     return 1;
   }
 
-  /** @returns what stands in the digit's place */
+  /**
+   * Consumes one byte of a varint.
+   *
+   * @returns The byte that replaces it.
+   */
   private takeDigit(byte: number): number {
     this.value += (byte & 0x7f) * 2 ** (7 * this.digits++);
     if (this.digits > longestNumber) {
@@ -101,7 +108,7 @@ export class OlderIndex {
   }
 }
 
-/** What follows what, as far as it is asked: each request is answered with the number that was read. */
+/** Yields the field types of an index in order. The caller passes the value of each field back through `next()`. */
 function* layoutOf(from: number, to: number): Generator<number, void, number> {
   yield 1;
   yield version;
@@ -111,14 +118,15 @@ function* layoutOf(from: number, to: number): Generator<number, void, number> {
     if (length === 0) continue;
     yield length;
     const messages = yield varint;
-    // The first block with one of them, and the last, which is left out for a single message up to version 3.
+    // First and last block that contain the subject. Up to version 3, the last block is omitted if there is only one
+    // message.
     const hasLast = (inVersion: number) => messages > 1 || inVersion >= 4;
     yield hasLast(from) && !hasLast(to) ? widened : varint;
     if (hasLast(from)) yield varint;
   }
   for (let blocks = yield varint; blocks > 0; blocks--) {
     for (let i = 0; i < 6; i++) yield varint;
-    // Deletes, from version 2 on also messages with a TTL, from 3 on also schedules.
+    // Counts of deleted messages, messages with a TTL (since version 2) and schedules (since version 3).
     const deleted = yield to < 2 && from >= 2 ? widened : varint;
     if (from >= 2) yield to < 3 && from >= 3 ? widened : varint;
     if (from >= 3) yield varint;

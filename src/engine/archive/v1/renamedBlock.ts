@@ -7,7 +7,7 @@ const hasHeadersBit = 0x8000_0000;
 const headSize = 22;
 const hashSize = 8;
 
-/** A message block in the bytes that go by, each record with the hash that it has under another key. */
+/** Rewrites a message block as it streams through, recomputing the checksum of each record with a new key. */
 export class RenamedBlock {
   private readonly items = new ItemReader((bytes, start, end) => this.rename(bytes, start, end), limits.record);
   private readonly was = new Uint8Array(hashSize);
@@ -19,12 +19,16 @@ export class RenamedBlock {
     private readonly write: (bytes: Uint8Array) => void,
   ) {}
 
-  /** Changes the bytes. @throws BackupError `archiveDamaged`, `limitExceeded` */
+  /**
+   * Consumes the next bytes of the block, and modifies them in place.
+   *
+   * @throws BackupError `archiveDamaged`, `limitExceeded`
+   */
   take(bytes: Uint8Array): void {
     this.items.write(bytes);
   }
 
-  /** @returns the block's last eight bytes, as they were and as they are; zeros where it is empty */
+  /** @returns The block's last eight bytes before and after the rewrite, or zeros if the block is empty. */
   finish(): { was: Uint8Array; is: Uint8Array } {
     if (this.items.inItem) throw damaged('a record passes the end of the block');
     return { was: this.was, is: this.is };
@@ -36,7 +40,7 @@ export class RenamedBlock {
     const word = view.getUint32(0, true);
     const size = word & ~hasHeadersBit;
     const subjectEnd = headSize + view.getUint16(20, true);
-    // The length of the headers is not hashed, nor are those of the record and the subject.
+    // The hash excludes the length fields of the record, the subject and the headers.
     const rest = subjectEnd + ((word & hasHeadersBit) === 0 ? 0 : 4);
     if (size < rest + hashSize) throw damaged(`a record has the impossible length ${size}`);
     if (end - start < size) return -size;

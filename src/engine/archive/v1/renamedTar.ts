@@ -13,33 +13,39 @@ import { TarReader, type FileSink } from './tarReader';
 
 const tarBlock = 512;
 const hashSize = 8;
-/** Numbers of a `N.idx` before the checksum: version, messages, bytes, first and last with their times, deletes. */
+/**
+ * Number of values before the checksum in an `N.idx`: version, messages, bytes, first and last sequence with their
+ * timestamps, and deletes.
+ */
 const numbersOfBlockIndex = 8;
 
-/** A consumer that the archive lacks, and the last message that it has had. */
+/** A consumer to add to the archive, with the last message that it has processed. */
 export interface AddedConsumer {
   name: string;
   config: ConsumerConfig;
   after: SequencePair;
 }
 
-/** What a stream is otherwise than in its archive. */
+/** Changes to apply to the stream in an archive. */
 export interface StreamChanges {
-  /** Instead of the archive's own; no consumer keeps more replicas than the stream has in it. */
+  /**
+   * Configuration that replaces the archived one. The replica count of each consumer is capped at its `num_replicas`.
+   */
   config: StreamConfig;
   added: readonly AddedConsumer[];
 }
 
-/** A file as it comes, with the blocks in front of it. */
+/** A buffered file and its tar header blocks. */
 interface HeldFile {
   headers: Uint8Array[];
   bytes: Uint8Array;
 }
 
 /**
- * Turns the tar of an archive V1 that was verified into that of a stream of another name or configuration, in the bytes
- * that go by. Every hash in it is keyed with the name, so all are made anew; what an index says of a block's end with them.
- * An `index.db` that comes before all blocks is held back until they are through, as newer servers have it.
+ * Rewrites the tar of a verified V1 archive for a different stream name or configuration, as it streams through. Every
+ * hash key depends on the stream name, so all checksums are recomputed, including the copy of a block's last checksum
+ * in an index. An `index.db` that precedes the blocks is buffered and written after them, which is the order that newer
+ * servers use.
  */
 export class RenamedTar {
   private readonly tar = new TarReader(
@@ -48,17 +54,17 @@ export class RenamedTar {
   );
   private headers: Uint8Array[] = [];
   private sum = '';
-  /** Of the stream; also of consumers whose time nobody knows. */
+  /** Creation time of the stream. Also used for added consumers, whose creation time is unknown. */
   private created: JsonObject = {};
   private blockIndex: HeldFile | undefined;
   private streamIndex: HeldFile | undefined;
-  /** The last eight bytes of the last block, as they were and as they are. */
+  /** The last eight bytes of the most recent block, before and after the rewrite. */
   private end: { was: Uint8Array; is: Uint8Array } | undefined;
 
   /**
-   * @param write is given memory that changes afterwards
-   * @param changes none for the same stream under another name
-   * @param redirect returns a consumer's new deliver subject, or undefined to keep it
+   * @param write Receives the output, in memory that may be reused after the call.
+   * @param changes Undefined if the stream is only renamed.
+   * @param redirect Returns a consumer's new deliver subject, or undefined to keep it.
    */
   constructor(
     private readonly name: string,
@@ -67,7 +73,11 @@ export class RenamedTar {
     private readonly redirect?: (config: ConsumerConfig) => string | undefined,
   ) {}
 
-  /** May change the bytes. @throws BackupError `archiveDamaged`, `limitExceeded` */
+  /**
+   * Consumes the next bytes of the tar, and may modify them.
+   *
+   * @throws BackupError `archiveDamaged`, `limitExceeded`
+   */
   take(bytes: Uint8Array): void {
     this.tar.write(bytes);
   }
@@ -87,7 +97,7 @@ export class RenamedTar {
     if (path !== written) withSlashes(headers);
     const [, block, kind] = /^msgs\/(\d+)\.(blk|idx|fss)$/.exec(path) ?? [];
     if (kind === 'blk') return this.openBlock(Number(block), headers, size);
-    // Servers make it anew, and one of another name they would not take.
+    // Drop the file. The server rebuilds it, and would reject one that was written for another stream name.
     if (kind === 'fss') return ignoredFile(size, limits.blockIndex);
     if (kind === 'idx') {
       return collectFile(size, limits.blockIndex, (bytes) => (this.blockIndex = { headers, bytes }));
@@ -161,10 +171,13 @@ export class RenamedTar {
     };
   }
 
-  /** Such a block is of a 2.9 server, which begins another one after 8 MiB, so it can wait until its end is known. */
+  /**
+   * Buffers a block that has an `N.idx`, because the index is written first and needs the block's new checksum. Such
+   * blocks come from server 2.9, which starts a new block after 8 MiB.
+   */
   private openIndexedBlock(index: HeldFile, headers: Uint8Array[], size: number, key: Uint8Array): FileSink {
     return collectFile(size, limits.heldFile, (bytes) => {
-      // Hashes are changed in place.
+      // The checksums are rewritten in place.
       const block = new RenamedBlock(key, () => undefined);
       block.take(bytes);
       this.end = block.finish();
@@ -188,7 +201,7 @@ export class RenamedTar {
     sink.end();
   }
 
-  /** An `index.db` ends with the checksum of the last block, and the hash of all of itself. */
+  /** Rewrites an `index.db`, which ends with the checksum of the last block followed by the hash of the file itself. */
   private renameIndex(headers: Uint8Array[], size: number): FileSink {
     headers.forEach(this.write);
     const hash = new RunningHash(hashKeys.stream(this.name));
@@ -213,7 +226,7 @@ export class RenamedTar {
     };
   }
 
-  /** An index that was written before the last record stays outdated. */
+  /** Updates the block checksum in an index if it matched before the rewrite. An index that was stale remains stale. */
   private renewEnd(index: Uint8Array, at: number): void {
     if (this.end?.was.every((byte, i) => byte === index[at + i]) === true) index.set(this.end.is, at);
   }
@@ -233,12 +246,15 @@ export class RenamedTar {
 
 const [checksumStart, checksumEnd] = [148, 156];
 
-/** Only a server on Windows finds a file whose path has backslashes; the headers of a file hold them only there. */
+/**
+ * Replaces backslashes with slashes in a file's headers, where they occur only in the path. Only a server on Windows
+ * can find a file whose path contains backslashes.
+ */
 function withSlashes(headers: readonly Uint8Array[]): void {
   const [backslash, slash, space] = Buffer.from('\\/ ');
   for (const [index, block] of headers.entries()) {
     block.forEach((byte, at) => byte === backslash && (block[at] = slash!));
-    // What is between the first and the last is the text of the extended header.
+    // The blocks between the first and the last hold the text of the extended header, and have no checksum.
     if (index > 0 && index < headers.length - 1) continue;
     block.fill(space!, checksumStart, checksumEnd);
     const sum = block.reduce((all, byte) => all + byte, 0);
@@ -253,7 +269,7 @@ function setSize(block: Buffer, size: number): void {
   header.encode(block);
 }
 
-/** Where a `N.idx` names the end of its block. */
+/** Returns the offset of the block checksum in an `N.idx`. */
 function checksumIn(index: Uint8Array): number {
   let at = 1;
   for (let numbers = numbersOfBlockIndex; numbers > 0; at++) {

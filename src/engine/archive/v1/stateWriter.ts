@@ -1,13 +1,18 @@
 import type { SequencePair } from '../../model';
 
-/** Magic and version. */
+/** Magic and version bytes. */
 const head = Uint8Array.of(22, 2);
-/** Ack floor and what was delivered, each of consumer and stream, and how many messages are pending and redelivered. */
+/**
+ * Number of leading values: the consumer and stream sequences of the ack floor and of the last delivery, and the
+ * pending and redelivered counts.
+ */
 const firstNumbers = 6;
-/** Bytes of the longest number. */
+/** Maximum length of a varint in bytes. */
 const varintSize = 10;
 
-/** The `o.dat` of a consumer that has all messages up to a place, and none pending. */
+/**
+ * Builds the `o.dat` of a consumer that has acknowledged all messages up to the given sequences and has none pending.
+ */
 export function settledState({ consumer, stream }: SequencePair): Uint8Array {
   const writer = new StateWriter(head);
   writer.copy(0, head.length);
@@ -15,12 +20,12 @@ export function settledState({ consumer, stream }: SequencePair): Uint8Array {
   return writer.written();
 }
 
-/** Writes the `o.dat` of a consumer, with what is taken over from another one. */
+/** Writes a consumer's `o.dat`, copying parts from an existing one. */
 export class StateWriter {
   private readonly out: Uint8Array;
   private size = 0;
 
-  /** @param from has room for all that is written but the first numbers */
+  /** @param from State to copy from. The output, apart from its leading numbers, must not be larger than this. */
   constructor(private readonly from: Uint8Array) {
     this.out = new Uint8Array(from.length + firstNumbers * varintSize);
   }

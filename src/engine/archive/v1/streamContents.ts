@@ -9,7 +9,7 @@ import type { StreamIndex } from './streamIndex';
 import { countOf } from '../../util/countOf';
 import { timeOfNanoseconds } from '../../util/serverTime';
 
-/** What is told of the messages of an archive. */
+/** The fields of an archive summary that describe its messages. */
 export type Contents = Pick<
   ArchiveSummary,
   | 'messages'
@@ -28,7 +28,7 @@ export type Contents = Pick<
   | 'sources'
 >;
 
-/** What a V1 archive holds of messages, as a server will see it after a restore. */
+/** Determines which messages of a V1 archive a server will have after a restore. */
 export class StreamContents {
   readonly tally: RecordTally = {
     live: new SequenceSet(),
@@ -41,12 +41,15 @@ export class StreamContents {
   private readonly blocks = new Map<number, ScannedBlock>();
   private readonly blockIndexes = new Map<number, BlockIndex>();
   private streamIndex: StreamIndex | undefined;
-  /** Live records that `index.db` calls removed and no tombstone does, as limits leave them; known after {@link sum}. */
+  /**
+   * Number of live records that `index.db` marks as removed but that have no tombstone, as happens when limits remove
+   * messages. Set by {@link sum}.
+   */
   hiddenByIndex = 0;
-  /** Sequences that every server goes on after, once this is restored; known after {@link sum}. */
+  /** Sequence after which every server version continues once the archive is restored. Set by {@link sum}. */
   endsAt = 0n;
 
-  /** Whether block `index` was added before. */
+  /** Checks whether block `index` has been added. */
   hasBlock(index: number): boolean {
     return this.blocks.has(index);
   }
@@ -63,12 +66,15 @@ export class StreamContents {
     this.streamIndex = index;
   }
 
-  /** Whether any block was added before. */
+  /** Whether any block has been added. */
   get hasBlocks(): boolean {
     return this.blocks.size > 0;
   }
 
-  /** @throws BackupError `archiveDamaged` where an index is up to date and claims other messages; `limitExceeded` */
+  /**
+   * @throws BackupError `archiveDamaged` if the block's index is up to date but does not match its messages;
+   * `limitExceeded`
+   */
   addBlock(block: ScannedBlock): void {
     this.blocks.set(block.index, block);
     withinLimit(this.blocks.size, limits.blocks, 'the number of message blocks');
@@ -78,7 +84,7 @@ export class StreamContents {
     index.forgetDeletes();
   }
 
-  /** @throws BackupError `archiveDamaged` where `index.db` is up to date and claims other messages than are there */
+  /** @throws BackupError `archiveDamaged` if `index.db` is up to date but does not match the messages in the blocks. */
   sum(config: StreamConfig): Contents {
     const { times, expiring, oddMessages, sources, hasGaps } = this.tally;
     const contents = {
@@ -117,7 +123,7 @@ export class StreamContents {
     return this.rebuild(config);
   }
 
-  /** As a server decides whether it takes `index.db` or rebuilds from the blocks. */
+  /** Applies the checks that a server uses to decide between loading `index.db` and rebuilding from the blocks. */
   private isTrusted(index: StreamIndex): boolean {
     const kept = index.blocks.filter((block, i) => i === index.blocks.length - 1 || messagesOf(block) > 0n);
     const last = kept[kept.length - 1];
@@ -126,7 +132,7 @@ export class StreamContents {
     if (!equalBytes(lastScanned.lastChecksum, index.lastChecksum)) return false;
     for (const block of this.blocks.keys()) if (block > index.lastBlock) return false;
     if (!kept.every((block) => this.blocks.has(block.index))) return false;
-    // A server believes it, and removes messages to keep to the stream's limit.
+    // A server would trust this size, and remove messages to stay within the stream's limit.
     const tooLarge = kept.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
     if (tooLarge !== undefined)
       throw damaged(`msgs/index.db claims ${tooLarge.bytes} bytes in block ${tooLarge.index}`);
@@ -139,18 +145,18 @@ export class StreamContents {
     return true;
   }
 
-  /** @throws BackupError `archiveDamaged` where the messages that an index claims are not those of the blocks */
+  /** @throws BackupError `archiveDamaged` if the messages that the index claims differ from those in the blocks. */
   private checkClaimed(index: StreamIndex, kept: StreamIndex['blocks']): void {
     const { live } = this.tally;
     const claimed = index.messages;
-    // Asked first, because it bounds the ranges that are walked next.
+    // Check this first, because it bounds the ranges that are walked below.
     let counted = -1;
     if (claimed <= BigInt(live.size)) {
       counted = -live.countCommon(index.deleted);
       let last = 0n;
       for (const { index: number, firstSeq, lastSeq } of kept) {
         if (lastSeq < firstSeq) continue;
-        // Else a small archive could have the same messages counted without end.
+        // With overlapping ranges, a small archive could cause the same messages to be counted almost indefinitely.
         if (firstSeq <= last) throw damaged(`msgs/index.db has block ${number} begin before the one before it ends`);
         counted += live.countRange(firstSeq, lastSeq);
         last = lastSeq;
@@ -161,7 +167,10 @@ export class StreamContents {
     }
   }
 
-  /** @param ranges that messages are left in, of those that are live; `above` as {@link SpreadTally.sum} takes it */
+  /**
+   * @param ranges Sequence ranges in which live messages are kept.
+   * @param above See {@link SpreadTally.sum}.
+   */
   private spreadIn(ranges: readonly SequenceRange[], above?: number): Pick<Contents, 'spread'> {
     const { live, spread } = this.tally;
     if (spread === undefined) return {};
@@ -192,7 +201,7 @@ export class StreamContents {
     const startsAt = BigInt(config.first_seq ?? 0);
     const orStart = (last: bigint) => (live.size === 0 && startsAt > last ? startsAt - 1n : last);
     this.endsAt = orStart(lastSeq);
-    // A stale index still knows the last sequence that was given out. Not every server goes by it.
+    // A stale index still records the last assigned sequence, although not every server version uses it.
     const givenOut = this.streamIndex?.lastSeq ?? 0n;
     const knowsLater = givenOut > lastSeq;
     if (knowsLater) lastSeq = givenOut;
@@ -204,7 +213,8 @@ export class StreamContents {
       bytes,
       firstSeq,
       lastSeq,
-      // The sizes of records that a later tombstone deletes are not known any more, and limits leave no trace in blocks.
+      // The sizes of records deleted by a later tombstone are not tracked, and removals by limits leave no trace in the
+      // blocks.
       exact: counted && !knowsLater && deleted === 0 && (indexed || !hasLimits(config)),
       hasTombstones: this.tally.hasTombstones,
       ...this.spreadIn([{ firstSeq, lastSeq }]),
@@ -212,7 +222,7 @@ export class StreamContents {
   }
 }
 
-/** An empty stream begins after its last sequence, and one that never held a message at 0. */
+/** Returns the first sequence of an empty stream: the one after its last sequence, or 0 if it never held a message. */
 function firstOfEmpty(lastSeq: bigint): bigint {
   return lastSeq === 0n ? 0n : lastSeq + 1n;
 }

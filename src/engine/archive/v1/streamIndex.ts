@@ -6,16 +6,24 @@ import { SequenceSet } from '../bytes/sequenceSet';
 import { VarintReader } from '../bytes/varint';
 
 const magic = 11;
-/** Versions of servers: 1 is 2.10, 2 is 2.11, 3 is 2.12, 4 is 2.14 and 2.15. */
+/**
+ * Newest known index version. Server 2.10 writes version 1, 2.11 writes 2, 2.12 writes 3, and 2.14 and 2.15 write 4.
+ */
 const newestVersion = 4;
 const hashSize = 8;
-/** Magic, version and six numbers; a block's entry has nine numbers at most; all others are smaller. */
+/**
+ * Upper bound in bytes for any buffered item: the header, a block entry of up to nine numbers, or a node of a deleted
+ * set.
+ */
 const largestItem = 600;
 const deletedMagic = 22;
-/** Bitmap words of a node, by version of the deleted set. */
+/** Number of bitmap words per node, by version of the deleted set. */
 export const deletedWords: Readonly<Record<number, number>> = { 1: 64, 2: 32 };
 
-/** Bytes of a node with so many words: where it begins, the words, its height. */
+/**
+ * Returns the size in bytes of a node with `words` bitmap words. A node holds its base sequence, the bitmap and its
+ * height.
+ */
 export function deletedNodeSize(words: number): number {
   return 8 + 8 * words + 2;
 }
@@ -29,30 +37,36 @@ export interface IndexedBlock {
   deleted: bigint;
 }
 
-/** What `index.db` says. */
+/** Parsed contents of `index.db`. */
 export interface StreamIndex {
   version: number;
   messages: bigint;
   bytes: bigint;
   firstSeq: bigint;
   lastSeq: bigint;
-  /** Messages that are too many of their subject. */
+  /** Number of messages that exceed the per-subject limit. */
   abovePerSubject: number;
   blocks: IndexedBlock[];
-  /** Deleted sequences inside the ranges of all blocks; where the records are known, only of these. */
+  /**
+   * Deleted sequences within the block ranges. If the records were read first, only sequences that have a record are
+   * included.
+   */
   deleted: SequenceSet;
   lastBlock: number;
-  /** The last eight bytes of that block when this was written. */
+  /** The last eight bytes of the last block at the time the index was written. */
   lastChecksum: Uint8Array;
 }
 
 type Step =
   'head' | 'subject' | 'subjectPlace' | 'blockCount' | 'block' | 'deletedHead' | 'deletedNode' | 'tail' | 'end';
 
-/** The numbers that the head, and each block's entry, begins with. */
+/** The leading numbers of the header, and of each block entry. */
 type SevenNumbers = [bigint, bigint, bigint, bigint, bigint, bigint, bigint];
 
-/** Reads `index.db` from slices of any size, in memory that grows with blocks and deletes but not with subjects. */
+/**
+ * Parses `index.db` from slices of any size. Memory use grows with the number of blocks and deletes, but not with the
+ * number of subjects.
+ */
 export class StreamIndexReader {
   private readonly items = new ItemReader((bytes, start, end) => this.readItem(bytes, start, end), largestItem);
   private readonly numbers = new VarintReader();
@@ -64,7 +78,7 @@ export class StreamIndexReader {
   private left = 0n;
   private nodesLeft = 0;
   private nodeWords = 0;
-  /** Members of the set of deletes under way. */
+  /** Number of members found so far in the current deleted set. */
   private deletedBits = 0;
   private readonly index: StreamIndex = {
     version: 0,
@@ -80,9 +94,9 @@ export class StreamIndexReader {
   };
 
   /**
-   * @param size of the whole file; the hash is in its last eight bytes
-   * @param known `perSubject`: messages that a subject may have; `records`: sequences with a record, if all of them were
-   *   read before: deletes of others are not kept
+   * @param size Size of the file in bytes. The last eight bytes are its hash.
+   * @param known `perSubject` is the per-subject message limit. `records` is the set of sequences that have a record,
+   * if all blocks have been read; deletes of other sequences are then dropped.
    */
   constructor(
     private readonly size: number,
@@ -96,7 +110,7 @@ export class StreamIndexReader {
   write(bytes: Uint8Array): void {
     const content = Math.max(0, Math.min(bytes.length, this.size - hashSize - this.position));
     if (content > 0) {
-      // The hash first: readers of items may change what they are given.
+      // Hash first, because item parsers may modify their input.
       this.hash.append(bytes.subarray(0, content));
       this.items.write(bytes.subarray(0, content));
     }
@@ -107,9 +121,9 @@ export class StreamIndexReader {
   }
 
   /**
-   * The index, or `undefined` where a server would not read it because it is newer than all we know.
+   * Returns the index, or undefined if its version is newer than any known one, in which case a server would ignore it.
    *
-   * @throws BackupError `archiveDamaged` where it is cut short or does not match its hash
+   * @throws BackupError `archiveDamaged` if the file is truncated or does not match its hash.
    */
   end(): StreamIndex | undefined {
     const hash = this.hash.digest();
@@ -128,7 +142,10 @@ export class StreamIndexReader {
     return used === undefined ? -(end - start + 1) : used;
   }
 
-  /** Bytes used, or undefined where more are needed. Nothing is kept of an item before all of it is there. */
+  /**
+   * Parses the next item. Returns the number of bytes consumed, or undefined if more input is needed. An incomplete
+   * item does not change any state.
+   */
   private readStep(bytes: Uint8Array, start: number, end: number): number | undefined {
     switch (this.step) {
       case 'head':
@@ -208,7 +225,7 @@ export class StreamIndexReader {
     if (values === undefined) return undefined;
     const [index, bytes, firstSeq, , lastSeq, , deleted] = values as SevenNumbers;
     if (lastSeq > highestSequence) throw damaged('its sequences are impossible');
-    // A block's number is 32 bits on disk and in the server.
+    // Block numbers have 32 bits, both on disk and in the server.
     this.index.blocks.push({ index: Number(index & 0xffff_ffffn), bytes, firstSeq, lastSeq, deleted });
     if (deleted > 0n) this.step = 'deletedHead';
     else this.nextBlock();
@@ -245,7 +262,8 @@ export class StreamIndexReader {
 
   private addDeleted(block: IndexedBlock, base: bigint, bits: number): void {
     const [high, low] = [Number(base >> 32n), Number(base & 0xffff_ffffn)];
-    // Of the 32 sequences those that the block has; a bigint for each would be slow.
+    // Find the bits of this word that are within the block's range, to avoid a slow bigint for each of the 32
+    // sequences.
     const first = block.firstSeq > base ? Number(block.firstSeq - base) : 0;
     const last = block.lastSeq >= base ? Number(block.lastSeq - base) : -1;
     for (let rest = bits; rest !== 0; rest &= rest - 1) {
@@ -256,7 +274,10 @@ export class StreamIndexReader {
     }
   }
 
-  /** A server counts a block's messages by the number that it was told, not by the set. */
+  /**
+   * Checks the deleted set against its declared size, because the server computes a block's message count from that
+   * size.
+   */
   private endDeleted(): void {
     if (this.index.blocks.at(-1)?.deleted !== BigInt(this.deletedBits)) {
       throw damaged('a set of deleted sequences has not as many as it should');
@@ -279,7 +300,7 @@ export class StreamIndexReader {
     return at + 8 - start;
   }
 
-  /** `count` varints, unsigned; undefined where they are not all there yet. */
+  /** Reads `count` unsigned varints. Returns undefined if the input ends first. */
   private readNumbers(count: number): bigint[] | undefined {
     const values: bigint[] = [];
     for (let i = 0; i < count; i++) {

@@ -26,10 +26,13 @@ import { StreamContents, type Contents } from './streamContents';
 import { StreamIndexReader, type StreamIndex } from './streamIndex';
 import { type FileSink, TarReader } from './tarReader';
 
-/** What one format's reader finds out; the figures of the S2 stream around it are added by {@link ArchiveSummary}'s maker. */
+/**
+ * Result of a format-specific reader. The verifier adds the sizes of the enclosing S2 stream to form the
+ * {@link ArchiveSummary}.
+ */
 export type ContentSummary = Omit<ArchiveSummary, 'archiveBytes' | 'uncompressedBytes'>;
 
-/** A server has 32 bits for a block's number. */
+/** Highest valid block number. The server stores block numbers in 32 bits. */
 const highestBlock = 2 ** 32 - 1;
 
 interface ConsumerFiles {
@@ -39,13 +42,13 @@ interface ConsumerFiles {
 
 /** The compressed chunk whose content is being read. */
 export interface ChunkAround {
-  /** Where it begins: in the archive, and in its content. */
+  /** Start of the chunk, as an offset in the archive and in the uncompressed content. */
   readonly chunkStart: { readonly compressed: number; readonly plain: number };
-  /** Where it ends in the archive. */
+  /** Offset of the end of the chunk in the archive. */
   readonly compressedBytes: number;
 }
 
-/** Checks the tar inside archive V1, as servers up to 2.14 write it. */
+/** Verifies the tar inside a V1 archive, as written by servers up to 2.14. */
 export class TarArchiveReader {
   private readonly tar = new TarReader((path, size) => this.openFile(path, size));
   private readonly paths = new Set<string>();
@@ -54,17 +57,17 @@ export class TarArchiveReader {
   private readonly contents = new StreamContents();
   private stream: { config: StreamConfig; created: string | undefined } | undefined;
   private indexPlace: Omit<IndexPlace, 'hides'> | undefined;
-  /** After an index.db that came behind blocks. */
+  /** Whether an `index.db` has followed the blocks, after which no more blocks are allowed. */
   private blocksEnded = false;
-  /** Known from the first consumer on, which comes after all messages. */
+  /** Message totals. Computed at the first consumer, because consumers follow all messages. */
   private sums: Contents | undefined;
   private readonly ahead: ReplacedFile[] = [];
   private aheadBytes = 0;
-  /** The block whose own index was the last file but for its `fss`. */
+  /** Number of the block whose `N.idx` was the most recent file, ignoring `N.fss` files. */
   private indexedBlock: number | undefined;
   private configurationBytes = 0;
 
-  /** @param options of the verifier; without a stream's name that of the archive is taken */
+  /** @param options Verifier options. If they have no stream name, the name in the archive is used. */
   constructor(
     private readonly options: { stream?: string; sent?: Partial<StreamConfig>; observer?: MessageObserver | undefined },
     private readonly chunk: ChunkAround,
@@ -74,12 +77,16 @@ export class TarArchiveReader {
     this.contents.tally.observer = options.observer;
   }
 
-  /** May change the bytes. @throws BackupError at the first thing wrong */
+  /**
+   * Consumes the next bytes of the tar, and may modify them.
+   *
+   * @throws BackupError at the first problem.
+   */
   write(bytes: Uint8Array): void {
     this.tar.write(bytes);
   }
 
-  /** @throws BackupError where something is missing */
+  /** @throws BackupError if part of the archive is missing. */
   end(): ContentSummary {
     this.tar.end();
     const { config, created } = this.streamOrFail();
@@ -99,7 +106,8 @@ export class TarArchiveReader {
   }
 
   private openFile(written: string, size: number): FileSink {
-    // A Windows server writes the paths of consumers with backslashes; no name may hold one.
+    // A server on Windows writes consumer paths with backslashes. Names cannot contain a backslash, so replacing them
+    // is safe.
     const path = written.replaceAll('\\', '/');
     if (this.paths.has(path)) throw damaged(`${path} is there twice`);
     this.paths.add(path);
@@ -121,7 +129,7 @@ export class TarArchiveReader {
       case 'errors.txt':
         return collectFile(size, limits.metadata, failOfServer);
     }
-    // A server looks for block 9 in `9.blk`, also where it finds `09.blk`.
+    // Reject leading zeros: the server opens block 9 as `9.blk`, even if it found it as `09.blk`.
     const [, number, kind] = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/.exec(path) ?? [];
     if (number !== undefined && Number(number) <= highestBlock) return this.openBlockFile(Number(number), kind!, size);
     const [, consumer, file] = /^obs\/([^/]+)\/(meta\.inf|meta\.sum|o\.dat)$/s.exec(path) ?? [];
@@ -144,7 +152,9 @@ export class TarArchiveReader {
     if (config.sources !== undefined) this.contents.tally.sources = new SourceTally();
   }
 
-  /** The name is part of every hash key, so `meta.inf` is the first file. */
+  /**
+   * Returns the stream's metadata. `meta.inf` must be the first file, because every hash key includes the stream name.
+   */
   private streamOrFail(): { config: StreamConfig; created: string | undefined } {
     if (this.stream === undefined) throw damaged('meta.inf is not the first file');
     return this.stream;
@@ -154,7 +164,10 @@ export class TarArchiveReader {
     return (this.sums ??= this.contents.sum(this.streamOrFail().config));
   }
 
-  /** The same sink, which then gives the place of its file to `whenDone`; none of an empty one. */
+  /**
+   * Wraps a sink so that it passes the file's location to `whenDone` at the end. The callback is skipped for an empty
+   * file.
+   */
   private placed(size: number, sink: FileSink, whenDone: (place: FilePlace) => void): FileSink {
     let start: { begin: number; from: number; at: number } | undefined;
     return {
@@ -237,7 +250,10 @@ export class TarArchiveReader {
     });
   }
 
-  /** A consumer can be no further than the stream, unless it is to begin only later. */
+  /**
+   * Returns the highest stream sequence that a consumer may have delivered: the stream's last sequence, unless the
+   * consumer is configured to start later.
+   */
   private lastFor(consumer: JsonObject = {}): bigint {
     const { endsAt } = this.contents;
     const { deliver_policy: policy, opt_start_seq: start } = consumer;
@@ -268,7 +284,7 @@ function failOfServer(bytes: Uint8Array): never {
   throw truncated(`the server gave up: ${new TextDecoder().decode(bytes).trim()}`);
 }
 
-/** The same sink, with the file's path in front of every error. */
+/** Wraps a sink so that every error message is prefixed with the file's path. */
 function naming(path: string, sink: FileSink): FileSink {
   return {
     write: (bytes) => within(path, () => sink.write(bytes)),

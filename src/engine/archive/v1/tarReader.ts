@@ -6,23 +6,23 @@ import { readExtendedHeader, type ExtendedHeader } from './extendedHeader';
 const blockSize = 512;
 const zeros = Buffer.alloc(blockSize);
 
-/** Where the content of one file goes. */
+/** Receives the contents of one file. */
 export interface FileSink {
-  /** May change the bytes, and must not keep them. */
+  /** Receives the next bytes. It may modify them, but must not retain them. */
   write(bytes: Uint8Array): void;
   end(): void;
 }
 
-/** Opens a file of the tar: its path as written, with its size in bytes. */
+/** Returns the sink for a file in the tar, given its path as written and its size in bytes. */
 export type OpenFile = (path: string, size: number) => FileSink;
 
 /**
- * Reads a tar as NATS servers write it: regular files, each with its extended header, then two blocks of zeros, then
- * nothing. The package decodes headers; its own parser is not used, because it passes a tar that is cut between two
- * files or has bytes after its end, and would unpack one that begins like a gzip.
+ * Reads a tar as NATS servers write it: regular files, each with an extended header, followed by two zero blocks and
+ * nothing else. The `tar` package is used only to decode headers. Its parser accepts a tar that is truncated between
+ * two files or has trailing bytes, and would decompress one that starts with the gzip magic number.
  */
 export class TarReader {
-  /** Bytes of the tar before those that are being read: at a file's first `write`, where its content begins. */
+  /** Offset in the tar of the bytes being read. During a file's first `write`, this is the offset of its contents. */
   position = 0;
   private readonly block = Buffer.alloc(blockSize);
   private blockBytes = 0;
@@ -31,14 +31,14 @@ export class TarReader {
   private paxBytes = 0;
   private sink: FileSink | undefined;
   private path = '';
-  /** Bytes of the current file, then of the zeros that fill its last block, that are still to come. */
+  /** Remaining bytes of the current file. `paddingLeft` counts the zeros that pad its last block. */
   private fileLeft = 0;
   private paddingLeft = 0;
   private zeroBlocks = 0;
 
   /**
-   * @param onBlock is given each block that is not of a file's content: headers before their file is opened, and the end
-   *   mark; overwritten by the next
+   * @param onBlock Receives each block that is not file content: the headers of a file before it is opened, and the end
+   * marker. The buffer is reused for the next block.
    */
   constructor(
     private readonly openFile: OpenFile,
@@ -54,7 +54,7 @@ export class TarReader {
     }
   }
 
-  /** @throws BackupError `archiveTruncated` unless the two blocks of zeros were the last */
+  /** @throws BackupError `archiveTruncated` unless the input ended with the two zero blocks. */
   end(): void {
     if (this.sink !== undefined) throw truncated(`it ends inside ${this.path}`);
     if (this.zeroBlocks < 2 || this.blockBytes > 0) {
@@ -149,7 +149,7 @@ export class TarReader {
   }
 }
 
-/** Places and sizes of the numbers in a header: mode, owner, group, size, time, device. */
+/** Offsets and sizes of the numeric header fields: mode, owner, group, size, modification time and device numbers. */
 const numberFields = [
   [100, 8],
   [108, 8],
@@ -160,7 +160,10 @@ const numberFields = [
   [337, 8],
 ] as const;
 
-/** The package overlooks what makes a server refuse the header, or read it by another rule. */
+/**
+ * Decodes a header after checking for problems that the `tar` package ignores, but that make a server reject the header
+ * or parse it differently.
+ */
 function decodeHeader(block: Buffer): Header {
   const isNumber = ([at, size]: (typeof numberFields)[number]) =>
     /^[0-7]*[ \0]*$/.test(block.toString('latin1', at, at + size));

@@ -2,14 +2,16 @@ import type { ArchiveSummary } from '../../model';
 import { isReadableTtl } from '../bytes/messageTtl';
 import { wholeNumber } from '../bytes/wholeNumber';
 
-/** Finds the messages by which a server may refuse a whole archive V2; sequences are given in two halves. */
+/**
+ * Tracks the messages that could make a server reject an entire V2 archive. Sequences are passed as two 32-bit halves.
+ */
 export class LimitingMessages {
   private largest = -1;
   private largestHigh = 0;
   private largestLow = 0;
   private unreadableTtl: ArchiveSummary['unreadableTtl'];
 
-  /** @param size bytes of headers and body */
+  /** @param size Combined size of the headers and body in bytes. */
   keepSize(high: number, low: number, size: number): void {
     if (size <= this.largest) return;
     this.largest = size;

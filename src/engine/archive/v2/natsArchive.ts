@@ -25,29 +25,34 @@ import { isAbove, wholeNumber } from '../bytes/wholeNumber';
 import { LimitingMessages } from './limitingMessages';
 import { countOf } from '../../util/countOf';
 
-/** What the content of an archive V2 begins with. */
+/** Magic string at the start of the uncompressed content of a V2 archive. */
 export const natsArchiveMagic = 'NATSARC1';
 
 const stateName = 'state.json';
 const consumerPrefix = 'consumers/';
-/** What a server takes of headers; longer ones are not looked into. */
+/** Maximum size in bytes of the headers that a server accepts. Larger headers are not inspected. */
 const longestHeaders = 64 * 1024;
-/** What the upper half of a number counts. */
+/** Multiplier for the upper 32-bit half of a number. */
 const word = 0x1_0000_0000;
-/** Bytes of a record in a server's file store beside subject, headers and body; with headers four more. */
+/**
+ * Size in bytes of a file store record, excluding the subject, headers and body. A record with headers has four more
+ * bytes.
+ */
 const recordOverhead = 30;
 
-/** Of an entry before the messages. */
+/** Header of an entry that precedes the messages. */
 interface EntryHead {
-  /** Bytes of the five numbers. */
+  /** Encoded size of the five header numbers in bytes. */
   size: number;
   nameSize: number;
-  /** Whether it has no sequence and no headers, as it should. */
+  /** Whether the entry has no sequence and no headers, as required. */
   isPlain: boolean;
   payloadSize: number;
 }
 
-/** Of the state in an archive, what the `backup.json` beside it has too; the rest may differ after an edit. */
+/**
+ * Fields of the archived state that must match the accompanying `backup.json`. Other fields may differ after an edit.
+ */
 const declaredFields = ['messages', 'bytes', 'last_seq', 'first_ts', 'last_ts'] as const;
 
 interface DeclaredState {
@@ -59,7 +64,10 @@ interface DeclaredState {
 
 type Expects = 'magic' | 'state' | 'consumer' | 'message' | 'nothing';
 
-/** Checks the entries of archive V2, as servers from 2.15 on write it, by every rule that they restore by. */
+/**
+ * Verifies the entries of a V2 archive, as written by server 2.15 and later, against every rule that the server applies
+ * during a restore.
+ */
 export class NatsArchiveReader {
   private readonly items = new ItemReader((bytes, start, end) => this.readItem(bytes, start, end), limits.consumer);
   private readonly numbers = new VarintReader();
@@ -67,19 +75,19 @@ export class NatsArchiveReader {
   private state: DeclaredState = { messages: 0n, firstSeq: 0n, lastSeq: 0n, consumers: 0 };
   private declared: JsonObject = {};
   private readonly consumers = new Map<string, ConsumerSnapshot>();
-  /** Of the entry that is being read. */
+  /** Uncompressed offset of the current entry. */
   private position = 0;
   private messages = 0;
   private expiring = 0;
   private oddMessages = 0;
-  /** Time of the newest message with an ID, in nanoseconds. */
+  /** Timestamp of the newest message with a message ID, in nanoseconds. */
   private lastMessageIdTime = 0;
   private configurationBytes = 0;
   private bytes = 0;
   private firstSeq: bigint | undefined;
   private lastHigh = 0;
   private lastLow = 0;
-  /** The declared last sequence, in two halves. */
+  /** The declared last sequence, as two 32-bit halves. */
   private mostHigh = 0;
   private mostLow = 0;
   private readonly wasm = loadWasm();
@@ -87,7 +95,7 @@ export class NatsArchiveReader {
   private readonly spread: SpreadTally | undefined;
   private readonly sources: SourceTally | undefined;
 
-  /** @param sent the configuration that a restore will send; see `VerifierOptions` */
+  /** @param sent The configuration that the restore will send. See `VerifierOptions`. */
   constructor(
     sent?: Partial<StreamConfig>,
     private readonly observer?: MessageObserver,
@@ -96,12 +104,12 @@ export class NatsArchiveReader {
     this.sources = sent?.sources === undefined ? undefined : new SourceTally();
   }
 
-  /** @throws BackupError at the first thing wrong */
+  /** @throws BackupError at the first problem. */
   write(bytes: Uint8Array): void {
     this.items.write(bytes);
   }
 
-  /** @throws BackupError `archiveTruncated` where the end mark was not reached */
+  /** @throws BackupError `archiveTruncated` if the end marker was not reached. */
   end(): ContentSummary {
     if (this.expects !== 'nothing') {
       const inside = this.items.inItem ? 'inside an entry' : 'without its end mark';
@@ -168,7 +176,7 @@ export class NatsArchiveReader {
     const numbers = this.numbers.at(bytes, start, end);
     if (!numbers.read()) return undefined;
     const nameSize = withinLimit(numbers.number, limits.entryName, 'the length of a name');
-    // The time.
+    // Skip the timestamp, then read the sequence.
     if (!numbers.read() || !numbers.read()) return undefined;
     let isPlain = numbers.number === 0;
     if (!numbers.read()) return undefined;
@@ -178,7 +186,9 @@ export class NatsArchiveReader {
     return { size: numbers.position - start, nameSize, isPlain, payloadSize };
   }
 
-  /** The content of a message is behind the checksums of S2 already; its size and headers are all that matters here. */
+  /**
+   * Reads a message entry. Only its size and headers are checked, because the S2 checksums already cover its content.
+   */
   private readMessage(bytes: Uint8Array, start: number, end: number): number {
     const { wasm } = this;
     const { results: r } = wasm;
@@ -199,7 +209,7 @@ export class NatsArchiveReader {
       this.expects = 'nothing';
       return headSize;
     }
-    // Before anything is counted, as the entry is read again then.
+    // Request more input before counting anything, because the entry will be parsed again.
     if ((flags & messageFlags.isSeen) === 0) return -(headersAt + (isToBeSeen ? headersSize : 0));
     if (isZero) throw damaged(`an entry after ${this.progress()} is neither a message nor the end mark`);
     const size = recordOverhead + nameSize + headersSize + payloadSize + (headersSize > 0 ? 4 : 0);
@@ -217,7 +227,7 @@ export class NatsArchiveReader {
     }
     const { spread, sources, observer } = this;
     if (isToBeSeen) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
-    // The time is in zig-zag form, and after 1970.
+    // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
     const time = (r[5]! * word + r[4]!) / 2;
     if (isToBeSeen && spread !== undefined && hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)) {
       this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
@@ -252,7 +262,7 @@ export class NatsArchiveReader {
     const firstSeq = unsigned(json.first_seq, 'first_seq of state.json');
     const lastSeq = unsigned(json.last_seq, 'last_seq of state.json');
     const bytes = unsigned(json.bytes, 'bytes of state.json');
-    // A server makes room for them before it reads the first message.
+    // The server reserves this much space before it reads the first message.
     withinLimit(Number(bytes), Number.MAX_SAFE_INTEGER, 'bytes of state.json');
     for (const name of ['num_subjects', 'num_deleted']) {
       withinLimit(Number(json[name] ?? 0), Number.MAX_SAFE_INTEGER, `${name} of state.json`);
@@ -302,7 +312,11 @@ export class NatsArchiveReader {
   }
 }
 
-/** A consumer's state as 2.15 writes it in JSON. @throws BackupError `archiveDamaged` where 2.15 would refuse it */
+/**
+ * Parses a consumer state in the JSON format of server 2.15.
+ *
+ * @throws BackupError `archiveDamaged` if server 2.15 would reject it.
+ */
 function readPosition(state: JsonObject, what: string): ConsumerPosition {
   const delivered = readPair(state.delivered, `delivered of ${what}`);
   const ackFloor = readPair(state.ack_floor, `ack_floor of ${what}`);
@@ -321,7 +335,7 @@ function readPosition(state: JsonObject, what: string): ConsumerPosition {
   return { delivered, ackFloor, ackPending: pending.length, redelivered };
 }
 
-/** A server has 63 bits for a time. */
+/** Checks for a value that overflows the signed 64-bit integer that the server uses for timestamps. */
 function hasLongNumber(value: JsonValue | undefined): boolean {
   return isObject(value) && Object.values(value).some((each) => typeof each === 'bigint' && each >= 1n << 63n);
 }
@@ -337,7 +351,7 @@ function keysOf(value: JsonValue | undefined, what: string): string[] {
   return Object.keys(value);
 }
 
-/** An unsigned 64-bit integer of JSON. */
+/** Converts a JSON value to an unsigned 64-bit integer. */
 function unsigned(value: JsonValue | undefined, what: string): bigint {
   if (typeof value === 'bigint' || (typeof value === 'number' && Number.isInteger(value))) {
     const exact = BigInt(value);

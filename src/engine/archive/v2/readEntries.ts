@@ -9,7 +9,7 @@ import { natsArchiveMagic } from './natsArchive';
 export interface ArchiveEntry {
   /** The subject or entry name, with one character per byte (Latin-1), because a subject need not be valid UTF-8. */
   name: string;
-  /** Nanoseconds since 1970. */
+  /** Timestamp in nanoseconds since the Unix epoch. */
   time: bigint;
   seq: bigint;
   headers: Uint8Array;

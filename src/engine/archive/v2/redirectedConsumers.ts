@@ -14,7 +14,7 @@ import { natsArchiveMagic } from './natsArchive';
 export class RedirectedConsumers {
   private readonly numbers = new VarintReader();
   private readonly parts: Buffer[] = [];
-  /** Bytes that the current entry still lacks, if its size is known. */
+  /** Number of bytes still needed to complete the current entry, if its size is known. */
   private lacking = 0;
   private hasMagic = false;
   /** Number of consumer entries still to come. Undefined until `state.json` is read. */

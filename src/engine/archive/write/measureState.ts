@@ -38,13 +38,13 @@ export async function measureState(
   };
 }
 
-/** The size that the server counts against limits, which includes the record overhead of its store. */
+/** Returns the size that the server counts against limits, which includes the record overhead of its store. */
 function storedSize({ name, headers, body }: ArchiveEntry, storage: StreamConfig['storage']): number {
   const overhead = storage === 'memory' ? 16 : headers.length > 0 ? 34 : 30;
   return overhead + name.length + headers.length + body.length;
 }
 
-/** Omits trailing zeros, as the server does, so that equal times are equal strings. */
+/** Formats a timestamp without trailing zeros, as the server does, so that equal times produce equal strings. */
 function formatTime(nanoseconds: bigint): string {
   return timeOfNanoseconds(nanoseconds).replace(/\.?0*Z$/, 'Z');
 }

@@ -3,12 +3,12 @@ import { natsArchiveMagic } from '../v2/natsArchive';
 import type { ArchiveEntry, EntryBatches } from '../v2/readEntries';
 
 const endMarker = new Uint8Array(5);
-/** Five varints of up to ten bytes. */
+/** Maximum size of an entry header: five varints of up to ten bytes each. */
 const maxNumbersSize = 50;
 
 /**
- * Encodes entries as a compressed V2 archive. A server requires this order: `state.json`, as many consumers as the state
- * declares, then the messages by rising sequence.
+ * Encodes entries as a compressed V2 archive. The server requires this order: `state.json`, as many consumers as the
+ * state declares, then the messages in ascending sequence order.
  */
 export async function* writeArchiveV2(entries: EntryBatches): AsyncGenerator<Uint8Array, void> {
   const s2 = new S2Writer(smallS2Chunk);
@@ -25,7 +25,7 @@ export async function* writeArchiveV2(entries: EntryBatches): AsyncGenerator<Uin
   yield* s2.end();
 }
 
-/** The five numbers of an entry, followed by its name. */
+/** Encodes the five header numbers of an entry, followed by its name. */
 function encodePrefix({ name, time, seq, headers, body }: ArchiveEntry): Uint8Array {
   const prefix = Buffer.allocUnsafe(maxNumbersSize + name.length);
   const zigZagTime = time < 0n ? ~(time << 1n) : time << 1n;

@@ -4,13 +4,15 @@ import { JsonWeight } from './jsonWeight';
 import { parseReplyJson, stringifyJson } from './losslessJson';
 import { foldName, RepeatedNameCheck, RepeatedNameError } from './repeatedName';
 
-/** Bytes that are parsed at once: a few milliseconds' work, also where integers beyond 2^53 make it slow. */
+/**
+ * Number of bytes parsed in one step. Takes a few milliseconds, even if integers above 2^53 require the slow parser.
+ */
 const sliceBytes = 64 * 1024;
-/** Bytes that are looked at for where a value ends before others have their turn. */
+/** Number of bytes scanned for value boundaries before yielding to the event loop. */
 const scanBytes = 256 * 1024;
-/** Levels of lists and objects that are taken apart. What lies deeper in a file of ours is small. */
+/** Maximum nesting depth at which arrays and objects are split. Deeper values in backup files are small. */
 const maxDepth = 4;
-/** Elements of a list that are written at once. */
+/** Number of array elements serialized in one step. */
 const sliceElements = 200;
 
 const [tab, newline, carriageReturn, space] = [0x09, 0x0a, 0x0d, 0x20];
@@ -18,27 +20,33 @@ const [quote, comma, colon, backslash] = [0x22, 0x2c, 0x3a, 0x5c];
 const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /**
- * The value that `parseJson` makes of a text in UTF-8, taken apart so that other work of this thread has its turn every
- * few milliseconds. A long list or object is cut between its elements; each piece goes through the parser by itself.
+ * Parses UTF-8 JSON like `parseJson`, but yields to the event loop every few milliseconds. A large array or object is
+ * split between its elements, and each piece is parsed separately.
  *
- * @throws SyntaxError; for a long text the positions in its message count from where it says the piece begins
+ * @throws SyntaxError. For a large text, positions in the message are relative to the piece offset that the message
+ * states.
  */
 export async function parseJsonInSlices(bytes: Buffer): Promise<JsonValue> {
   const weight = new JsonWeight(bytes.length);
   for (let at = 0; at < bytes.length; at += scanBytes) {
-    // Of a letter of several bytes none looks like a bracket, a quote or a comma.
+    // Latin-1 is safe here, because no byte of a multibyte UTF-8 character equals a bracket, quote or comma.
     weight.take(bytes.toString('latin1', at, at + scanBytes));
     await setImmediate();
   }
   return await parseSpan(bytes, 0, bytes.length, 1, '');
 }
 
-/** The same of `parseReplyJson`: a server wrote it, and names that are there twice are not looked for. */
+/**
+ * Parses a server reply like `parseReplyJson`, but yields to the event loop. Does not check for duplicate property
+ * names.
+ */
 export async function parseReplyInSlices(bytes: Buffer): Promise<JsonValue> {
   return await parseSpan(bytes, 0, bytes.length, 1, undefined);
 }
 
-/** Whose value something is, as {@link RepeatedNameCheck} has it; undefined where nobody checks names. */
+/**
+ * Name of the property that holds a value, as {@link RepeatedNameCheck} expects it. Undefined if names are not checked.
+ */
 type Member = string | undefined;
 
 async function parseSpan(bytes: Buffer, start: number, end: number, depth: number, member: Member): Promise<JsonValue> {
@@ -52,11 +60,11 @@ async function parseSpan(bytes: Buffer, start: number, end: number, depth: numbe
   if (isList) return (await elementsOf(bytes, open + 1, close, depth, inside(member, ''))).flat(1);
   const members = await membersOf(bytes, open + 1, close, depth, member);
   if (member !== undefined) checkNames(members, member);
-  // Unlike an assignment this makes a member of "__proto__" too, as JSON.parse does.
+  // Unlike assignment, this creates an own property for "__proto__", as JSON.parse does.
   return Object.fromEntries(members.flatMap((some) => Object.entries(some)));
 }
 
-/** A list's elements, in lists of as many as make a piece. */
+/** Parses the elements of an array, and returns one array per piece. */
 async function elementsOf(
   bytes: Buffer,
   start: number,
@@ -72,7 +80,7 @@ async function elementsOf(
   return lists;
 }
 
-/** An object's members, in objects of as many as make a piece. */
+/** Parses the properties of an object, and returns one object per piece. */
 async function membersOf(
   bytes: Buffer,
   start: number,
@@ -87,7 +95,7 @@ async function membersOf(
       objects.push(parseText(`{${bytes.toString('utf8', from, to)}}`, from, member) as JsonObject);
       continue;
     }
-    // The name goes through the parser together with a value that is short.
+    // Parse the name with a placeholder value.
     const [name = ''] = Object.keys(
       parseText(`{${bytes.toString('utf8', from, nameEnd)}0}`, from, member) as JsonObject,
     );
@@ -107,8 +115,8 @@ interface Piece {
 }
 
 /**
- * Cuts the inside of a list or an object at its commas: a piece holds as many elements as fit, or one that does not.
- * Nothing is yielded for an empty one.
+ * Splits the contents of an array or object at top-level commas. A piece holds as many elements as fit into a slice, or
+ * a single oversized element. Yields nothing for an empty array or object.
  */
 async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerator<Piece, void> {
   let [from, lastComma, depth, pause] = [start, start, 0, start + scanBytes];
@@ -134,14 +142,14 @@ async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerato
   else if (from > start) throw new SyntaxError(`Unexpected end of a list or an object at byte ${end}`);
 }
 
-/** Where the string ends that begins here: at its closing quote, or at the end. */
+/** Returns the offset of the closing quote of the string at `start`, or the end of the input if it is unterminated. */
 function endOfString(bytes: Buffer, start: number, end: number): number {
   let at = start + 1;
   while (at < end && bytes[at] !== quote) at += bytes[at] === backslash ? 2 : 1;
   return at;
 }
 
-/** Behind the colon of the member that begins here; undefined if it has none. */
+/** Returns the offset after the colon of the property at `start`, or undefined if there is no colon. */
 function endOfName(bytes: Buffer, start: number, end: number): number | undefined {
   const name = skipSpace(bytes, start, end);
   if (bytes[name] !== quote) return undefined;
@@ -165,7 +173,7 @@ function isSpace(byte: number): boolean {
   return byte === space || byte === newline || byte === carriageReturn || byte === tab;
 }
 
-/** Each piece is looked through by itself; this is for names that are in two of them. */
+/** Checks for duplicate names across pieces. Duplicates within a piece are detected when that piece is parsed. */
 function checkNames(pieces: readonly JsonObject[], member: string): void {
   const names = pieces.flatMap((piece) => Object.keys(piece));
   try {
@@ -187,8 +195,8 @@ function parseText(text: string, from: number, member: Member): JsonValue {
 }
 
 /**
- * The text that `stringifyJson` makes of an object, and a final newline, in pieces, so that other work of this thread has its turn every few
- * milliseconds. Cut are the lists that are members of the object itself.
+ * Serializes an object like `stringifyJson`, with a trailing newline. Emits the text in pieces and yields to the event
+ * loop every few milliseconds. Only arrays that are direct properties of the object are split.
  */
 export async function* jsonTexts(value: object, indent: number): AsyncGenerator<string, void> {
   const newLine = `\n${' '.repeat(indent)}`;
@@ -205,7 +213,7 @@ export async function* jsonTexts(value: object, indent: number): AsyncGenerator<
 
 async function* listTexts(list: JsonValue[], indent: number, newLine: string): AsyncGenerator<string, void> {
   for (let start = 0; start < list.length; start += sliceElements) {
-    // Without its brackets: a line break and the elements.
+    // Strip the brackets, which leaves a line break followed by the elements.
     const text = stringifyJson(list.slice(start, start + sliceElements), indent).slice(1, -2);
     yield `${start === 0 ? '[' : ','}${text.replaceAll('\n', newLine)}`;
     await setImmediate();

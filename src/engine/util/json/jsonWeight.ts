@@ -1,19 +1,21 @@
 const [quote, comma, backslash] = [0x22, 0x2c, 0x5c];
 const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 
-/** Levels of lists and objects; what servers and backups have is below 20. */
+/** Maximum nesting depth of arrays and objects. Server replies and backups use fewer than 20 levels. */
 const maxDepth = 100;
-/** Lists and objects that any text may have, and the characters that each one above that needs on average. */
+/**
+ * Number of arrays and objects that any text may contain. One more is allowed per `charactersOfContainer` characters.
+ */
 const freeContainers = 100_000;
 const charactersOfContainer = 16;
-/** The same of the elements of all of them. */
+/** Number of elements that any text may contain. One more is allowed per `charactersOfElement` characters. */
 const freeElements = 1_000_000;
 const charactersOfElement = 4;
 
 /**
- * Refuses JSON that costs many times its own size once it is parsed: 95 MB of opening brackets take 5 GB. It is asked
- * before the parser, with all of the text, in pieces cut anywhere. What is long because it holds much passes, whatever
- * its size.
+ * Rejects JSON that would use many times its own size in memory once parsed. For example, 95 MB of opening brackets
+ * need 5 GB. Pass it the entire text before parsing, in pieces split at any position. A text that is large because it
+ * contains real data is accepted at any size.
  */
 export class JsonWeight {
   private inText = false;
@@ -22,10 +24,10 @@ export class JsonWeight {
   private containers = 0;
   private elements = 0;
 
-  /** @param size characters or bytes of the whole text */
+  /** @param size Length of the entire text in characters or bytes. */
   constructor(private readonly size: number) {}
 
-  /** @throws SyntaxError that completes "is damaged:" */
+  /** @throws SyntaxError with a message that completes "is damaged:". */
   take(piece: string): void {
     for (let at = 0; at < piece.length; at++) {
       const character = piece.charCodeAt(at);

@@ -3,16 +3,16 @@ import type { JsonObject, JsonValue } from '../../model';
 import { parseReplyJson } from './losslessJson';
 import { RepeatedNameCheck } from './repeatedName';
 
-/** Where a text is not JSON. */
+/** A syntax error in a JSONC text, with its position. */
 export class JsoncSyntaxError extends SyntaxError {
-  /** @param offset in UTF-16 units from the text's begin */
+  /** @param offset Offset from the start of the text, in UTF-16 code units. */
   constructor(readonly offset: number) {
     super('not JSON');
   }
 }
 
 /**
- * JSON with comments and trailing commas, as people write it; integers keep their value as in `parseJson`.
+ * Parses JSON with comments and trailing commas. Large integers are preserved as in `parseJson`.
  *
  * @throws JsoncSyntaxError, RepeatedNameError
  */

@@ -3,16 +3,19 @@ import type { JsonValue } from '../../model';
 import { JsonWeight } from './jsonWeight';
 import { RepeatedNameCheck } from './repeatedName';
 
-/** What may be beyond 2^53, which is 9007199254740992, where a number may begin; thirty days in nanoseconds are not. */
+/**
+ * Pattern for an integer that may exceed 2^53 (9007199254740992). It does not match common durations, such as 30 days
+ * in nanoseconds.
+ */
 const longInteger = /(?:^|[[:,\s])-?(?:9\d{15}|\d{17})/;
 
 /**
- * JSON that anybody may have written: a file, an archive, what a program printed. Read like {@link parseReplyJson}, and refused
- * where an object has a member twice, also in another case: a server would believe the last of them. So is what would take
- * many times its own size, see {@link JsonWeight}.
+ * Parses untrusted JSON, such as a file, an archive entry or a program's output. Works like {@link parseReplyJson}, but
+ * rejects duplicate property names, including names that differ only in case, because a server would use the last one.
+ * Also rejects input that would use excessive memory; see {@link JsonWeight}.
  *
- * @param exact names that are fields of their own beside one that differs only in case
- * @throws RepeatedNameError; another SyntaxError with the position, as JSON.parse does
+ * @param exact Property names that are distinct from a name that differs only in case.
+ * @throws RepeatedNameError, or another SyntaxError that includes the position, as JSON.parse does.
  */
 export function parseJson(text: string, exact?: readonly string[]): JsonValue {
   new JsonWeight(text.length).take(text);
@@ -22,13 +25,13 @@ export function parseJson(text: string, exact?: readonly string[]): JsonValue {
 }
 
 /**
- * JSON that a server wrote, in which an integer keeps its value: below 2^53 it is a number, beyond it a bigint, so that
- * sequences, durations and limits of a server come out as they went in. A number that is not an integer is a number.
+ * Parses JSON from a server without losing integer precision, so that sequences, durations and limits round-trip
+ * exactly. Integers below 2^53 become numbers, and larger ones become bigints. Non-integers always become numbers.
  *
- * @throws SyntaxError with the position, as JSON.parse does
+ * @throws SyntaxError that includes the position, as JSON.parse does.
  */
 export function parseReplyJson(text: string): JsonValue {
-  // The native parser is ten times as fast, and right where no integer can be beyond 2^53.
+  // The native parser is ten times as fast, and is exact if no integer can exceed 2^53.
   if (!longInteger.test(text)) return JSON.parse(text) as JsonValue;
   return parse(text, undefined, { parseNumber, onDuplicateKey: ({ newValue }) => newValue }) as JsonValue;
 }
@@ -38,7 +41,10 @@ function parseNumber(digits: string): number | bigint {
   return !/^-?\d+$/.test(digits) || Number.isSafeInteger(value) ? value : BigInt(digits);
 }
 
-/** Writes what {@link parseJson} reads; members that are undefined are left out. `indent` is in spaces. */
+/**
+ * Serializes a value so that {@link parseJson} can read it back. Omits undefined properties. `indent` is a number of
+ * spaces.
+ */
 export function stringifyJson(value: JsonValue | object, indent = 0): string {
   return stringify(value, undefined, indent) ?? 'null';
 }

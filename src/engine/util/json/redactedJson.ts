@@ -2,10 +2,10 @@ import { namesSecret, redact, redactName } from '../../redact';
 import { isObject } from '../isObject';
 
 /**
- * A result as JSON without secrets. Each value is redacted by itself: done to the whole text, that would take quotes and
- * brackets with it.
+ * Serializes a result as JSON with secrets redacted. Each value is redacted separately, because redacting the final
+ * text could remove quotes and brackets.
  *
- * @param shorten may put another list in the place of each one
+ * @param shorten Called for each array, and may return a replacement.
  */
 export function redactedJson(result: unknown, shorten = (list: unknown[]) => list): string {
   return JSON.stringify(result, (_, value: unknown) => {
@@ -16,7 +16,10 @@ export function redactedJson(result: unknown, shorten = (list: unknown[]) => lis
   });
 }
 
-/** A change names its field beside its values: `{field, from, to}`. */
+/**
+ * Redacts properties whose name indicates a secret, including `from` and `to` in a `{field, from, to}` change to a
+ * secret field.
+ */
 function withoutNamedSecrets(object: Record<string, unknown>): object {
   const changesSecret = typeof object['field'] === 'string' && namesSecret(object['field']);
   const isSecret = (name: string) => namesSecret(name) || (changesSecret && (name === 'from' || name === 'to'));

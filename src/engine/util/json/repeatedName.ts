@@ -1,26 +1,28 @@
 const [quote, slash, star, comma, backslash] = [0x22, 0x2f, 0x2a, 0x2c, 0x5c];
 const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 
-/** Objects whose members people name: `a` and `A` are two there, to a server too. */
+/** Properties whose values are maps with user-defined keys. Those keys are case-sensitive, also on the server. */
 const freelyNamed: ReadonlySet<string> = new Set(['metadata', 'subjects']);
 
 /**
- * The name of a JSON member as nats-server compares it: Go does not mind its case, and takes `ſ` for an s and the Kelvin
- * sign for a k, but neither `ı` nor `İ` for an i. Names of fields are their own folded form.
+ * Normalizes a JSON property name the way nats-server compares it. Go ignores case, and treats `ſ` as s and the Kelvin
+ * sign as k, but does not treat `ı` or `İ` as i. The names of API fields are already in this form.
  */
 export function foldName(name: string): string {
   const lower = name.toLowerCase();
   return lower.includes('ſ') ? lower.replaceAll('ſ', 's') : lower;
 }
 
-/** An object has a member twice: we would believe one of them, and a server maybe the other. */
+/**
+ * Error for a duplicate property name. Duplicates are unsafe because this code and a server might use different values.
+ */
 export class RepeatedNameError extends SyntaxError {
-  /** Completes "has": `"MAX_MSGS" beside "max_msgs", which is one name to a server`. */
+  /** Phrase that completes "has …", such as `"MAX_MSGS" beside "max_msgs", which is one name to a server`. */
   readonly what: string;
-  /** From 1. */
+  /** One-based line number. */
   readonly line: number;
 
-  /** @param offset of the later one, in UTF-16 units from the text's begin */
+  /** @param offset Offset of the second occurrence from the start of the text, in UTF-16 code units. */
   constructor(
     text: string,
     readonly offset: number,
@@ -37,26 +39,26 @@ export class RepeatedNameError extends SyntaxError {
 }
 
 interface OpenObject {
-  /** By what they are to a server. */
+  /** Names seen so far, keyed by the form that a server compares. */
   names: Map<string, string>;
   isFree: boolean;
 }
 
 /**
- * Looks for members that an object has twice, which parsers overlook. The text must be JSON, comments and trailing commas
- * allowed.
+ * Detects duplicate property names, which JSON parsers silently accept. The text must be valid JSON, optionally with
+ * comments and trailing commas.
  */
 export class RepeatedNameCheck {
-  /** Innermost last; undefined for a list. */
+  /** Stack of open containers, innermost last. An undefined entry represents an array. */
   private readonly open: (OpenObject | undefined)[] = [];
-  /** Of objects that were closed, to be used again: a manifest has very many of them. */
+  /** Pool of closed objects for reuse, because a manifest contains a very large number of objects. */
   private readonly closed: OpenObject[] = [];
   private at = 0;
   private expectsName = false;
 
   /**
-   * @param exact names that are fields of their own beside one that differs only in case
-   * @param member the member whose value comes next, folded; at first the one that the text is the value of
+   * @param exact Property names that are distinct from a name that differs only in case.
+   * @param member Folded name of the property whose value comes next. Initially, the property whose value is `text`.
    */
   constructor(
     private readonly text: string,
@@ -120,7 +122,7 @@ export class RepeatedNameCheck {
   }
 }
 
-/** The closing quote of the text that begins here. */
+/** Returns the offset of the closing quote of the string at `start`. */
 function endOfText(text: string, start: number): number {
   for (let at = start + 1; ; at++) {
     at = text.indexOf('"', at);
