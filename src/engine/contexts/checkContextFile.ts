@@ -5,7 +5,7 @@ import { parseServerAddresses } from './serverAddresses';
 import { holdsKey } from '../redact';
 
 /**
- * Refuses a context that contradicts itself. Nothing is opened: whether files exist and servers answer is not looked at.
+ * Rejects a context with inconsistent settings. Does not check whether files exist or servers respond.
  *
  * @throws BackupError `invalidContext`
  */
@@ -16,7 +16,10 @@ export function checkContextFile(file: ContextFile, context: string): void {
   throw new BackupError('invalidContext', `Context "${context}": ${problem}. Edit the context.`, { context });
 }
 
-/** The command line saves no context with more than one of these; when it connects it takes the first. */
+/**
+ * Checks that at most one kind of credentials is set. The NATS CLI does not save a context with several, and uses the
+ * first one when it connects.
+ */
 function credentialsProblem(file: ContextFile): string | undefined {
   const kinds = (['user', 'creds', 'nkey', 'nsc', 'user_jwt'] as const).filter((field) => file[field]);
   if (kinds.length > 1) return `only one of ${kinds.map((kind) => `"${kind}"`).join(' and ')} can be used`;
@@ -26,8 +29,8 @@ function credentialsProblem(file: ContextFile): string | undefined {
 }
 
 /**
- * A key that was pasted where a path or a name belongs. It would be looked for on disk, sent as a part of a subject, or
- * handed to a program.
+ * Detects a key that was pasted into a path or name field. Such a key would be used as a file path, sent as part of a
+ * subject, or passed to a program.
  */
 export function misplacedKey(file: ContextFile): string | undefined {
   for (const field of ['creds', 'nkey', 'cert', 'key', 'ca'] as const) {
@@ -40,7 +43,7 @@ export function misplacedKey(file: ContextFile): string | undefined {
   return undefined;
 }
 
-/** Rules for the fields of TLS; the one of {@link checkContextFile} that connecting needs too. */
+/** Validates the TLS fields. Used by {@link checkContextFile} and also before connecting. */
 export function tlsProblem(file: ContextFile): string | undefined {
   if (file.cert && !file.key) return '"cert" needs a "key"';
   if (file.key && !file.cert) return '"key" needs a "cert"';
@@ -51,7 +54,7 @@ export function tlsProblem(file: ContextFile): string | undefined {
   return undefined;
 }
 
-/** Rules for the fields that become parts of subjects. */
+/** Validates the fields that become part of a subject. */
 export function subjectProblem(file: ContextFile): string | undefined {
   const { jetstream_domain: domain, jetstream_api_prefix: prefix, inbox_prefix: inbox } = file;
   const { jetstream_event_prefix: events } = file;
@@ -65,7 +68,10 @@ export function subjectProblem(file: ContextFile): string | undefined {
   return undefined;
 }
 
-/** Whether the text is a literal subject, or one token of it. A dot at the end is the command line's leniency. */
+/**
+ * Returns whether the text is a literal subject or, if `dots` is false, a single token. Tolerates a trailing dot, as
+ * the NATS CLI does.
+ */
 function isSubjectPart(text: string, dots: boolean): boolean {
   const tokens = text.replace(/\.$/, '').split('.');
   return (dots || tokens.length === 1) && tokens.every((token) => tokenProblem(token) === undefined);

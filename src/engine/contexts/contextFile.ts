@@ -4,14 +4,16 @@ import { parseJson, stringifyJson } from '../util/json/losslessJson';
 import { foldName, RepeatedNameError } from '../util/json/repeatedName';
 
 /**
- * A context file of the NATS command line: how to reach one account. Every field is optional, an empty string is the
- * same as none, and fields that we do not know stay as they are.
+ * A NATS CLI context file, which describes how to connect to one account. Every field is optional, an empty string
+ * means unset, and unknown fields are preserved.
  */
 export interface ContextFile extends JsonObject {
-  /** Informational; the file's name is the context's name. */
+  /** Informational only. The file name determines the context's name. */
   name?: string;
   description?: string;
-  /** Addresses separated by commas; none means `nats://127.0.0.1:4222`. May hold `user:password@` or `token@`. */
+  /**
+   * Comma-separated server addresses, which can include `user:password@` or `token@`. Default: `nats://127.0.0.1:4222`.
+   */
   url?: string;
   socks_proxy?: string;
   token?: string;
@@ -19,12 +21,12 @@ export interface ContextFile extends JsonObject {
   password?: string;
   /** Path of a credentials file (JWT and seed), or a reference such as `op://…`. */
   creds?: string;
-  /** Path of a file with an NKEY seed, or a reference. */
+  /** Path of a file that contains an NKEY seed, or a reference. */
   nkey?: string;
   cert?: string;
   key?: string;
   ca?: string;
-  /** Deprecated: `operator/account/user` that the program `nsc` looks up. */
+  /** Deprecated. An `operator/account/user` that is resolved by running `nsc`. */
   nsc?: string;
   jetstream_domain?: string;
   jetstream_api_prefix?: string;
@@ -40,12 +42,12 @@ export interface ContextFile extends JsonObject {
   windows_ca_certs_match?: string[] | null;
 }
 
-/** The largest context file that is read, in bytes: one with a credentials file inlined has about 2 KiB. */
+/** Maximum size of a context file in bytes. A context with inlined credentials is about 2 KiB. */
 export const maxContextFileBytes = 1024 * 1024;
 
 /**
- * What the command line (0.5.1) writes into a new file, in its order: every field, the empty ones too. `name` is not
- * among them.
+ * The fields that NATS CLI 0.5.1 writes to a new file, in the same order. It writes every field except `name`, even if
+ * empty.
  */
 export const emptyContextFile: Readonly<ContextFile> = {
   description: '',
@@ -77,9 +79,10 @@ export const emptyContextFile: Readonly<ContextFile> = {
 const knownFields = new Set(['name', ...Object.keys(emptyContextFile)]);
 
 /**
- * Reads the text of a context file. `context` is its name, for messages; none of them quotes the text.
+ * Parses a context file. `context` is the context's name, used in error messages. No error message quotes the file's
+ * contents.
  *
- * @throws BackupError `invalidContext` for anything but a JSON object whose known fields have the right types
+ * @throws BackupError `invalidContext` unless the text is a JSON object whose known fields have the correct types.
  */
 export function parseContextFile(text: string, context: string): ContextFile {
   const damaged = (why: string) =>
@@ -98,7 +101,10 @@ export function parseContextFile(text: string, context: string): ContextFile {
   return value;
 }
 
-/** The text that {@link parseContextFile} reads and that the command line reads: all fields, two spaces. */
+/**
+ * Serializes a context in the format that {@link parseContextFile} and the NATS CLI read, with all fields and two-space
+ * indentation.
+ */
 export function serialiseContextFile(file: ContextFile): string {
   const { name, ...fields } = file;
   return stringifyJson(
@@ -109,11 +115,11 @@ export function serialiseContextFile(file: ContextFile): string {
 
 function fieldProblem(field: string, content: JsonValue | undefined): string | undefined {
   if (!knownFields.has(field)) {
-    // The command line does not mind the case of a field's name. Overlooking "URL" would mean another server.
+    // The NATS CLI matches field names case-insensitively. Ignoring "URL" would mean connecting to a different server.
     const meant = foldName(field);
     return knownFields.has(meant) ? `has a field "${field}" that must be written "${meant}"` : undefined;
   }
-  // Go's decoder takes null for "leave it empty".
+  // Go's decoder treats null as unset.
   if (content === null || content === undefined) return undefined;
   if (field === 'tls_first') return typeof content === 'boolean' ? undefined : '"tls_first" must be true or false';
   if (field === 'windows_ca_certs_match') {
@@ -123,13 +129,15 @@ function fieldProblem(field: string, content: JsonValue | undefined): string | u
   return typeof content === 'string' ? undefined : `has a field "${field}" that must be a string`;
 }
 
-/** A name that is no field of ours may be anything, a secret too. */
+/** Describes a duplicate field. Quotes only known field names, because an unknown name could be a secret. */
 function repetitionIn({ names, what, line }: RepeatedNameError): string {
   const isKnown = names.every((name) => knownFields.has(foldName(name)));
   return `has ${isKnown ? what : 'a field a second time'} (line ${line}); leave only the one that is meant`;
 }
 
-/** The parser's own text may quote what stands at the position, which may be a password; the position itself helps. */
+/**
+ * Extracts only the position from a parser error. The message itself can quote the text there, which may be a password.
+ */
 function positionOf(error: unknown): string {
   const position = /position (\d+)/.exec(messageOf(error))?.[1];
   return position === undefined ? '' : ` (position ${position})`;

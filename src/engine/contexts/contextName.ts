@@ -1,15 +1,15 @@
 import { BackupError } from '../errors';
 
 /**
- * What is wrong with a context's name, as a phrase that follows it, or undefined. The rules are those of the command
- * line, and those of the file system of `platform`.
+ * Returns why a context name is invalid, as text that follows the name, or undefined if it is valid. Applies the rules
+ * of the NATS CLI and of the file system on `platform`.
  */
 export function contextNameProblem(name: string, platform: NodeJS.Platform = process.platform): string | undefined {
   if (name === '') return 'is empty';
   if (name.includes('..')) return 'holds ".."';
   if (/[/\\]/.test(name)) return 'holds a slash';
   if (name.includes('\0')) return 'holds a NUL character';
-  // The temporary neighbour that a save goes through adds up to 26 bytes.
+  // Saving uses a temporary file whose name is up to 26 bytes longer.
   if (Buffer.byteLength(name) > 220) return 'is longer than 220 bytes';
   if (platform === 'win32' && refusedByWindows(name)) return 'holds what Windows refuses in a file name';
   return undefined;

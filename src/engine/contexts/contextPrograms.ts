@@ -2,7 +2,10 @@ import type { ContextFile } from './contextFile';
 import { credentialFields } from './credentialFields';
 import { fieldValue, nscUser, type FieldValue, type Surroundings } from './fieldValue';
 
-/** The command lines that connecting with a context runs, for the question that precedes it. None holds a secret. */
+/**
+ * Returns the commands that connecting with this context would run, for display in the consent prompt. They contain no
+ * secrets.
+ */
 export function contextPrograms(file: ContextFile, surroundings: Surroundings = { env: process.env }): string[] {
   const values = credentialFields(file).map((field) => fieldValue(field, file[field] ?? '', surroundings));
   if (file.nsc) values.push(nscUser(file.nsc));

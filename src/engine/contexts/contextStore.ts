@@ -12,22 +12,22 @@ import { configRoot } from './configRoot';
 import { maxContextFileBytes, parseContextFile, serialiseContextFile, type ContextFile } from './contextFile';
 import { rememberSecretsOf } from './rememberSecretsOf';
 
-/** A context as it is on disk: its content, or why that cannot be had. */
+/** A context on disk, with its contents or the error that prevented reading it. */
 export type ContextEntry =
   | { name: string; path: string; file: ContextFile; error?: undefined }
   | { name: string; path: string; file?: undefined; error: BackupError };
 
 /**
- * The contexts of the NATS command line, in its own files. Nothing is kept in memory, so that what another program
- * changed is seen by the next call; who wants to know of changes watches {@link folder}.
+ * Reads and writes the NATS CLI's context files. Nothing is cached, so each call sees changes made by other programs.
+ * To be notified of changes, watch {@link folder}.
  */
 export class ContextStore {
-  /** `<config root>/nats`, which holds the selection and the folder of contexts; it may not exist yet. */
+  /** Path of `<config root>/nats`, which contains the selection and the context folder. It may not exist yet. */
   readonly root: string;
-  /** `<config root>/nats/context`; it may not exist yet. */
+  /** Path of `<config root>/nats/context`. It may not exist yet. */
   readonly folder: string;
 
-  /** @param config see {@link configRoot} */
+  /** @param config Configuration root. See {@link configRoot}. */
   constructor(config: string = configRoot()) {
     this.root = join(config, 'nats');
     this.folder = join(this.root, 'context');
@@ -38,7 +38,8 @@ export class ContextStore {
   }
 
   /**
-   * All contexts by name. A damaged file is an entry with its error; an empty one is none, as for the command line.
+   * Lists all contexts, sorted by name. A damaged file is listed with its error. An empty file is skipped, as in the
+   * NATS CLI.
    *
    * @throws BackupError `fileAccess`
    */
@@ -60,11 +61,11 @@ export class ContextStore {
   }
 
   /**
-   * Writes the whole file at once or not at all. To edit, pass what {@link read} gave with the changes in it: fields
-   * that are not known here then survive.
+   * Writes a context file atomically. To edit a context, modify and pass the result of {@link read}, so that unknown
+   * fields are preserved.
    *
-   * @throws BackupError `invalidOption` for a name that cannot be or, with `mustBeNew`, is taken; `invalidContext` for
-   * a file that the command line would refuse; `fileAccess`, `diskFull`
+   * @throws BackupError `invalidOption` if the name is invalid or, with `mustBeNew`, already in use; `invalidContext`
+   * if the NATS CLI would reject the file; `fileAccess`, `diskFull`
    */
   async save(name: string, file: ContextFile, options: { mustBeNew?: boolean } = {}): Promise<void> {
     checkContextName(name);
@@ -74,14 +75,18 @@ export class ContextStore {
     await replaceFile(this.path(name), serialiseContextFile(file));
   }
 
-  /** Removes a context; if it was the selected one, none is selected. @throws BackupError `contextNotFound`, `fileAccess` */
+  /**
+   * Removes a context. If it was selected, clears the selection.
+   *
+   * @throws BackupError `contextNotFound`, `fileAccess`
+   */
   async remove(name: string): Promise<void> {
     checkContextName(name);
     await this.removeFile(name);
     if ((await this.selected()) === name) await this.select(undefined);
   }
 
-  /** @throws BackupError `contextNotFound`, `invalidOption` for a name that is taken, `fileAccess` */
+  /** @throws BackupError `contextNotFound`; `invalidOption` if the new name is already in use; `fileAccess` */
   async rename(name: string, newName: string): Promise<void> {
     checkContextName(name);
     checkContextName(newName);
@@ -93,17 +98,21 @@ export class ContextStore {
     if ((await this.selected()) === name) await this.select(newName);
   }
 
-  /** The selected context's name; it may name one that is gone. */
+  /** Returns the name of the selected context, which may no longer exist. */
   selected(): Promise<string | undefined> {
     return this.readSelection('context.txt');
   }
 
-  /** The one that was selected before. */
+  /** Returns the name of the previously selected context. */
   previous(): Promise<string | undefined> {
     return this.readSelection('previous-context.txt');
   }
 
-  /** Selects a context, or none. @throws BackupError `contextNotFound`, `fileAccess` */
+  /**
+   * Selects a context, or clears the selection if `name` is undefined.
+   *
+   * @throws BackupError `contextNotFound`, `fileAccess`
+   */
   async select(name: string | undefined): Promise<void> {
     if (name !== undefined && !(await this.exists(name))) throw this.notFound(name);
     await makePrivateFolder(this.root);
@@ -126,7 +135,7 @@ export class ContextStore {
     }
   }
 
-  /** The file's text, or undefined where there is no such file. */
+  /** Returns the file's text, or undefined if the file does not exist. */
   private async readText(name: string): Promise<string | undefined> {
     const path = this.path(name);
     return withFileErrors(`read context "${name}"`, path, async () => {
@@ -146,7 +155,7 @@ export class ContextStore {
   }
 
   private async fileNames(): Promise<string[]> {
-    // A file where the folder should be is worth an error: no context can be saved either.
+    // Report a file in place of the folder as an error, because it also prevents saving contexts.
     const names = () => ifExists(readdir(this.folder), ['ENOENT']);
     return (await withFileErrors('list the contexts', this.folder, names)) ?? [];
   }
@@ -168,7 +177,9 @@ export class ContextStore {
   }
 }
 
-/** Whoever is given a context may say something about it: from here on its secrets are kept out of all texts. */
+/**
+ * Parses a context and registers its secrets for redaction, because any caller might include the context in a message.
+ */
 function parsed(text: string, name: string): ContextFile {
   const file = parseContextFile(text, name);
   rememberSecretsOf(name, file);

@@ -1,11 +1,11 @@
 import type { ContextFile } from './contextFile';
 
-/** Fields whose values are secrets or lead to one. */
+/** Fields that contain a secret or refer to one. */
 export type CredentialField = 'password' | 'token' | 'creds' | 'nkey' | 'user_jwt' | 'user_seed';
 
 /**
- * The fields that are read to log in: the first kind that is there, in the order of the command line, and a token besides
- * any of them.
+ * Returns the fields used to authenticate: the first kind of credentials that is set, in the NATS CLI's order of
+ * precedence, plus the token if there is one.
  */
 export function credentialFields(file: ContextFile): CredentialField[] {
   const token: CredentialField[] = file.token ? ['token'] : [];

@@ -1,42 +1,42 @@
 import { homeFolder } from './configRoot';
 import { holdsKey } from '../redact';
 
-/** What variables and `~` in a context's fields stand for. */
+/** The values used to expand variables and `~` in a context's fields. */
 export interface Surroundings {
-  /** Variables for `$NAME` in paths and for `env://NAME`. */
+  /** Environment variables for `$NAME` in paths and for `env://NAME`. */
   env: NodeJS.ProcessEnv;
-  /** The user's home folder unless given. */
+  /** Folder that `~` expands to. Default: the user's home folder. */
   home?: string;
 }
 
-/** Fields that hold a secret itself, or a reference to one. */
+/** Fields that contain either a literal secret or a reference to one. */
 export const literalFields = ['password', 'token', 'user_jwt', 'user_seed'] as const;
 
-/** Where the secret of a field is to be had. */
+/** The source of a field's secret. */
 export type FieldValue =
-  /** The value is the secret. */
+  /** The value itself is the secret. */
   | { kind: 'literal'; text: string }
-  /** The path may begin with `file://`. */
+  /** A file path, optionally prefixed with `file://`. */
   | { kind: 'file'; path: string }
   | { kind: 'environment'; variable: string }
-  /** From `data:[type];base64,…`. */
+  /** Inline data from `data:[type];base64,…`. */
   | { kind: 'data'; base64: string }
-  /** 1Password's program reads `op://vault/item/field`. */
+  /** An `op://vault/item/field` reference, which the 1Password CLI reads. */
   | { kind: 'op'; reference: string }
-  /** nsc knows the user `operator/account/user`. */
+  /** An `operator/account/user`, which nsc resolves. */
   | { kind: 'nsc'; user: string }
-  /** Nothing can be read; `why` says it without the value, which may be a secret that was put into the wrong field. */
+  /** An invalid value. `why` does not quote it, because it may be a secret entered in the wrong field. */
   | { kind: 'unusable'; why: string };
 
-/** What a field may refer to besides a file, for messages. */
+/** The supported reference forms other than files, for error messages. */
 const references = 'env://NAME, op://vault/item/field and nsc://operator/account/user';
 
 /**
- * Says what the value of a field is. Reading it, asking for consent to run a program and keeping secrets out of texts all
- * go by this, so that what is a password for one is no command line for another.
+ * Classifies a field's value. Reading secrets, prompting for consent to run a program and redaction all use this
+ * function, so that they always agree on whether a value is a password or a command.
  */
 export function fieldValue(field: string, value: string, surroundings: Surroundings): FieldValue {
-  // What only looks a little like a reference is part of the secret.
+  // A value that is not a well-formed reference is the secret itself.
   if (isLiteralField(field)) return reference(value) ?? { kind: 'literal', text: value };
   const expanded = expandPath(value, surroundings);
   const found = reference(expanded);
@@ -49,14 +49,14 @@ export function fieldValue(field: string, value: string, surroundings: Surroundi
   return { kind: 'file', path: value };
 }
 
-/** The user that the field `nsc` names, with or without `nsc://`. */
+/** Parses the user in the `nsc` field, with or without the `nsc://` prefix. */
 export function nscUser(value: string): FieldValue {
   const user = value.replace(/^nsc:\/\//i, '');
   if (/^[^/]+\/[^/]+\/[^/]+$/.test(user) && !holdsKey(user)) return { kind: 'nsc', user };
   return { kind: 'unusable', why: 'it is not of the form operator/account/user' };
 }
 
-/** Replaces `$NAME`, `${NAME}` and a leading `~` as the command line does; an unset variable becomes nothing. */
+/** Expands `$NAME`, `${NAME}` and a leading `~` as the NATS CLI does. An unset variable expands to an empty string. */
 export function expandPath(path: string, { env, home }: Surroundings): string {
   const expanded = path.replace(/\$(?:\{(\w+)\}|(\w+))/g, (_, braced?: string, bare?: string) => {
     return env[braced ?? bare ?? ''] ?? '';
@@ -64,7 +64,9 @@ export function expandPath(path: string, { env, home }: Surroundings): string {
   return expanded.replace(/^~(?=$|[/\\])/, () => home ?? homeFolder());
 }
 
-/** The forms of the command line. Where only the scheme fits, it is no reference: `op:hunter2` is a password. */
+/**
+ * Parses the reference forms that the NATS CLI supports. A matching scheme is not enough: `op:hunter2` is a password.
+ */
 function reference(value: string): FieldValue | undefined {
   const data = /^data:(?:[^,]*;)?\s*base64\s*(?:;[^,]*)?,([A-Za-z0-9+/]*={0,2})$/i.exec(value);
   if (data !== null) return { kind: 'data', base64: data[1] ?? '' };
@@ -91,7 +93,7 @@ function isLiteralField(field: string): boolean {
   return (literalFields as readonly string[]).includes(field);
 }
 
-/** One field of a context, for messages. */
+/** Identifies one field of a context in error messages. */
 export interface FieldOfContext {
   context: string;
   field: string;

@@ -3,7 +3,7 @@ import type { ContextFile } from './contextFile';
 import { fieldValue, literalFields } from './fieldValue';
 import { publicUrl, userParts } from './serverAddresses';
 
-/** Lets no text show the secrets that stand in a context file itself, whether they are ever used or not. */
+/** Registers the secrets stored directly in a context file for redaction, whether or not they are ever used. */
 export function rememberSecretsOf(context: string, file: ContextFile): void {
   const values = literalFields.flatMap((field) => {
     const value = fieldValue(field, file[field] ?? '', { env: {} });

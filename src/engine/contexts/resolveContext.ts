@@ -12,24 +12,23 @@ import { parseJwt, parseSeed, parseUserCredentials } from './userCredentials';
 
 export interface ResolveOptions {
   /**
-   * The user's explicit yes to running the programs that this context names (`nsc`, `op://…`, `nsc://…`). Without it
-   * such a context is refused with `notSupported` and `option` "allowPrograms".
+   * The user's explicit consent to run the programs that this context refers to (`nsc`, `op://…`, `nsc://…`). Without
+   * it, such a context is rejected with `notSupported` and `option` "allowPrograms".
    */
   allowPrograms?: boolean;
-  /** The process's own environment unless given. */
+  /** Environment variables. Default: `process.env`. */
   env?: NodeJS.ProcessEnv;
-  /** The user's home folder unless given. */
+  /** Folder that `~` expands to. Default: the user's home folder. */
   home?: string;
   signal?: AbortSignal;
 }
 
 /**
- * Turns a context file into everything that a connection needs, secrets and certificates read, so that a thread can
- * connect without touching a file. `NATS_…` variables of the environment belong to the command line and are not looked at.
+ * Resolves a context file to connection settings. Secrets and certificates are read here, so that a thread can connect
+ * without file access. Ignores the `NATS_…` environment variables, which belong to the NATS CLI.
  *
- * @throws BackupError `invalidContext` for a file that contradicts itself or names something that cannot be read,
- * `notSupported` for what is not done here (SOCKS, Windows certificate store, WebSocket, programs without consent),
- * `cancelled`
+ * @throws BackupError `invalidContext` if the file is inconsistent or refers to something unreadable; `notSupported`
+ * for SOCKS, the Windows certificate store, WebSocket, or running a program without consent; `cancelled`
  */
 export async function resolveContext(
   context: string,
@@ -75,7 +74,7 @@ function refuseWebSocket(context: string, addresses: ServerAddress[]): void {
   throw new BackupError('notSupported', `${message} Use the server's nats:// or tls:// address.`, { context });
 }
 
-/** `nsc` gives credentials and, where `url` is empty, the servers; it is not run where neither is needed. */
+/** Runs `nsc` to get the credentials and, if `url` is empty, the servers. Does not run it if neither is needed. */
 async function lookUpNsc(context: string, file: ContextFile, secrets: SecretOptions): Promise<NscProfile | undefined> {
   if (!file.nsc || (file.url && (file.user || file.creds))) return undefined;
   const found = nscUser(file.nsc);
@@ -83,7 +82,10 @@ async function lookUpNsc(context: string, file: ContextFile, secrets: SecretOpti
   return runNsc(found.user, { context, field: 'nsc' }, secrets);
 }
 
-/** A path and nothing else: what nsc tells names no program that nobody was asked about. */
+/**
+ * Returns the credentials from nsc as a file path, so that its output cannot trigger a program that the user did not
+ * approve.
+ */
 function nscCreds(file: ContextFile, nsc: NscProfile | undefined): ContextFile {
   return file.creds || nsc?.userCreds === undefined ? {} : { creds: `file://${nsc.userCreds}` };
 }
@@ -97,7 +99,7 @@ async function readCredentials(context: string, file: ContextFile, secrets: Secr
   return credentials;
 }
 
-/** What the text that a field holds, or leads to, says of who we are. */
+/** Parses the credentials in the text that a field contains or refers to. */
 function credentialsIn(context: string, field: CredentialField, text: string): Credentials {
   switch (field) {
     case 'password':
@@ -124,8 +126,9 @@ function credentialsIn(context: string, field: CredentialField, text: string): C
 }
 
 /**
- * A user part in an address replaces all but a JWT, as in the official clients. There it holds for that address only;
- * here one set of credentials serves all addresses, so that no server is ever sent the secret of another.
+ * Applies credentials embedded in the URL. As in the official clients, they replace all other credentials except a JWT.
+ * Those clients apply them per address, but here all addresses share one set. Differing credentials are therefore
+ * rejected, so that no server receives another server's secret.
  */
 function withUrlCredentials(context: string, own: Credentials, addresses: ServerAddress[]): Credentials {
   const inUrl = addresses.map(({ user, password, token }) => JSON.stringify([user, password, token]));
@@ -139,7 +142,10 @@ function withUrlCredentials(context: string, own: Credentials, addresses: Server
   return own;
 }
 
-/** Undefined where nothing asks for TLS; the server may still. */
+/**
+ * Reads the TLS settings. Returns undefined if the context does not request TLS, although the server may still require
+ * it.
+ */
 async function readTls(
   context: string,
   file: ContextFile,

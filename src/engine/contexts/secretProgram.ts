@@ -6,20 +6,20 @@ import { throwIfAborted } from '../util/abort';
 import { homeFolder } from './configRoot';
 import type { FieldOfContext } from './fieldValue';
 
-/** Running a program that a context file names is a decision of the user, never of the file. */
+/** Options for running a program that a context file refers to. Only the user can allow this, never the file. */
 export interface ProgramOptions {
-  /** The user's explicit yes to running `op` and `nsc` for this context. */
+  /** The user's explicit consent to run `op` and `nsc` for this context. */
   allowPrograms?: boolean;
   env: NodeJS.ProcessEnv;
-  /** Ends the program. */
+  /** Signal that terminates the program. */
   signal?: AbortSignal;
 }
 
-/** Long enough for a person to unlock a password manager, in ms. */
+/** Timeout in milliseconds. Long enough for the user to unlock a password manager. */
 const programTimeout = 60_000;
 const maxOutputBytes = 1024 * 1024;
 
-/** What `nsc generate profile` tells of a user. */
+/** The output of `nsc generate profile` for a user. */
 export interface NscProfile {
   /** Path of the user's credentials file. */
   userCreds?: string;
@@ -32,7 +32,7 @@ export function runOp(reference: string, of: FieldOfContext, options: ProgramOpt
   return run('op', ['read', reference], of, options);
 }
 
-/** Asks nsc for a user; `user` is `operator/account/user`. */
+/** Gets a user's profile from nsc. `user` is `operator/account/user`. */
 export async function runNsc(user: string, of: FieldOfContext, options: ProgramOptions): Promise<NscProfile> {
   const reference = `nsc://${user}`;
   const output = await run('nsc', ['generate', 'profile', reference], of, options);
@@ -48,7 +48,10 @@ export async function runNsc(user: string, of: FieldOfContext, options: ProgramO
   }
 }
 
-/** What the program prints is the secret: it goes to the caller and nowhere else, not into an error either. */
+/**
+ * Runs a program and returns its output. The output is a secret, so it must never appear anywhere else, including in
+ * errors.
+ */
 function run(program: string, args: string[], of: FieldOfContext, options: ProgramOptions): Promise<string> {
   throwIfAborted(options.signal, `Running ${program}`);
   const commandLine = [program, ...args].join(' ');
@@ -57,7 +60,7 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
     throw new BackupError('notSupported', `${message} That needs your explicit consent.`, { option: 'allowPrograms' });
   }
   const settings = {
-    // Windows looks for programs in the current folder first, which may be a workspace.
+    // Windows searches the current folder for programs first, and that folder could be a workspace.
     cwd: homeFolder(),
     env: options.env,
     timeout: programTimeout,
@@ -74,7 +77,9 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
   });
 }
 
-/** Node's own text quotes what the program wrote, which may be the secret. */
+/**
+ * Describes the failure without Node's error message, which quotes the program's output and could expose the secret.
+ */
 function reasonOf({ code, killed, signal }: ExecFileException): string {
   if (code === 'ENOENT') return 'the program is not found on the path';
   if (code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return `it printed more than ${maxOutputBytes} bytes`;
@@ -85,7 +90,7 @@ function reasonOf({ code, killed, signal }: ExecFileException): string {
 
 function failed(of: FieldOfContext, program: string, why: string, commandLine: string): BackupError {
   const message = `"${of.field}" of context "${of.context}" needs the program ${program}, but ${why}.`;
-  // To a shell `$(…)` and `;` in a reference are commands, which nobody is asked to copy.
+  // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
   const next = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Try the program ${program}`;
   return new BackupError('invalidContext', `${message} ${next} in a terminal to see more.`, { context: of.context });
 }

@@ -4,24 +4,24 @@ import { BackupError } from '../errors';
 import { expandPath, fieldValue, type FieldValue, type Surroundings, type FieldOfContext } from './fieldValue';
 import { runNsc, runOp, type ProgramOptions } from './secretProgram';
 
-/** Where secrets are looked up, and what that may involve. */
+/** Options for resolving secrets, including whether programs may be run. */
 export interface SecretOptions extends ProgramOptions, Surroundings {
   env: NodeJS.ProcessEnv;
 }
 
-/** The largest credentials, key or certificate file that is read, in bytes. */
+/** Maximum size in bytes of a credentials, key or certificate file. */
 const maxSecretFileBytes = 1024 * 1024;
 
 /**
- * The secret of a field (`password`, `token`, `user_jwt`, `user_seed`, `creds`, `nkey`), or the text of what the field
- * leads to. No error quotes the field's value: whatever it looks like, it may be the secret.
+ * Returns the secret in a field (`password`, `token`, `user_jwt`, `user_seed`, `creds`, `nkey`), or the text that the
+ * field refers to. Errors never quote the field's value, because any value could be the secret.
  *
- * @throws BackupError `invalidContext`, `notSupported` where a program would have to run and may not, `cancelled`
+ * @throws BackupError `invalidContext`; `notSupported` if a program must run but is not allowed; `cancelled`
  */
 export async function readSecret(value: string, of: FieldOfContext, options: SecretOptions): Promise<string> {
   const found = fieldValue(of.field, value, options);
   if (found.kind === 'literal') return found.text;
-  // Programs and editors end what they write with a line end, which is no part of a password.
+  // Strip the trailing newline that programs and editors add. It is not part of the secret.
   return (await follow(found, of, options)).replace(/[\r\n]+$/, '');
 }
 
@@ -52,7 +52,11 @@ async function follow(
   }
 }
 
-/** The text of a file whose field takes nothing but a path (`cert`, `key`, `ca`). @throws BackupError `invalidContext` */
+/**
+ * Reads the file named by a path field (`cert`, `key`, `ca`).
+ *
+ * @throws BackupError `invalidContext`
+ */
 export async function readTextFile(value: string, of: FieldOfContext, options: SecretOptions): Promise<string> {
   const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
   if (path === '') throw unusable(of, 'its path is empty');
@@ -65,7 +69,7 @@ export async function readTextFile(value: string, of: FieldOfContext, options: S
     return await readFile(path, 'utf8');
   } catch (error) {
     if (error instanceof BackupError) throw error;
-    // What the system says quotes the path.
+    // Use only the error code, because the system's message quotes the path.
     const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown cause';
     if (code !== 'ENOENT') throw refuse(`cannot be read (${code})`);
     throw refuse(`does not exist${hasUnsetVariable(value, options) ? '; a variable in its path is not set' : ''}`);

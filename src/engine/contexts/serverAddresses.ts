@@ -3,14 +3,14 @@ import { holdsKey } from '../redact';
 
 /** One address of a context's `url`. */
 export interface ServerAddress {
-  /** `ws` and `wss` are the command line's; they cannot be connected to here. */
+  /** URL scheme. The NATS CLI supports `ws` and `wss`, but this extension cannot connect with them. */
   scheme: 'nats' | 'tls' | 'ws' | 'wss';
-  /** A name, an IPv4 address, or an IPv6 address in brackets. */
+  /** A host name, an IPv4 address, or an IPv6 address in brackets. */
   host: string;
   port: number;
   user?: string;
   password?: string;
-  /** A user part without a password. */
+  /** The URL's user information, if it has no password. */
   token?: string;
 }
 
@@ -21,15 +21,17 @@ const adviceForUsers =
   'or give user and password in fields of their own.';
 const schemes: readonly string[] = ['nats', 'tls', 'ws', 'wss'];
 
-// scheme, user information, host or [IPv6], port. User information reaches to the last @, as in Go's parser.
+// Captures scheme, user information, host or [IPv6], and port. User information extends to the last @, as in Go's
+// parser.
 const addressPattern =
   /^(?:([^:/?#@]+):\/\/)?(?:(.*)@)?(\[[0-9A-Fa-f:.]+(?:%[\w.-]+)?\]|[^\s[\]:/?#@]+)(?::(\d{1,5}))?\/?$/s;
 
 /**
- * Reads a context's `url`: addresses separated by commas, each with or without scheme and port; an empty one means the
- * command line's default.
+ * Parses a context's `url`: comma-separated addresses with optional scheme and port. An empty `url` means the NATS
+ * CLI's default.
  *
- * @throws BackupError `invalidContext`; it quotes nothing, as a secret may stand anywhere in an address that is wrong
+ * @throws BackupError `invalidContext`. The message does not quote the address, because any part of a malformed address
+ * could be a secret.
  */
 export function parseServerAddresses(url: string, context: string): ServerAddress[] {
   const parts = partsOf(url);
@@ -43,16 +45,17 @@ export function parseServerAddresses(url: string, context: string): ServerAddres
   });
 }
 
-/** A context's `url` as it may be shown: without users, passwords and tokens. */
+/** Returns a context's `url` for display, without user names, passwords or tokens. */
 export function publicUrl(url: string): string {
   const parts = partsOf(url);
-  // With a user in some addresses only, another one may be the begin of a password that has a comma in it.
+  // If only some addresses have user information, another "address" may be the start of a password that contains a
+  // comma.
   const mixed = new Set(parts.map((part) => part.includes('@'))).size > 1;
   if (mixed || parts.some((part) => typeof parseAddress(part) === 'string')) return 'addresses that cannot be used';
   return parts.map((part) => part.slice(part.lastIndexOf('@') + 1)).join(', ') || defaultUrl;
 }
 
-/** The passwords and tokens in a `url`, as they are written and as they are meant, whether it can be read or not. */
+/** Returns the passwords and tokens in a `url`, both raw and URL-decoded, even if the `url` is malformed. */
 export function userParts(url: string): string[] {
   const userInfos = url
     .split(/,(?=\s*[a-z]+:\/\/)/i)
@@ -74,11 +77,11 @@ function partsOf(url: string): string[] {
     .filter((part) => part !== '');
 }
 
-/** The address, or what is wrong with it. */
+/** Returns the parsed address, or a string that describes the error. */
 function parseAddress(text: string): ServerAddress | string {
   const [whole, schemeText = 'nats', userInfo, host = '', portText] = addressPattern.exec(text) ?? [];
   if (whole === undefined) return 'cannot be read';
-  // The name of a host is sent to whoever resolves names.
+  // A key used as a host name would be sent to the DNS resolver.
   if (holdsKey(host)) return 'has a key where its host should be';
   const scheme = schemeText.toLowerCase();
   if (!isScheme(scheme)) return 'begins with something else than nats:// or tls://';

@@ -4,18 +4,18 @@ export interface UserCredentials {
   seed: string;
 }
 
-// A block between two lines of dashes; which block is which, its order says, as for the official clients.
+// Matches a block between two lines of dashes. As in the official clients, blocks are identified by their order.
 const block = /-{3,}[^\n]*-{3,}\r?\n\s*([\w\-.=]+)\s*\r?\n\s*-{3,}[^\n]*-{3,}/g;
 const seedPattern = /^S[AOUNCX][A-Z2-7]{56}$/;
 
-/** Reads the text of a credentials file, or says with undefined that it is none. */
+/** Parses a credentials file. Returns undefined if the text is not one. */
 export function parseUserCredentials(text: string): UserCredentials | undefined {
   const [jwt, seed] = blocks(text);
   if (jwt === undefined || seed === undefined || !looksLikeJwt(jwt) || !seedPattern.test(seed)) return undefined;
   return { jwt, seed };
 }
 
-/** The seed in an NKEY file: alone on a line, or in a block of its own; undefined if there is none. */
+/** Returns the seed in an NKEY file, either on its own line or in a block. Returns undefined if there is none. */
 export function parseSeed(text: string): string | undefined {
   return text
     .split(/\r?\n/)
@@ -23,7 +23,7 @@ export function parseSeed(text: string): string | undefined {
     .find((line) => seedPattern.test(line));
 }
 
-/** A user JWT, alone or in a block; undefined if it is none. */
+/** Returns the user JWT in the text, either bare or in a block. Returns undefined if there is none. */
 export function parseJwt(text: string): string | undefined {
   const jwt = blocks(text)[0] ?? text.trim();
   return looksLikeJwt(jwt) ? jwt : undefined;

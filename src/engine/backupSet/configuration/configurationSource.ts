@@ -1,54 +1,57 @@
 import type { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 
-/** One stream's or consumer's configuration, and where it stands. */
+/** The configuration of one stream or consumer, and the file it was read from. */
 export type SourceConfiguration = {
-  /** Absolute path of the file that holds it; empty for a change that is in no file. */
+  /** Absolute path of the source file. Empty for a change that does not come from a file. */
   file: string;
   /**
-   * `plain`: the file is the configuration itself and may be edited. Else it is inside an old envelope, a `backup.json`
-   * or what else a server said of it, an archive, or a set's manifest, or it is what is live with a change put in.
+   * Format of the source. `plain` means that the file contains only the configuration and can be edited. Otherwise the
+   * configuration is embedded in a legacy envelope, a `backup.json` or other server response, an archive, or a backup
+   * set's manifest, or it is the live configuration with a change applied.
    */
   form: 'plain' | 'envelope' | 'backupJson' | 'archive' | 'manifest' | 'change';
   stream: string;
-  /** Lowercase hex; of the file's bytes when it was read, where the file is `plain`. */
+  /** Lowercase hex SHA-256 of the file's bytes when it was read. Set only for `plain` files. */
   sha256?: string;
-  /** What a person should know before it is applied. */
+  /** Warnings to show the user before the configuration is applied. */
   warnings?: string[];
 } & ({ kind: 'stream'; config: StreamConfig } | { kind: 'consumer'; consumer: string; config: ConsumerConfig });
 
-/** A file that is no configuration, or a wrong one; all others go on. */
+/** A file that is not a valid configuration. It does not prevent other files from being used. */
 export interface ConfigurationProblem {
-  /** Absolute. */
+  /** Absolute path of the file. */
   file: string;
-  /** From 1. */
+  /** 1-based line number. */
   line?: number;
-  /** Whose configuration is lost by it, where another file tells. */
+  /** Name of the stream whose configuration is unavailable as a result, if another file identifies it. */
   stream?: string;
   error: BackupError;
 }
 
-/** An archive that holds configuration which no file has. It is large: a worker reads it. */
+/**
+ * An archive containing configuration that is not available in any file. Archives are large, so a worker reads them.
+ */
 export interface ConfigurationArchive {
-  /** Absolute. */
+  /** Absolute path of the archive. */
   path: string;
   bytes: number;
-  /** A guess from the file's name where `configurationKnown` is false. */
+  /** Stream name. Guessed from the file name if `configurationKnown` is false. */
   stream: string;
-  /** The stream's own configuration stands in a file; only consumers are wanted. */
+  /** Whether the stream's own configuration is available in a file, so that only its consumers are needed. */
   configurationKnown: boolean;
 }
 
-/** Everything that a path holds of configuration. */
+/** All configurations found at a path. */
 export interface ConfigurationSource {
   kind: 'set' | 'configurationFolder' | 'file' | 'streamFolder' | 'accountFolder';
-  /** Absolute. The set's folder also where a folder in it was asked for. */
+  /** Absolute path. For a backup set, this is the set's folder even if a subfolder was requested. */
   path: string;
-  /** Streams by name, each before its consumers. */
+  /** Configurations sorted by stream name, with each stream before its consumers. */
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
-  /** Archives that may hold more of it. */
+  /** Archives that may contain additional configurations. */
   archives: ConfigurationArchive[];
-  /** The context that a set was made from. */
+  /** Name of the context that the backup set was created from. */
   context?: string;
 }

@@ -18,28 +18,34 @@ import { makePrivateFolder } from '../../disk/privateFile';
 import { ifExists, readSmallFile } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
 
-/** Where a context's configuration is kept in git: `<backupFolder>/<context>/config`. */
+/** Returns the folder for a context's version-controlled configuration: `<backupFolder>/<context>/config`. */
 export function configurationFolderOf(backupFolder: string, context: string): string {
   return join(backupFolder, contextFolderName(context), configFolder);
 }
 
-/** One file of a configuration folder: its name and its text. */
+/** Name and contents of one file in a configuration folder. */
 export interface ConfigurationFile {
   name: string;
   text: string;
 }
 
-/** Names and texts of a stream's files: its own first, then its consumers'. Names depend on all streams of the account. */
+/**
+ * Generates the names and contents of a stream's files: the stream file first, then its consumer files. File names
+ * depend on all streams in the account.
+ */
 export class ConfigurationFiles {
-  /** Each stream's part of a file name. */
+  /** File name component for each stream, keyed by stream name. */
   readonly names: ReadonlyMap<string, string>;
 
-  /** @param streams names of every stream of the account, also of those that are not written */
+  /** @param streams Names of all streams in the account, including those that will not be written. */
   constructor(streams: Iterable<string>) {
     this.names = assignStreamNames(streams);
   }
 
-  /** One at a time, so that the caller can let other work have its turn: a stream may have thousands of consumers. */
+  /**
+   * Yields the files one at a time so that the caller can yield to the event loop. A stream can have thousands of
+   * consumers.
+   */
   *of(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
     const part = this.names.get(config.name);
     if (part === undefined) throw new BackupError('internal', `Stream ${config.name} has no file name.`);
@@ -53,12 +59,12 @@ export class ConfigurationFiles {
 }
 
 /**
- * Brings one file of a configuration folder up to date. A file of that name that is no configuration, or that of another
- * stream or consumer, is somebody else's and stays.
+ * Updates one file in a configuration folder. Never overwrites a file that is not a configuration or that belongs to a
+ * different stream or consumer.
  *
- * @param keep called with what the file held, before it is overwritten
- * @returns whether it was written; false if it is the same already
- * @throws BackupError `notABackup` if a file of somebody else has this name; `diskFull`, `fileAccess`
+ * @param keep Called with the previous contents before the file is overwritten.
+ * @returns True if the file was written, false if it was already up to date.
+ * @throws BackupError `notABackup` if an unrelated file has this name; `diskFull`, `fileAccess`
  */
 export async function updateConfigurationFile(
   folder: string,

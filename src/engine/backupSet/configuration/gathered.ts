@@ -1,14 +1,14 @@
 import type { ConfigurationArchive, ConfigurationProblem, SourceConfiguration } from './configurationSource';
 
-/** A configuration, and the line of its name where that is known. */
+/** A configuration and, if known, the line number of its name. */
 export type FoundConfiguration = SourceConfiguration & { line?: number };
 
-/** What parts of a source hold, before doubles are sorted out. */
+/** Configurations collected from the parts of a source, before duplicates are resolved. */
 export interface Gathered {
   found: FoundConfiguration[];
   problems: ConfigurationProblem[];
   archives: ConfigurationArchive[];
-  /** Absolute paths of the backup sets that these are from. */
+  /** Absolute paths of the backup sets that the configurations came from. */
   sets?: string[];
 }
 

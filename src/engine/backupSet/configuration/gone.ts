@@ -13,33 +13,33 @@ import { readSmallFile } from '../../disk/readJson';
 
 const filesAtOnce = 16;
 
-/** What is on the server, for telling which files are of what is gone. */
+/** Names of the streams and consumers on the server, used to find files of deleted ones. */
 export interface LiveNames {
   streams: ReadonlySet<string>;
-  /** Durable consumers by stream; of streams that are not here nothing is said. */
+  /** Durable consumer names by stream. The consumers of a stream that is not in this map are unknown. */
   consumers: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-/** A gone file with the stream or consumer that it configures. */
+/** An orphaned file, with the deleted stream or consumer that it configures. */
 export interface GoneConfiguration extends GoneFile {
   stream: string;
   consumer?: string;
 }
 
-/** A file of ours, as its content says. */
+/** A file in the configuration folder, identified by its contents. */
 interface OwnFile extends GoneFile {
   stream?: string;
   consumer?: string;
-  /** The text is what we would write for this configuration. */
+  /** Whether the file contains the canonical text of its configuration. */
   canonical: boolean;
 }
 
 /**
- * The files of a configuration folder that we would have written, and whose stream or consumer is gone. A file in any
- * other form, or under another name than the one we give it, is somebody else's and not among them.
+ * Finds the files in a configuration folder whose stream or consumer no longer exists. Only files with the canonical
+ * text and the expected name are included. Any other file is assumed to belong to the user.
  *
- * @param only streams that are looked at; all when absent
- * @returns sorted by name
+ * @param only Streams to check. Default: all streams.
+ * @returns The files, sorted by name.
  * @throws BackupError `fileAccess`
  */
 export async function goneConfigurations(
@@ -69,11 +69,11 @@ export async function goneConfigurations(
 }
 
 /**
- * Removes those of the files that {@link goneConfigurations} found which a person or a script has confirmed: with the
- * content that they had then, and have still.
+ * Removes the files found by {@link goneConfigurations} that the user or a script has confirmed. A file is removed only
+ * if its contents have not changed since the confirmation.
  *
- * @param keep called with what the file holds, before it is removed
- * @returns names of what was removed
+ * @param keep Called with the contents before the file is removed.
+ * @returns The names of the removed files.
  * @throws BackupError `diskFull`, `fileAccess`
  */
 export async function removeConfirmed(
@@ -107,7 +107,7 @@ async function readOwn(folder: string, name: string): Promise<OwnFile> {
     }
     return { name, sha256, consumer: parsed.name, canonical: isSameText(text, canonicalConsumerConfig(parsed.config)) };
   } catch {
-    // Whatever it is, we have not written it.
+    // An unreadable or invalid file is treated as the user's file.
     return { name, sha256: '', canonical: false };
   }
 }

@@ -13,11 +13,11 @@ type Parsed = Extract<ReadConfiguration, { parsed: unknown }>;
 const separator = '_consumer_';
 
 /**
- * Gives each configuration of one folder its stream. What a file is, its content says; but a plain consumer does not
- * name its stream, which is the one whose file has the same prefix. A file that is named for another stream than its
- * content is used as its content says, with a warning. Other work of the thread has its turn meanwhile.
+ * Determines the stream of each configuration in one folder. A file's contents decide what it configures, but a plain
+ * consumer file does not name its stream, so the stream file with the same name prefix is used. If a file's name does
+ * not match its contents, the contents win and a warning is added. Yields to the event loop periodically.
  *
- * @param beside streams of files that are read only to name consumers
+ * @param beside Stream files that are read only to resolve the streams of consumers.
  */
 export async function nameConsumers(
   read: readonly ReadConfiguration[],
@@ -63,8 +63,8 @@ function nameOne(
 }
 
 /**
- * Returns the stream that the name of a consumer's file in an undo folder specifies. Commit 066f190 saved an overwritten
- * consumer file there without the file of its stream. In other folders a file name is not reliable enough for this.
+ * Returns the stream specified by the name of a consumer file in an undo folder. Commit 066f190 saved overwritten
+ * consumer files there without their stream file. In other folders, the file name is not reliable enough for this.
  */
 function streamOfUndoFile(file: string, consumer: string): string | undefined {
   const folder = dirname(file);
@@ -75,7 +75,10 @@ function streamOfUndoFile(file: string, consumer: string): string | undefined {
   return stream !== undefined && heldNameProblem(stream) === undefined ? stream : undefined;
 }
 
-/** Of ours the first `_consumer_` is the separator; who does not escape names may have it in a stream's name too. */
+/**
+ * Returns the stream prefix of a consumer file name. In names written by this extension, the first `_consumer_` is the
+ * separator. Tools that do not escape names can also have it inside the stream name.
+ */
 function prefixOf(file: string, consumer: string, streams: ReadonlyMap<string, unknown>): string | undefined {
   const name = stem(file);
   const prefixes = [...name.matchAll(/_(?=consumer_)/g)].map(({ index }) => name.slice(0, index));

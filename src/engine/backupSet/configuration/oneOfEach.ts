@@ -7,12 +7,13 @@ import type { FoundConfiguration } from './gathered';
 import { Turns } from '../../util/turns';
 
 /**
- * One configuration for each stream and consumer, streams by name and each before its consumers. A file that was written
- * to be read counts before what stands in a manifest or beside an archive. Of two such files nobody can say which is
- * meant, unless they are in two folders and hold the same: then neither is used, and the problem names both. Other work
- * of the thread has its turn meanwhile.
+ * Selects one configuration per stream and consumer, sorted by stream name with each stream before its consumers. A
+ * standalone configuration file takes precedence over a manifest or the metadata next to an archive. Two such files are
+ * ambiguous unless they are in different folders and have the same configuration. If they are ambiguous, neither is
+ * used and the reported problem names both. Yields to the event loop periodically.
  *
- * @param among `sources` where each is of another source that somebody chose: then a file counts no more than the others
+ * @param among Use `sources` if the configurations come from separate sources that the user selected. Standalone files
+ * then have no precedence.
  */
 export async function oneOfEach(
   found: readonly FoundConfiguration[],
@@ -45,7 +46,7 @@ export async function oneOfEach(
   return { configurations, problems };
 }
 
-/** Whether a configuration stands in a file that was written to be read. */
+/** Returns whether this form is a standalone configuration file. */
 export function isFile(form: SourceConfiguration['form']): boolean {
   return form === 'plain' || form === 'envelope';
 }

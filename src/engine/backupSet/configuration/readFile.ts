@@ -11,15 +11,17 @@ import { streamFileName } from '../layout/names';
 import { sha256Of } from '../../disk/privateFile';
 import { readSmallFile, regularFile } from '../../disk/readJson';
 
-/** No configuration is as large; a larger file is something else. */
+/** Maximum size of a configuration file. A larger file is not a configuration. */
 export const maxConfigurationBytes = 1024 * 1024;
 
-/** A file that was read: what it holds, or what is wrong with it. */
+/** Result of reading a file: the parsed configuration or a problem. */
 export type ReadConfiguration = { file: string } & (
   { parsed: ParsedConfiguration; sha256: string } | { problem: ConfigurationProblem }
 );
 
-/** Reads one configuration file. With `inside` it must not be a link that leads out of that folder. */
+/**
+ * Reads one configuration file. If `inside` is given, the file must not be a symlink that points outside that folder.
+ */
 export async function readConfigurationFile(file: string, inside?: string): Promise<ReadConfiguration> {
   try {
     if (inside !== undefined) await assertInside(inside, file);
@@ -37,7 +39,10 @@ export async function readConfigurationFile(file: string, inside?: string): Prom
   }
 }
 
-/** Much JSON has a name and a description, and no more is needed to create a stream: then the file's name must say so. */
+/**
+ * Throws if the file may be unrelated JSON. Many JSON files have a name and a description, which is enough to create a
+ * stream, so in that case the file name must identify it as a configuration.
+ */
 function assertMeant(file: string, parsed: ParsedConfiguration): void {
   if (parsed.kind !== 'stream' || parsed.uncertain !== true || isConfigurationName(basename(file))) return;
   const what = `has nothing that only a stream has. If it is one, give it its "subjects", or rename the file to ${streamFileName(basename(file, '.json'))}.`;
@@ -50,7 +55,7 @@ export function problemOf(file: string, thrown: unknown): ConfigurationProblem {
   return { file, ...(line === undefined ? {} : { line }), error };
 }
 
-/** Editors of Windows begin UTF-8 with a byte order mark, which the decoder takes off. */
+/** Decodes UTF-8. The decoder strips the byte order mark that Windows editors add. */
 function decode(bytes: Buffer, file: string): string {
   const start = bytes.toString('hex', 0, 2);
   if (start === 'fffe' || start === 'feff') {

@@ -13,14 +13,14 @@ import { withFileErrors } from '../../disk/fileError';
 import { readConfigurationFile } from './readFile';
 
 /**
- * Gives files the names that they are written under now. A stream `orders` beside `ORDERS` changes the names of both
- * (see `assignStreamNames`), and so does its end: what stood under the old name would be a second file of the same
- * stream, and of two nobody can say which is meant. The same holds for consumers.
+ * Renames files to their currently assigned names. Creating or deleting a stream `orders` alongside `ORDERS` changes
+ * the file names of both (see `assignStreamNames`). A file left under its old name would be a second, ambiguous file
+ * for the same stream. The same applies to consumers.
  *
- * @param folder absolute; it need not exist
- * @param parts of every stream of the account, as `assignStreamNames` gives them
- * @param consumers names of all durable consumers, by stream; files of other streams stay as they are
- * @returns the new names
+ * @param folder Absolute path. The folder does not have to exist.
+ * @param parts File name component of every stream in the account, from `assignStreamNames`.
+ * @param consumers Names of all durable consumers, by stream. Files of other streams are not renamed.
+ * @returns The new file names.
  * @throws BackupError `fileAccess`
  */
 export async function renameFiles(
@@ -55,7 +55,7 @@ export async function renameFiles(
   return await rename(folder, renames, new Set(files));
 }
 
-/** A consumer that is gone keeps its part. */
+/** Returns the consumer's current file name component. A deleted consumer keeps its existing one. */
 async function partNow(folder: string, file: string, part: string, assigned: Map<string, string>): Promise<string> {
   const consumer = await nameIn(folder, file, 'consumer');
   return consumer !== undefined && isConsumerPart(part, consumer) ? (assigned.get(consumer) ?? part) : part;
@@ -67,7 +67,7 @@ async function nameIn(folder: string, file: string, kind: 'stream' | 'consumer')
   return read.parsed.name;
 }
 
-/** Nothing is ever overwritten: where both names are there, a person has to say which file is meant. */
+/** Renames files without overwriting any. If both names exist, the user has to decide which file to keep. */
 async function rename(folder: string, renames: Map<string, string>, there: Set<string>): Promise<Set<string>> {
   const made = new Set<string>();
   for (const [from, to] of renames) {

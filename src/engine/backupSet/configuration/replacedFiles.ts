@@ -7,8 +7,8 @@ import { readSmallFile } from '../../disk/readJson';
 import { newUndoFolder } from './saved';
 
 /**
- * Keeps what files held before they are overwritten or removed: somebody may have edited one and not committed it. The
- * folder is made for the first of them, and can be restored as it is.
+ * Saves the contents of files before they are overwritten or removed, because they may contain uncommitted edits. The
+ * undo folder is created for the first saved file and can be restored directly.
  */
 export class ReplacedFiles {
   private folder: Promise<string> | undefined;
@@ -16,8 +16,8 @@ export class ReplacedFiles {
   private readonly kept = new Set<string>();
 
   /**
-   * @param directory absolute path of the folder that the files are in
-   * @param undoFolder absolute; see `undoFolderOf`
+   * @param directory Absolute path of the folder that contains the files.
+   * @param undoFolder Absolute path. See `undoFolderOf`.
    */
   constructor(
     private readonly directory: string,
@@ -25,14 +25,14 @@ export class ReplacedFiles {
     private readonly now = new Date(),
   ) {}
 
-  /** Absolute path of the folder, if a file was kept. */
+  /** Absolute path of the created folder, or undefined if no file was saved. */
   get path(): string | undefined {
     return this.made;
   }
 
   /**
-   * A consumer's file does not say which stream it is of, so the stream's file is kept beside it. A stream's own file is
-   * therefore to be kept before those of its consumers.
+   * Saves a file. A consumer file does not name its stream, so the stream file is saved with it. Callers must therefore
+   * save a stream's file before its consumer files.
    *
    * @throws BackupError `diskFull`, `fileAccess`
    */
@@ -43,7 +43,7 @@ export class ReplacedFiles {
     const streamFile = streamFileName(parts.stream);
     if (this.kept.has(streamFile)) return;
     const path = join(this.directory, streamFile);
-    // One that is absent, or somebody else's, names no stream.
+    // A missing or unrelated file does not identify a stream.
     if (!('parsed' in (await readConfigurationFile(path)))) return;
     await this.write(streamFile, (await readSmallFile(path, maxConfigurationBytes)).toString());
   }

@@ -5,16 +5,18 @@ import { setFolderName, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { makePrivateFolder, writePrivateFile } from '../../disk/privateFile';
 
-/** Where a context's configurations are saved before a change: `<backupFolder>/<context>/undo`. */
+/**
+ * Returns the folder in which a context's configurations are saved before a change: `<backupFolder>/<context>/undo`.
+ */
 export function undoFolderOf(backupFolder: string, context: string): string {
   return join(backupFolder, contextFolderName(context), undoFolderName);
 }
 
 /**
- * Saves configurations as they are before a change, in a new folder named for the time.
+ * Saves the configurations from before a change in a new folder named after the current time.
  *
- * @param saved.consumers by their stream, which is among `saved.streams`
- * @returns the folder's absolute path
+ * @param saved.consumers Consumers by stream name. Each stream must be in `saved.streams`.
+ * @returns The absolute path of the new folder.
  * @throws BackupError `diskFull`, `fileAccess`
  */
 export async function saveConfigurations(
@@ -32,9 +34,9 @@ export async function saveConfigurations(
   return folder;
 }
 
-/** A folder made for one change alone; where two changes are made within a second `-2`, `-3` … is added. */
+/** Creates the folder for one change. Appends `-2`, `-3` and so on if several changes happen in the same second. */
 export async function newUndoFolder(undoFolder: string, name: string): Promise<string> {
-  // What was before a change is of no use to others: git does not see it.
+  // Undo data is only useful locally, so exclude it from git.
   if ((await makePrivateFolder(undoFolder)) !== undefined)
     await writePrivateFile(join(undoFolder, '.gitignore'), '*\n');
   for (let number = 1; ; number += 1) {

@@ -5,18 +5,19 @@ import { configFolder, undoFolderName } from '../layout/layout';
 import { contextFolderName } from '../layout/names';
 import { undoFolderOf } from './saved';
 
-/** A folder of a workspace, and where its backups are: both absolute. */
+/** A workspace folder and its backup folder. Both paths are absolute. */
 export interface BackupRoot {
   path: string;
   backupFolder: string;
 }
 
 /**
- * Where a context's configurations are saved before a change: beside the files that the change is from, else in the
- * backups of the workspace folder that these are in, or that has some of the context already.
+ * Finds the folder in which to save a context's configurations before a change. Prefers a location next to the source
+ * files, then the backup folder of the workspace folder that contains them, then one that already has backups of the
+ * context.
  *
- * @param sources absolute paths of what the change is from; none of a change that is in no file
- * @returns undefined where no place can be written to
+ * @param sources Absolute paths of the change's sources. Empty if the change does not come from a file.
+ * @returns Undefined if no location is writable.
  */
 export async function findUndoPlace(
   context: string,
@@ -39,7 +40,10 @@ export async function findUndoPlace(
   return undefined;
 }
 
-/** In the context's own folder, if that is where the source is: among its files, its dated sets, or what was saved. */
+/**
+ * Returns the undo folder in the context's folder, if the source is inside that context's configuration folder,
+ * timestamped backup sets or undo folder.
+ */
 function undoPlaceBeside(source: string, context: string): string | undefined {
   const above = dirname(source);
   if (above === source) return undefined;

@@ -11,7 +11,7 @@ import { readMagic } from '../../disk/magic';
 import { problemOf } from '../configuration/readFile';
 import { ifExists } from '../../disk/readJson';
 
-/** The configuration that a folder has beside or inside its archives. */
+/** Collects the configuration in a folder's `backup.json` and lists the archives that may contain more. */
 export async function dataConfigurations(look: FolderLook, named: readonly FoundConfiguration[]): Promise<Gathered> {
   const gathered: Gathered = { found: [], problems: [], archives: [] };
   const stream = look.hasBackupJson ? await addBackupJson(look.path, gathered) : undefined;
@@ -29,9 +29,9 @@ export async function dataConfigurations(look: FolderLook, named: readonly Found
 }
 
 /**
- * Adds what a folder's `backup.json` holds. Unlike other configurations it may be large.
+ * Adds the configuration from a folder's `backup.json`. Unlike other configuration files, this file can be large.
  *
- * @returns the stream's name, if it can be told
+ * @returns The stream name, or undefined if it cannot be determined.
  */
 export async function addBackupJson(
   folder: string,

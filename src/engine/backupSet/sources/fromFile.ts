@@ -8,7 +8,7 @@ import { nameConsumers } from '../configuration/nameConsumers';
 import { problemOf, readConfigurationFile } from '../configuration/readFile';
 import { ifExists } from '../../disk/readJson';
 
-/** What a single file holds: a configuration, or an archive. */
+/** Reads a single file, which is either a configuration or an archive. */
 export async function fileConfigurations(path: string): Promise<Gathered> {
   const gathered: Gathered = { found: [], problems: [], archives: [] };
   if (basename(path) === backupJsonName) {
@@ -25,7 +25,7 @@ export async function fileConfigurations(path: string): Promise<Gathered> {
   }
 }
 
-/** The stream of a consumer is in the file beside it. */
+/** Reads a configuration file. For a consumer, the stream is taken from the stream file in the same folder. */
 async function ofText(path: string): Promise<Pick<Gathered, 'found' | 'problems'>> {
   const inside = await setAround(path);
   const stem = basename(path, '.json');
@@ -41,7 +41,7 @@ async function ofText(path: string): Promise<Pick<Gathered, 'found' | 'problems'
   return await nameConsumers(read === undefined ? [] : [read], others);
 }
 
-/** The set that a file is a configuration of; no link may lead out of it. */
+/** Returns the backup set whose `config` folder contains the file. Symlinks must not point outside that set. */
 async function setAround(path: string): Promise<string | undefined> {
   const folder = dirname(path);
   if (basename(folder) !== configFolder) return undefined;

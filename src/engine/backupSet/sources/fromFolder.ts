@@ -15,17 +15,16 @@ import { nameConsumers } from '../configuration/nameConsumers';
 import { readConfigurationFile, type ReadConfiguration } from '../configuration/readFile';
 import { setConfigurations } from './fromSet';
 
-/** Levels of folders below the one that was asked for: a context's folder, a set, and one more. */
+/** Maximum depth to search below the requested folder: a context folder, a backup set, and one more level. */
 const maxDepth = 3;
 const filesAtOnce = 16;
 
 /**
- * What a folder holds that is no set: `stream_*.json` files, a stream's data, archives, and all of that in the folders
- * below, sets too. Links to folders are not followed, and what was
- * saved before a change is not looked for. In the folder itself files of other names count where their
- * content is a configuration.
+ * Collects configurations from a folder that is not a backup set: `stream_*.json` files, stream data and archives.
+ * Searches subfolders too, including backup sets, but skips symlinked folders and undo folders. In the top-level
+ * folder, files with other names are included if they contain a configuration.
  *
- * @throws BackupError `fileAccess` if the folder itself cannot be listed
+ * @throws BackupError `fileAccess` if the top-level folder cannot be listed.
  */
 export async function folderConfigurations(look: FolderLook, depth = 0): Promise<Gathered> {
   const read = await readFiles(look, { others: depth === 0 });
@@ -47,12 +46,15 @@ async function folderBelow(look: Look, depth: number): Promise<Partial<Gathered>
 }
 
 export interface ReadFilesOptions {
-  /** Also those of other names. */
+  /** Whether to also read JSON files that are not named like configuration files. */
   others: boolean;
   read?: (file: string) => Promise<ReadConfiguration>;
 }
 
-/** The configuration files of one folder, and what is named like one. */
+/**
+ * Reads the configuration files in one folder. An invalid file is reported only if it is named like a configuration
+ * file.
+ */
 export async function readFiles(
   { path, files }: FolderLook,
   { others, read: readOne = readConfigurationFile }: ReadFilesOptions,

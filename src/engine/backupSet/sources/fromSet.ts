@@ -16,15 +16,15 @@ import type { SourceStream } from '../read/source';
 
 const filesAtOnce = 16;
 
-/** What a set holds, and the context that it was made from, where its manifest can be read. */
+/** The configurations in a backup set and, if its manifest is readable, the context it was created from. */
 export type SetConfigurations = Gathered & { context?: string };
 
 /**
- * What a set holds of configuration: its `config` folder, and of streams that are not in it what stands in their
+ * Collects the configurations in a backup set from its `config` folder. For streams that have no file there, uses their
  * `backup.json`, their archives and the manifest.
  *
- * @param only the folder in `data` of the one stream that is wanted
- * @returns undefined if the folder's `manifest.json` is another program's
+ * @param only Name of a folder in `data`. Limits the result to that stream.
+ * @returns Undefined if the folder's `manifest.json` belongs to another program.
  * @throws BackupError `fileAccess`
  */
 export async function setConfigurations(path: string, only?: string): Promise<SetConfigurations | undefined> {
@@ -55,7 +55,7 @@ export async function setConfigurations(path: string, only?: string): Promise<Se
   };
 }
 
-/** Undefined if it is another program's; the error if it is damaged. */
+/** Returns the manifest, the error if it is damaged, or undefined if it belongs to another program. */
 async function manifestOf(path: string): Promise<Manifest | BackupError | undefined> {
   try {
     return await readManifest(path);
@@ -74,7 +74,7 @@ function limitedTo(manifest: Manifest, only: string | undefined): Manifest {
   };
 }
 
-/** A stream has the same part in the names of its folder and of its files. */
+/** Returns whether a file belongs to the stream. A stream's data folder and its files share the same name component. */
 function isOf(part: string, path: string): boolean {
   const name = path.slice(path.lastIndexOf('/') + 1);
   return name === streamFileName(part) || name.startsWith(consumerFileName(part, '').replace(/\.json$/, ''));
@@ -99,7 +99,7 @@ async function foundStreams(path: string, only: string | undefined): Promise<Sou
   return only === undefined ? streams : streams.filter(({ folder }) => folder === join(path, dataFolder, only));
 }
 
-/** The SHA-256 that the manifest has of each file in `config`, by its whole path. */
+/** Returns the manifest's SHA-256 for each file in `config`, keyed by absolute path. */
 async function listedFiles(path: string, manifest: Manifest | undefined): Promise<Map<string, string>> {
   const listed = new Map<string, string>();
   await inTurns(manifest?.files ?? [], (file) => {
@@ -108,7 +108,7 @@ async function listedFiles(path: string, manifest: Manifest | undefined): Promis
   return listed;
 }
 
-/** A person may have edited a file of a set. It is used as it is, and said so. */
+/** Adds a warning to each file that was edited or added after the backup. The file is still used as is. */
 async function withChangesTold(
   listed: ReadonlyMap<string, string>,
   found: FoundConfiguration[],
@@ -151,7 +151,7 @@ function fromData(streams: readonly SourceStream[]): Gathered {
   return { found, problems, archives };
 }
 
-/** Consumers that the server left out of a snapshot. */
+/** Returns the durable consumers that the server omitted from a snapshot. */
 function fromManifest(file: string, manifest: Manifest | undefined): FoundConfiguration[] {
   return (manifest?.streams ?? []).flatMap(({ name, missingConsumers }) =>
     missingConsumers

@@ -13,12 +13,13 @@ import { ifExists } from '../../disk/readJson';
 import { setConfigurations, type SetConfigurations } from './fromSet';
 
 /**
- * Reads the configurations that a path holds: a set or a part of it, a folder of `stream_*.json` files (ours or those of
- * the old `nats backup`), a stream's folder, an account's folder of the `nats` command line, a folder that holds
- * several of these but no more than one set, or one file. What is wrong with a single file is in `problems`; the others go on. Archives are not
- * opened here: those that may hold more are in `archives`.
+ * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files
+ * (from this extension or the legacy `nats backup`), a stream folder, an account folder from the NATS CLI, a folder
+ * that contains several of these but at most one set, or a single file. Errors in individual files are reported in
+ * `problems` and do not affect other files. Archives are not opened; those that may contain more configurations are
+ * listed in `archives`.
  *
- * @throws BackupError `notABackup` if there is no configuration at all; `fileAccess`
+ * @throws BackupError `notABackup` if the path contains no configuration; `fileAccess`
  */
 export async function readConfigurations(source: string): Promise<ConfigurationSource> {
   const path = resolve(source);
@@ -36,7 +37,7 @@ export async function readConfigurations(source: string): Promise<ConfigurationS
   return await sourceOf(files ? 'configurationFolder' : other, path, gathered);
 }
 
-/** A set is found from its folder, from the two in it, and from a stream's folder in its data. */
+/** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
 async function partOfSet(path: string): Promise<ConfigurationSource | undefined> {
   const [above, name] = [dirname(path), basename(path)];
   const whole = (await setAt(path)) ?? (name === configFolder || name === dataFolder ? await setAt(above) : undefined);
@@ -51,7 +52,10 @@ async function setAt(path: string): Promise<ConfigurationSource | undefined> {
   return set === undefined ? undefined : await sourceOf('set', path, set);
 }
 
-/** Undefined also where the set knows nothing of the stream's folder. */
+/**
+ * Reads the backup set at `path`. Returns undefined if there is none, or if the set has no configuration for the stream
+ * folder `only`.
+ */
 async function ourSet(path: string, only?: string): Promise<SetConfigurations | undefined> {
   if ((await ifExists(stat(join(path, manifestName)))) === undefined) return undefined;
   const set = await setConfigurations(path, only);
@@ -64,7 +68,7 @@ async function sourceOf(
   gathered: SetConfigurations | Gathered,
 ): Promise<ConfigurationSource> {
   const { configurations, problems } = await oneOfEach(gathered.found);
-  // Who has written files has written them of all durable consumers, too.
+  // A tool that wrote a stream's file also wrote files for all its durable consumers.
   const inFiles = new Set(
     gathered.found.flatMap(({ form, kind, stream }) => (isFile(form) && kind === 'stream' ? [stream] : [])),
   );
@@ -79,7 +83,10 @@ async function sourceOf(
   };
 }
 
-/** Of several sets, or of a set and the files beside it, nobody can say which is meant: each is of another time. */
+/**
+ * Throws if the folder contains several backup sets, or a set and other configuration files. They date from different
+ * times, so the choice would be ambiguous.
+ */
 function assertOneBackup(path: string, { found, archives, sets = [] }: Gathered): void {
   const files = [...found.map(({ file }) => file), ...archives.map((archive) => archive.path)];
   const others = files.filter((file) => !sets.some((set) => file.startsWith(set + sep)));

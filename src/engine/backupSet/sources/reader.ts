@@ -9,31 +9,34 @@ import { readConfigurationFile, type ReadConfiguration } from '../configuration/
 import { fileStamp } from '../../disk/fileStamp';
 import { ifExists } from '../../disk/readJson';
 
-/** What one folder holds of configuration files. */
+/** The configuration files in one folder. */
 export interface FolderContent {
-  /** Absolute. */
+  /** Absolute path of the folder. */
   folder: string;
-  /** Streams by name, each before its consumers. The `config` of a file that did not change is the same object again. */
+  /**
+   * Configurations sorted by stream name, with each stream before its consumers. An unchanged file returns the same
+   * `config` object on every read.
+   */
   configurations: SourceConfiguration[];
   problems: ConfigurationProblem[];
-  /** Names of the files that were read, usable or not. */
+  /** Names of all files that were read, valid or not. */
   files: ReadonlySet<string>;
 }
 
 /**
- * Reads the configuration files of one folder, not of those below it, again and again: each is read once, and then only
- * when the file system says that it is another one. Each is parsed in a turn of its own, so that thousands hold up no
- * other work of this thread.
+ * Reads the configuration files in one folder, without subfolders, and caches them. A file is read again only when its
+ * file system metadata changes. Each file is parsed in a separate event loop iteration, so that thousands of files do
+ * not block the thread.
  */
 export class ConfigurationReader {
   private known = new Map<string, { stamp: string; read: ReadConfiguration }>();
 
-  /** @param folder absolute; it need not exist */
+  /** @param folder Absolute path. The folder does not have to exist. */
   constructor(readonly folder: string) {}
 
   /**
-   * @returns undefined while there is no such folder
-   * @throws BackupError `fileAccess` if the folder cannot be listed
+   * @returns Undefined if the folder does not exist.
+   * @throws BackupError `fileAccess` if the folder cannot be listed.
    */
   async read(): Promise<FolderContent | undefined> {
     if ((await ifExists(stat(this.folder)))?.isDirectory() !== true) {
@@ -53,7 +56,7 @@ export class ConfigurationReader {
   }
 
   private async readOne(file: string, before: typeof this.known): Promise<ReadConfiguration> {
-    // Looked at before it is read: what is written meanwhile is seen the next time.
+    // Get the stamp before reading, so that a concurrent write is detected on the next read.
     const stamp = await fileStamp(file);
     const known = before.get(file);
     const read = known?.stamp === stamp ? known.read : await readConfigurationFile(file);

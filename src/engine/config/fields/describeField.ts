@@ -6,17 +6,17 @@ import { groupDigits } from '../../util/groupDigits';
 import type { FieldUnit } from './fieldTypes';
 import { fieldAt } from './knownFields';
 
-/** What an integer is to a person. */
+/** The unit and special values of an integer field. */
 interface Meaning {
   unit: FieldUnit;
   special: Readonly<Record<string, string>>;
 }
 
 /**
- * What an integer of a configuration means to a person: `24 h`, `1.0 GiB`, `unlimited`, `1,000,000 messages`.
+ * Returns a human-readable form of an integer field: `24 h`, `1.0 GiB`, `unlimited`, `1,000,000 messages`.
  *
- * @param path names of members from the outermost on, without the positions in lists
- * @returns undefined where the number says it all by itself, or the field is no quantity
+ * @param path Property names starting from the root, without array indexes.
+ * @returns Undefined if the number needs no explanation or the field is not a quantity.
  */
 export function describeField(kind: ConfigurationKind, path: readonly string[], value: Integer): string | undefined {
   const meaning = meaningOf(kind, path.join('.'));
@@ -26,9 +26,9 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
 }
 
 /**
- * What a change means to a person, beside its numbers: `unlimited → 24 h`, `1.0 GiB → 100 B`.
+ * Returns a human-readable form of a change, to show next to the raw numbers: `unlimited → 24 h`, `1.0 GiB → 100 B`.
  *
- * @returns undefined where the numbers say it all, or the field is no quantity
+ * @returns Undefined if the numbers need no explanation or the field is not a quantity.
  */
 export function describeChange(kind: ConfigurationKind, { field, from, to }: ComparedField): string | undefined {
   const meaning = meaningOf(kind, field);
@@ -60,7 +60,7 @@ function quantity(value: bigint, unit: FieldUnit): string | undefined {
   }
 }
 
-/** The same for every value, however small, and without the digits, which stand beside it. */
+/** Formats any value, however small. Omits the exact byte count, because the raw number is shown next to the result. */
 function inWords(value: bigint, { unit, special }: Meaning): string {
   const said = special[value.toString()];
   if (said !== undefined) return said;
@@ -79,7 +79,7 @@ function inWords(value: bigint, { unit, special }: Meaning): string {
   }
 }
 
-/** One, or those of a list; none where it is something else. */
+/** Returns the integers in a value or array. Ignores anything that is not an integer. */
 function integersOf(value: PlainValue): bigint[] {
   return (Array.isArray(value) ? value : [value]).flatMap((each) => {
     const digits = typeof each === 'number' || typeof each === 'string' ? String(each) : '';

@@ -2,7 +2,7 @@ import type { JsonObject, JsonValue } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { isObject } from '../../util/isObject';
 
-/** A field that two configurations have otherwise. */
+/** A field that differs between two configurations. */
 export interface FieldDifference {
   /** Path of the field: `max_age`, `placement.tags`. */
   field: string;
@@ -10,12 +10,12 @@ export interface FieldDifference {
   to: JsonValue | undefined;
 }
 
-/** Lists whose order means nothing to a server. */
+/** Array fields whose order the server ignores. */
 export const unordered: ReadonlySet<string> = new Set(['subjects', 'filter_subjects', 'tags']);
 
 /**
- * The fields in which two configurations differ, as they are given: no defaults are filled in. Where both have an object
- * the members are compared one by one; lists are compared whole.
+ * Returns the fields that differ between two configurations, without applying defaults. Nested objects are compared
+ * property by property. Arrays are compared as a single value.
  */
 export function differencesOf(from: JsonObject, to: JsonObject, above = ''): FieldDifference[] {
   const fields = new Set([...Object.keys(from), ...Object.keys(to)]);
@@ -27,7 +27,7 @@ export function differencesOf(from: JsonObject, to: JsonObject, above = ''): Fie
   });
 }
 
-/** Whether two values mean the same; a number and a bigint of the same value do. */
+/** Returns whether two values are equivalent. A number equals a bigint of the same value. */
 export function sameValue(name: string, a: JsonValue | undefined, b: JsonValue | undefined): boolean {
   if (Array.isArray(a) && Array.isArray(b)) {
     if (a.length !== b.length) return false;

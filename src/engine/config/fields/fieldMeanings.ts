@@ -7,22 +7,25 @@ type Declared = typeof declaredFields;
 
 const second = 1_000_000_000;
 
-/** Server 2.9 and later make -1 of 0 here. */
+/** Special values of a limit. Servers 2.9 and later convert 0 to -1. */
 const unlimited = { '-1': 'unlimited', '0': 'unlimited' };
 const upTo = (unit: FieldUnit): FieldMeaning => ({ unit, default: -1, special: unlimited });
 
 const sequence = (ofZero: string): FieldMeaning => ({ unit: 'sequence', special: { '0': ofZero } });
 
-/** Durations, and what 0 means. */
+/** Describes a duration field, given the meaning of 0. */
 const duration = (ofZero: string): FieldMeaning => ({ special: { '0': ofZero } });
 
-/** A field for which the server has a value of its own, and where it takes that. */
+/** Describes a field for which the server replaces 0 with its own default. `where` states when that default applies. */
 function usually(value: number, where: string, unit: FieldUnit = 'nanoseconds'): FieldMeaning {
   const words = unit === 'nanoseconds' ? formatDuration(value) : groupDigits(value);
   return { unit, usual: value, special: { '0': `the server's default: ${words}${where}` } };
 }
 
-/** What the Go source does not say of integers, by its structs: units, defaults, and values that are no quantity. */
+/**
+ * Information about integer fields that the Go source does not declare, keyed by struct: units, defaults and special
+ * values.
+ */
 export const fieldMeanings: {
   readonly [Struct in keyof Declared]?: { readonly [Name in keyof Declared[Struct]]?: FieldMeaning };
 } = {
@@ -63,7 +66,7 @@ export const fieldMeanings: {
   },
 };
 
-/** The same with -1 for no limit at all. */
+/** Adds -1 as a special value that means unlimited. */
 function withNone(meaning: FieldMeaning): FieldMeaning {
   return { ...meaning, special: { '-1': 'unlimited', ...meaning.special } };
 }

@@ -1,6 +1,6 @@
 import { fieldsOf, structFields, type Fields } from './knownFields';
 
-/** The known members of a JSON object in the order they are written in; a member with members of its own has a shape. */
+/** The known properties of a JSON object in output order. Each value is the shape of that property's nested object. */
 export interface Shape {
   readonly [key: string]: Shape;
 }
@@ -11,8 +11,14 @@ function shapeOf(fields: Fields): Shape {
   );
 }
 
-/** `StreamConfig` as the newest nats-server declares it; what only older ones know stands where they had it. */
+/**
+ * Field order of `StreamConfig` in the newest nats-server. Fields that only older servers have keep their original
+ * position.
+ */
 export const streamConfigOrder: Shape = shapeOf(fieldsOf('stream'));
 
-/** `ConsumerConfig`, likewise. */
+/**
+ * Field order of `ConsumerConfig` in the newest nats-server. Fields that only older servers have keep their original
+ * position.
+ */
 export const consumerConfigOrder: Shape = shapeOf(fieldsOf('consumer'));

@@ -4,16 +4,20 @@ import { foldName } from '../../util/json/repeatedName';
 import { fieldsOf, memberFields } from './knownFields';
 import { isObject } from '../../util/isObject';
 
-/** A member that a server takes for another one, since it does not mind the case of a name. */
+/** A property that the server would read as a different one, because it matches names case-insensitively. */
 export interface Misspelling {
   path: (string | number)[];
-  /** Completes the name of its place: `has "MAX_MSGS", which a server takes for "max_msgs". Write it so, and only once.` */
+  /**
+   * Message text that follows the location: `has "MAX_MSGS", which a server takes for "max_msgs". Write it so, and only
+   * once.`
+   */
   what: string;
 }
 
 /**
- * The first member of a configuration, at any depth, that is no field by its spelling and one to a server; undefined if
- * there is none. Every reader of a configuration asks, or we would call unknown what the server obeys.
+ * Finds the first property, at any depth, that matches a known field or an earlier property only if case is ignored.
+ * Returns undefined if there is none. Every configuration reader must call this, or a field that the server applies
+ * would be reported as unknown.
  */
 export function misspelling(kind: ConfigurationKind, config: JsonObject): Misspelling | undefined {
   return misspeltMember(config, fieldsOf(kind));

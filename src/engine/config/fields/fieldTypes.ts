@@ -2,47 +2,47 @@ import type { JsonValue } from '../../model';
 import { isAtLeast } from '../../util/serverVersion';
 import { isObject } from '../../util/isObject';
 
-/** What a server's Go takes a field's JSON for. */
+/** The Go type that the server decodes a field's JSON into. */
 export type FieldType =
   | 'text'
   | 'texts'
   | 'flag'
-  /** 64 bits with a sign. */
+  /** Signed 64-bit integer. */
   | 'integer'
-  /** 32 bits with a sign. */
+  /** Signed 32-bit integer. */
   | 'shortInteger'
-  /** 64 bits without a sign. */
+  /** Unsigned 64-bit integer. */
   | 'count'
-  /** Nanoseconds. */
+  /** Duration in nanoseconds. */
   | 'duration'
   | 'durations'
-  /** RFC 3339. */
+  /** RFC 3339 timestamp. */
   | 'time'
-  /** An object whose members are texts. */
+  /** An object with string values. */
   | 'labels'
   | 'object'
   | 'objects'
-  /** Each word with the server 2.minor that first knew it, 0 for the one that first knew the field. */
+  /** An enum. Maps each value to the 2.x minor version that introduced it, or to 0 if it is as old as the field. */
   | {
       readonly choice: Readonly<Record<string, number>>;
-      /** Another way to write the first word. */
+      /** An alternative spelling of the first value. */
       readonly alias?: string;
     };
 
-/** What nats-server's source says of a member: an entry of the table that `npm run fields` writes. */
+/** A field as declared in the nats-server source. One entry of the table that `npm run fields` generates. */
 export interface DeclaredField {
   readonly type: FieldType;
-  /** The Go struct that has its members, or those of its elements. */
+  /** Name of the Go struct that defines the field's properties, or those of its elements. */
   readonly members?: string;
-  /** What the server takes a missing field for, where the type does not say it. */
+  /** Value that the server uses if the field is missing. Set only if the type does not imply it. */
   readonly default?: JsonValue;
-  /** The server 2.minor that first knew it; absent for every server that we support. */
+  /** The 2.x minor version that introduced the field. Undefined if all supported servers have it. */
   readonly since?: number;
-  /** The server 2.minor that no longer knows it. */
+  /** The 2.x minor version that removed the field. */
   readonly until?: number;
 }
 
-/** What an integer of a configuration counts. */
+/** The unit of an integer field. */
 export type FieldUnit =
   | 'nanoseconds'
   | 'bytes'
@@ -54,27 +54,27 @@ export type FieldUnit =
   | 'requests'
   | 'servers';
 
-/** What the source does not say of a member's values. */
+/** Information about a field's values that the Go source does not declare. */
 export interface FieldMeaning {
-  /** Of an integer; a duration's is known. */
+  /** Unit of an integer field. Durations are always in nanoseconds. */
   readonly unit?: FieldUnit;
-  /** What single values mean that are no quantity, by their decimal digits. */
+  /** Meanings of special values, keyed by their decimal representation. */
   readonly special?: Readonly<Record<string, string>>;
-  /** What the server takes a missing field for, where that is not the type's zero value. */
+  /** Value that the server uses if the field is missing. Set only if it differs from the type's zero value. */
   readonly default?: number;
-  /** What the server puts in the place of 0, where other fields allow it. */
+  /** Value that the server substitutes for 0, if the other fields allow it. */
   readonly usual?: number;
 }
 
 /** One field of a configuration. */
 export interface Field extends Omit<DeclaredField, 'default'>, Omit<FieldMeaning, 'default'> {
-  /** What the server takes a missing field for; its own defaults that depend on other fields are not among these. */
+  /** Value that the server uses if the field is missing. Excludes server defaults that depend on other fields. */
   readonly default: JsonValue;
-  /** The server 2.minor that first knew it; 0 for every server that we support. */
+  /** The 2.x minor version that introduced the field, or 0 if all supported servers have it. */
   readonly since: number;
 }
 
-/** Why a server cannot read the value as this type (it answers 10025); undefined where it can. */
+/** Returns why the server cannot decode the value as this type (error 10025), or undefined if it can. */
 export function wrongType(type: FieldType, value: JsonValue | undefined, version: string): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof type === 'object') return value === type.alias ? undefined : wrongChoice(type.choice, value, version);
@@ -107,7 +107,7 @@ const isOfType: Record<Exclude<FieldType, object>, (value: JsonValue) => boolean
   duration: (value) => isBetween(value, -(2n ** 63n), 2n ** 63n - 1n),
   durations: (value) => Array.isArray(value) && value.every((each) => isBetween(each, -(2n ** 63n), 2n ** 63n - 1n)),
   time: (value) => typeof value === 'string' && rfc3339.test(value) && !Number.isNaN(Date.parse(value)),
-  // Null is an empty text to a server.
+  // The server decodes null as an empty string.
   labels: (value) => isObject(value) && Object.values(value).every((each) => typeof each === 'string' || each === null),
   object: isObject,
   objects: (value) => Array.isArray(value) && value.every(isObject),

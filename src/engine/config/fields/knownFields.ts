@@ -6,7 +6,7 @@ import type { DeclaredField, Field, FieldMeaning, FieldType } from './fieldTypes
 
 export type Fields = Readonly<Record<string, Field>>;
 
-/** Every field that some server that we support knows, by the Go struct that it is a member of. */
+/** All fields of all supported server versions, keyed by Go struct name. */
 export const structFields: Readonly<Record<string, Fields>> = Object.fromEntries(
   Object.entries<Readonly<Record<string, DeclaredField>>>(declaredFields).map(([struct, members]) => {
     const meanings: Readonly<Record<string, FieldMeaning>> = fieldMeanings[struct as keyof typeof fieldMeanings] ?? {};
@@ -29,7 +29,7 @@ function fieldOf(declared: DeclaredField, meaning: FieldMeaning | undefined): Fi
   };
 }
 
-/** What Go takes a field for that is not there. */
+/** Returns the Go zero value of a type, which a missing field decodes to. */
 function zeroOf(type: FieldType): JsonValue {
   if (typeof type === 'object') return Object.keys(type.choice)[0] ?? '';
   switch (type) {
@@ -54,19 +54,19 @@ function zeroOf(type: FieldType): JsonValue {
   }
 }
 
-/** The fields of a configuration, in the order in which files have them. */
+/** Returns the fields of a configuration in the order in which they are written to files. */
 export function fieldsOf(kind: ConfigurationKind): Fields {
   return structFields[kind === 'stream' ? 'StreamConfig' : 'ConsumerConfig'] ?? {};
 }
 
-/** The members of fields that are objects, or lists of them, by the field's name wherever it stands. */
+/** Nested fields of each object or object array field, keyed by that field's name at any depth. */
 export const memberFields: Readonly<Record<string, Fields>> = Object.fromEntries(
   Object.values(structFields)
     .flatMap((fields) => Object.entries(fields))
     .flatMap(([name, { members }]) => (members === undefined ? [] : [[name, structFields[members] ?? {}]])),
 );
 
-/** The field at a path of names, `mirror.opt_start_seq`, also in lists. */
+/** Returns the field at a dotted path such as `mirror.opt_start_seq`. The path can lead through arrays. */
 export function fieldAt(kind: ConfigurationKind, path: string): Field | undefined {
   let [fields, field]: [Fields, Field | undefined] = [fieldsOf(kind), undefined];
   for (const name of path.split('.')) {

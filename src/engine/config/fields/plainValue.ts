@@ -1,7 +1,7 @@
 import type { PlainValue } from '../../configurationResults';
 import type { JsonValue } from '../../model';
 
-/** A value in the form of results: integers beyond 2^53 are decimal strings, what is undefined is null. */
+/** Converts a value for use in results. Integers beyond 2^53 become decimal strings, and undefined becomes null. */
 export function plainValue(value: JsonValue | undefined): PlainValue {
   if (value === undefined || value === null) return null;
   if (typeof value === 'bigint') return value.toString();

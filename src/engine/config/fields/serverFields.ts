@@ -7,36 +7,42 @@ import type { Field } from './fieldTypes';
 import { fieldsOf, memberFields } from './knownFields';
 import { isObject } from '../../util/isObject';
 
-/** The newest server whose fields the table has. What a later one knows besides is not for us to say. */
+/** The newest server version in the field table. Later versions may have additional fields. */
 export const newestKnown: string = serversRead.at(-1) ?? '';
 
-/** Whether the server is newer than those that fields and rules are proved on. */
+/** Returns whether the server is newer than the versions that the fields and rules were verified against. */
 export function isNewerThanTable(version: string): boolean {
   return isAtLeast(version, minorOf(newestKnown) + 1);
 }
 
 /**
- * A field, or a member of one, that a server of this version does not know: up to 2.11 it drops it in silence, from 2.12
- * on it refuses the whole request (10025).
+ * A field, possibly nested, that this server version does not support. Servers up to 2.11 silently drop it. Servers
+ * 2.12 and later reject the request (10025).
  */
 export interface UnknownField {
-  /** Path of the field: `mirror.consumer`; the list's name alone for a member of a list's element. */
+  /** Path of the field, such as `mirror.consumer`. Array indexes are omitted. */
   field: string;
   value: JsonValue;
-  /** The server 2.minor that first knew it, or the last that did; neither for a field of no server in the table. */
+  /**
+   * The 2.x minor version that introduced the field (`until` is the one that removed it). Both are undefined for a
+   * field that is not in the table.
+   */
   since?: number;
   until?: number;
 }
 
-/** Whether a server of this version knows the field; a server later than the table may know any. */
+/**
+ * Returns whether this server version supports the field. A server newer than the table is assumed to support fields
+ * that are not in it.
+ */
 export function isKnown(field: Field | undefined, version: string): boolean {
   if (field === undefined) return isNewerThanTable(version);
   return isAtLeast(version, field.since) && (field.until === undefined || !isAtLeast(version, field.until));
 }
 
 /**
- * The configuration without the fields that the server does not know and that are at their default, and the others that
- * it does not know.
+ * Removes unsupported fields that have their default value. The other unsupported fields are kept in `config` and
+ * listed in `unknown`.
  */
 export function splitUnknown<T extends JsonObject>(
   kind: ConfigurationKind,
@@ -66,7 +72,7 @@ export function splitUnknown<T extends JsonObject>(
     const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
     if (members === undefined) return value;
     if (isObject(value)) return split(value, members, `${path}${name}.`);
-    // A list is compared whole, so that what is said of an element is said of the list.
+    // Arrays are compared as a single value, so the path has no element index.
     return Array.isArray(value)
       ? value.map((each) => (isObject(each) ? split(each, members, `${path}${name}.`) : each))
       : value;
@@ -75,8 +81,8 @@ export function splitUnknown<T extends JsonObject>(
 }
 
 /**
- * The configuration without what the server does not know: from 2.12 on it refuses such a request, older ones drop the
- * field in silence. Both are returned so that a person hears of it.
+ * Removes the fields that the server does not support. Servers 2.12 and later reject such a request, and older ones
+ * silently drop the field. Also returns the removed non-default fields, so that they can be reported to the user.
  */
 export function knownToServer(config: StreamConfig, version: string): { config: StreamConfig; dropped: string[] } {
   const { config: kept, unknown } = splitUnknown('stream', config, version);
@@ -89,7 +95,10 @@ export function knownToServer(config: StreamConfig, version: string): { config: 
   };
 }
 
-/** The object without the members at the paths; in a list every element is without them. */
+/**
+ * Returns a copy of the object without the properties at the given paths. In an array, they are removed from every
+ * element.
+ */
 export function without<T extends JsonObject>(config: T, paths: readonly string[]): T {
   const remove = (value: JsonValue | undefined, [first, ...rest]: string[]): JsonValue | undefined => {
     if (Array.isArray(value)) return value.map((each) => remove(each, [first ?? '', ...rest]) ?? null);
@@ -100,7 +109,10 @@ export function without<T extends JsonObject>(config: T, paths: readonly string[
   return paths.reduce<JsonObject>((kept, path) => remove(kept, path.split('.')) as JsonObject, config) as T;
 }
 
-/** A default is not worth a word, nor is the zero value of Go, which most servers send for it. */
+/**
+ * Returns whether a value is the field's default or the Go zero value, which most servers send for the default. Neither
+ * needs to be reported.
+ */
 function isUnset(name: string, value: JsonValue, field: Field | undefined): boolean {
   if (value === null || value === false || value === 0 || value === '' || isZeroTime(value)) return true;
   if (field !== undefined && sameValue(name, value, field.default)) return true;
@@ -110,7 +122,7 @@ function isUnset(name: string, value: JsonValue, field: Field | undefined): bool
   return Object.hasOwn(memberFields, name) ? members.every((each) => each === 0 || each === '') : members.length === 0;
 }
 
-/** Go's zero time, which stands for no time. */
+/** Returns whether a value is Go's zero time, which means that no time is set. */
 export function isZeroTime(value: JsonValue | undefined): boolean {
   return typeof value === 'string' && value.startsWith('0001-01-01T00:00:00');
 }

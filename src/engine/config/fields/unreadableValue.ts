@@ -5,14 +5,14 @@ import { wrongType, type Field } from './fieldTypes';
 import { fieldsOf, memberFields } from './knownFields';
 import { newestKnown } from './serverFields';
 
-/** As servers write the choices of a field. */
+/** Syntax of the enum values that servers write. */
 const aWord = /^[a-z][a-z0-9_]*$/;
 
 /**
- * The path of the first value of a configuration that no server can read, `mirror.opt_start_seq`; undefined if there is
- * none.
+ * Returns the path of the first value that no server can decode, such as `mirror.opt_start_seq`, or undefined if there
+ * is none.
  *
- * @param anyWord a newer server than those we know may have written it, with words of its own
+ * @param anyWord Whether to accept unknown enum values, which a newer server may have written.
  */
 export function unreadableValue(kind: ConfigurationKind, config: JsonObject, anyWord: boolean): string | undefined {
   return unreadableMember(config, fieldsOf(kind), anyWord);

@@ -4,7 +4,7 @@ import type { FieldType } from './fieldTypes';
 import { fieldsOf } from './knownFields';
 import { isObject } from '../../util/isObject';
 
-/** What JSON must be, whatever the server makes of the value itself. */
+/** The JSON type that a field requires, regardless of which values the server accepts. */
 type JsonType = 'text' | 'number' | 'flag' | 'texts' | 'numbers' | 'object' | 'objects';
 
 const names: Readonly<Record<JsonType, string>> = {
@@ -18,13 +18,13 @@ const names: Readonly<Record<JsonType, string>> = {
 };
 
 /**
- * What a field must hold, to complete "must be", where `value` is of another type; else undefined. Values of the right
- * type that mean nothing are the server's to refuse.
+ * Returns the required type as text that follows "must be", or undefined if `value` has that type. Invalid values of
+ * the correct type are left for the server to reject.
  */
 export function wantedType(kind: ConfigurationKind, field: string, value: JsonValue | undefined): string | undefined {
   const fields = fieldsOf(kind);
   const known = Object.hasOwn(fields, field) ? fields[field] : undefined;
-  // Go takes null for the zero value of any type.
+  // Go decodes null as the zero value of any type.
   if (known === undefined || value === undefined || value === null) return undefined;
   const type = jsonType(known.type);
   return isOf(type, value) ? undefined : names[type];

@@ -3,9 +3,9 @@ import { isObject } from '../../util/isObject';
 import { memberFields } from './knownFields';
 
 /**
- * A configuration without the fields that are null, also inside the objects that a server knows: to it null and a field
- * that is not there are the same. Every reader of what somebody may have written asks, so that nobody after it has to
- * think of null. Values of metadata stay, since there null is an empty text.
+ * Removes null fields from a configuration, including those in known nested objects. The server treats a null field as
+ * missing. Every reader of user-written configuration calls this, so that later code does not have to handle null.
+ * Metadata values are kept, because null means an empty string there.
  */
 export function withoutNull<T extends JsonObject>(config: T): T {
   const given = Object.entries(config).filter(([, value]) => value !== null);

@@ -1,6 +1,6 @@
 import { heldNameProblem } from '../../util/heldName';
 
-/** What stands in no name that a configuration may give, besides what no server ever held. */
+/** Patterns that a name in a configuration must not contain, in addition to those that no server has ever allowed. */
 const refused: readonly [RegExp, string][] = [
   [/\.\./, 'two dots'],
   [/\//, 'a slash'],
@@ -8,7 +8,10 @@ const refused: readonly [RegExp, string][] = [
   [/\0/, 'a NUL byte'],
 ];
 
-/** Why no server has a stream or consumer of this name, to complete "because it …"; undefined if one may have it. */
+/**
+ * Returns why a stream or consumer name is invalid, as text that follows "because it …". Returns undefined for a valid
+ * name.
+ */
 export function entityNameProblem(name: string): string | undefined {
   const found = refused.find(([pattern]) => pattern.test(name));
   return found === undefined ? heldNameProblem(name) : `holds ${found[1]}`;

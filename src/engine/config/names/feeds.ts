@@ -1,12 +1,12 @@
 import type { JsonObject, StreamConfig } from '../../model';
 import { isObject } from '../../util/isObject';
 
-/** What a stream takes its messages from besides its subjects: its mirror and its sources. */
+/** Returns a stream's mirror and sources, which supply messages in addition to its subjects. */
 export function feedsOf({ mirror, sources }: JsonObject): JsonObject[] {
   return [mirror, ...(Array.isArray(sources) ? sources : [])].filter(isObject);
 }
 
-/** The streams of the same account that this one reads. */
+/** Returns the names of the streams in the same account that this stream mirrors or sources. */
 export function originsOf(config: StreamConfig): string[] {
   return feedsOf(config).flatMap((feed) =>
     typeof feed['name'] === 'string' && feed['external'] === undefined ? [feed['name']] : [],
@@ -14,8 +14,8 @@ export function originsOf(config: StreamConfig): string[] {
 }
 
 /**
- * The stream of which a server takes values that a configuration leaves out: a consumer's own one, the origin of a mirror.
- * Without it such a value looks like a difference.
+ * Returns the stream from which the server inherits omitted values: a consumer's stream or a mirror's origin. Without
+ * that stream, an inherited value would appear as a difference.
  */
 export function relatedStreamName(
   of: { kind: 'stream'; config: StreamConfig } | { kind: 'consumer'; stream: string },
@@ -25,7 +25,10 @@ export function relatedStreamName(
   return typeof name === 'string' ? name : undefined;
 }
 
-/** The same streams, origins before those that read them; in their given order otherwise, also within a circle. */
+/**
+ * Sorts streams so that origins precede the streams that mirror or source them. Otherwise keeps the input order,
+ * including within a cycle.
+ */
 export function originsFirst<T>(streams: readonly T[], configOf: (stream: T) => StreamConfig): T[] {
   return inOrder(
     streams,
@@ -34,7 +37,10 @@ export function originsFirst<T>(streams: readonly T[], configOf: (stream: T) => 
   );
 }
 
-/** The same, each after those that `before` names; in their given order otherwise, also within a circle. */
+/**
+ * Sorts streams so that each follows the streams named by `before`. Otherwise keeps the input order, including within a
+ * cycle.
+ */
 export function inOrder<T>(
   streams: readonly T[],
   nameOf: (stream: T) => string,

@@ -1,11 +1,11 @@
 import { inTurns, Turns } from '../../util/turns';
 
 /**
- * The subjects that a stream probably takes, by those of its messages: as wide as others leave room for. `orders.new.1` is
- * `orders.>`; but `shop.orders.>` where somebody else has `shop.returns`. Of 100,000 messages, too, other work of the thread
- * has its turn.
+ * Infers a stream's subjects from the subjects of its messages, using the widest wildcards that do not overlap other
+ * streams. For example, `orders.new.1` gives `orders.>`, but the result is `shop.orders.>` if another stream listens on
+ * `shop.returns`. Yields to the event loop periodically, because there can be 100,000 messages.
  *
- * @param isTaken whether another stream takes a message that this subject stands for
+ * @param isTaken Returns whether a subject overlaps the subjects of another stream.
  */
 export async function likelySubjects(
   ofMessages: Iterable<string>,
@@ -15,7 +15,7 @@ export async function likelySubjects(
   return (await widest(all, 1, isTaken)).sort();
 }
 
-/** @param depth tokens that stand before the wildcard; those before the last are the same in all */
+/** @param depth Number of tokens before the wildcard. All subjects share the first `depth - 1` tokens. */
 async function widest(
   subjects: readonly (readonly string[])[],
   depth: number,
@@ -37,7 +37,7 @@ async function widest(
     if (longer.length < group.length) found.push(start);
     if (longer.length === 0) continue;
     const all = `${start}.>`;
-    // The server's own begin with their kind: `$KV.bucket.key`.
+    // System subjects start with a type token, as in `$KV.bucket.key`, so never use a wildcard directly after it.
     const isFree = !(depth === 1 && start.startsWith('$')) && !isTaken(all);
     if (isFree) found.push(all);
     else for (const subject of await widest(longer, depth + 1, isTaken)) found.push(subject);

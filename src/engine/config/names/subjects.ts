@@ -1,6 +1,6 @@
 /**
- * Whether some subject matches both patterns: `*` is one token, `>` one or more at the end. Servers refuse a stream whose
- * subjects overlap those of another one (10065).
+ * Returns whether any subject matches both patterns. `*` matches one token, and `>` matches one or more trailing
+ * tokens. The server rejects a stream whose subjects overlap those of another stream (10065).
  */
 export function subjectsOverlap(a: string, b: string): boolean {
   if (beginOtherwise(a, b)) return false;
@@ -13,7 +13,10 @@ export function subjectsOverlap(a: string, b: string): boolean {
   }
 }
 
-/** Whether the first tokens differ and are no wildcards: nearly all pairs of an account, told without splitting them. */
+/**
+ * Returns whether the first tokens are different literals. This fast path decides nearly all pairs in an account
+ * without splitting the subjects.
+ */
 function beginOtherwise(a: string, b: string): boolean {
   if (/^[*>]/.test(a) || /^[*>]/.test(b)) return false;
   for (let index = 0; ; index += 1) {
@@ -24,7 +27,7 @@ function beginOtherwise(a: string, b: string): boolean {
   }
 }
 
-/** What says which subjects a stream takes. */
+/** The configuration fields that determine which subjects a stream listens on. */
 export interface TakesSubjects {
   name: string;
   subjects?: string[];
@@ -32,7 +35,10 @@ export interface TakesSubjects {
   sources?: object[];
 }
 
-/** The subjects a stream takes: its own; its name where none are given, unless it is a mirror or has sources. */
+/**
+ * Returns the subjects that a stream listens on. If none are configured, this is the stream name, unless the stream is
+ * a mirror or has sources.
+ */
 export function effectiveSubjects(config: TakesSubjects): string[] {
   if (config.subjects !== undefined && config.subjects.length > 0) return config.subjects;
   const fed = config.mirror !== undefined || (config.sources?.length ?? 0) > 0;

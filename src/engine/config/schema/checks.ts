@@ -1,4 +1,4 @@
-/** Keywords of JSON schema that several fields share. */
+/** JSON Schema keywords shared by several fields. */
 
 export const nameOf = (kind: 'stream' | 'consumer') => ({
   pattern: '^[^ \\t\\r\\n\\f.*>]+$',

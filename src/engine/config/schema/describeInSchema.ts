@@ -6,7 +6,7 @@ import type { ChoiceText, FieldText } from './fieldTexts';
 const minors = serversRead.map(minorOf);
 const newest = minors.at(-1);
 
-/** The Markdown that a person reads of a field: what it is, its unit, its default and the servers that know it. */
+/** Returns the Markdown documentation of a field: its description, unit, default and supported server versions. */
 export function describeInSchema(field: Field, text: FieldText | ChoiceText): string {
   const unit = field.type === 'time' ? 'RFC 3339' : field.unit;
   const facts = [
@@ -17,7 +17,7 @@ export function describeInSchema(field: Field, text: FieldText | ChoiceText): st
   return `${text.text}\n\n${facts.join(' ')}`;
 }
 
-/** In words, and with what other values mean. */
+/** Describes the field's default and the meanings of its other special values. */
 function defaultOf({ type, default: missing, special = {}, usual }: Field): string {
   if (typeof type === 'object') return `\`${Object.keys(type.choice)[0]}\``;
   if (typeof missing === 'boolean') return String(missing);
@@ -26,7 +26,7 @@ function defaultOf({ type, default: missing, special = {}, usual }: Field): stri
   const others = Object.entries(special).filter(([value]) => value !== String(missing));
   const same = others.filter(([, meaning]) => meaning === words).map(([value]) => ` (${value} means the same)`);
   const rest = others.filter(([, meaning]) => meaning !== words).map(([value, meaning]) => `; ${value} is ${meaning}`);
-  // A default that is the server's own is told by its words, with names of fields as Markdown has them.
+  // For a server-chosen default, use only its description and format field names as Markdown code.
   const first =
     usual === undefined
       ? [missing, words].join(', ')
@@ -43,7 +43,7 @@ export function sinceServer(minor: number): string {
   return `Server 2.${minor} and later.`;
 }
 
-/** Of a field that is not in the table. */
+/** Warning for a field that is not in the field table. */
 export const unknownField =
   `No nats-server up to 2.${newest} knows this field. Servers from 2.12 on refuse a configuration with a field that ` +
   `they do not know; older ones drop it in silence. A server newer than 2.${newest} may know it.`;

@@ -3,23 +3,23 @@ import * as checks from './checks';
 
 type Declared = typeof declaredFields;
 
-/** What a person reads of a field, and what is checked while it is written, beyond what its type says. */
+/** Documentation of a field, and the editor validation that applies in addition to its type. */
 export interface FieldText {
-  /** Markdown, as is all that is said of a default. */
+  /** Description in Markdown. */
   readonly text: string;
-  /** What a missing field means, where the table does not say it. */
+  /** Markdown description of the default, if the field table does not provide it. */
   readonly default?: string;
   readonly required?: true;
-  /** The least value beside 0. */
+  /** Minimum value other than 0. */
   readonly least?: number;
   readonly most?: number;
-  /** Not for a person to write, and never offered. */
+  /** Marks a field that users should not set. It is never suggested. */
   readonly hidden?: true;
-  /** More keywords of the JSON schema. */
+  /** Additional JSON Schema keywords. */
   readonly check?: object;
 }
 
-/** The words of a choice, with what each means. Its alias is accepted where it is among them. */
+/** Documentation of an enum field and each of its values. The enum's alias, if any, is accepted too. */
 export interface ChoiceText<Words extends string = string> {
   readonly text: string;
   readonly words: Readonly<Record<Words, string>>;
@@ -32,7 +32,7 @@ type TextOf<Field> = Field extends { type: { choice: infer Choice } }
 const metadata =
   "Texts of your own, by key; at most 128 KiB altogether. Keys that begin with `_nats.` are the server's: it works them out anew each time.";
 
-/** A text for every field: one that is missing here is an error of the types. */
+/** Documentation for every field. A missing entry is a compile error. */
 export const fieldTexts: {
   readonly [Struct in keyof Declared]: { readonly [Name in keyof Declared[Struct]]: TextOf<Declared[Struct][Name]> };
 } = {

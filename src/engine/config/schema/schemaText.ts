@@ -22,8 +22,8 @@ const frames = {
 };
 
 /**
- * The JSON schema of media/schemas for a kind of file, made of the table of fields and their texts. Only `npm run fields`
- * and a test call this: nothing of this folder is in the bundle.
+ * Generates the JSON schema in media/schemas for a configuration kind from the field table and the field documentation.
+ * Only `npm run fields` and a test call this. Nothing in this folder is bundled.
  */
 export function schemaText(kind: ConfigurationKind): string {
   const { struct, telling, more } = frames[kind];
@@ -50,8 +50,8 @@ export function schemaText(kind: ConfigurationKind): string {
 }
 
 /**
- * The same for a draft of the extension: any fields of a stream, with comments and a comma behind the last one. Null takes a
- * field away.
+ * Generates the JSON schema for the extension's drafts, which can contain any stream fields, comments and trailing
+ * commas. A null value removes a field.
  */
 export function draftSchemaText(): string {
   const stream = 'stream.schema.json#/definitions';
@@ -74,7 +74,7 @@ export function draftSchemaText(): string {
   );
 }
 
-/** The struct and all that its members consist of. */
+/** Returns the struct and all structs nested in it. */
 function structsIn(struct: string): Set<string> {
   const found = new Set([struct]);
   for (const each of found) {

@@ -4,33 +4,33 @@ import { stringifyJson } from '../../util/json/losslessJson';
 import { consumerConfigOrder, streamConfigOrder, type Shape } from '../fields/fieldOrder';
 
 /**
- * Servers from 2.11 on put these into the metadata of streams and consumers. Two of them change when the server is
- * updated, and a server computes all three anew when it stores a configuration.
+ * Metadata keys that servers 2.11 and later add to streams and consumers. Two of them change when the server is
+ * upgraded, and the server recomputes all three when it stores a configuration.
  */
 const serverMetadataKeys = ['_nats.req.level', '_nats.ver', '_nats.level'];
 
 /**
- * A stream's configuration as the text of its file: the server's own fields in the order of its source, then unknown
- * ones sorted, two spaces, a final newline. Values stay as the server sent them; only its three `_nats.*` metadata
- * keys are left out, so that an unchanged stream gives the same bytes again.
+ * Returns the canonical file text of a stream configuration: known fields in the order of the server's source, then
+ * unknown fields sorted by name, with two-space indentation and a final newline. Values are kept as the server sent
+ * them. Only its three `_nats.*` metadata keys are omitted, so that an unchanged stream always produces the same bytes.
  */
 export function canonicalStreamConfig(config: StreamConfig): string {
   return canonicalText(config, streamConfigOrder);
 }
 
-/** A consumer's configuration as the text of its file, by the rules of {@link canonicalStreamConfig}. */
+/** Returns the canonical file text of a consumer configuration, using the rules of {@link canonicalStreamConfig}. */
 export function canonicalConsumerConfig(config: ConsumerConfig): string {
   return canonicalText(config, consumerConfigOrder);
 }
 
-/** Whether a file holds such a text, also where git has checked it out with the line ends of Windows. */
+/** Returns whether a file contains the canonical text, even if git checked it out with Windows line endings. */
 export function isSameText(inFile: string, canonical: string): boolean {
   return inFile === canonical || inFile.replaceAll('\r\n', '\n') === canonical;
 }
 
 /**
- * The configuration without the server's three metadata keys. Metadata that is empty then is left out altogether: a
- * server without these keys sends none, and one with them sends none back either.
+ * Removes the server's three metadata keys. If the metadata is then empty, it is removed too, because a server that
+ * does not add these keys omits empty metadata.
  */
 export function withoutServerMetadata<T extends JsonObject>(config: T): T {
   const { metadata, ...rest } = config;
@@ -43,7 +43,7 @@ function canonicalText(config: JsonObject, order: Shape): string {
   return `${stringifyJson(inFieldOrder(withoutServerMetadata(config), order), 2)}\n`;
 }
 
-/** The value with its members in the given order, then unknown ones sorted. */
+/** Sorts a value's properties in the given order, followed by unknown properties sorted by name. */
 export function inFieldOrder(value: JsonValue, order: Shape): JsonValue {
   if (Array.isArray(value)) return value.map((element) => inFieldOrder(element, order));
   if (!isObject(value)) return value;

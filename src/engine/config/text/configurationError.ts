@@ -1,13 +1,13 @@
 import { BackupError, type ErrorCode } from '../../errors';
 
-/** What is wrong with the text of a configuration file. */
+/** An error in the contents of a configuration file. */
 export class ConfigurationError extends BackupError {
-  /** From 1; undefined where the fault has no place. */
+  /** 1-based line number, or undefined if the error has no position. */
   readonly line: number | undefined;
 
   /**
-   * @param file absolute path
-   * @param text completes the file's name to a sentence and says what to do: `is empty. Remove it.`
+   * @param file Absolute path of the file.
+   * @param text Message text that follows the file name and includes a remedy: `is empty. Remove it.`
    */
   constructor(code: ErrorCode, file: string, text: string, line?: number) {
     super(code, `${file}${line === undefined ? '' : `, line ${line},`} ${text}`);

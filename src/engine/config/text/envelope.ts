@@ -4,16 +4,16 @@ import { ConfigurationError } from './configurationError';
 import { parseJsonText, type JsonText } from './jsonText';
 import { isObject } from '../../util/isObject';
 
-/** What is inside an envelope. A consumer's says of which stream it is. */
+/** The contents of an envelope. A consumer envelope also names its stream. */
 export type Opened = { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
 
-/** Whether a JSON object is what `nats backup` wrote until 2022 around each configuration. */
+/** Returns whether a JSON object is the envelope that `nats backup` wrote around each configuration until 2022. */
 export function isEnvelope({ type, configuration }: JsonObject): boolean {
   return typeof type === 'string' && typeof configuration === 'string';
 }
 
 /**
- * Opens an envelope: checksum, then base64, then JSON.
+ * Verifies an envelope's checksum and decodes its base64-encoded JSON.
  *
  * @throws ConfigurationError `archiveDamaged`, `notSupported` for a template, `notABackup`
  */
@@ -40,7 +40,9 @@ export function openEnvelope({ value, lineOf }: JsonText, file: string): Opened 
   throw new ConfigurationError('notABackup', file, what, lineOf(['type']));
 }
 
-/** The command line that wrote these did not restore streams of a template either. */
+/**
+ * Rejects a stream that belongs to a template. The NATS CLI that wrote these files did not restore such streams either.
+ */
 function ownedByNone(config: JsonObject, file: string): JsonObject {
   const { name, template_owner: template } = config;
   if (typeof template !== 'string' || template === '') return config;

@@ -8,11 +8,11 @@ import { brackets, endOf, indentAt, render, styleOf, textOf, type JsonStyle } fr
 import { isObject } from '../../util/isObject';
 
 /**
- * The text of a JSON object with one member as another object has it: replaced, added or removed. Everything else stays
- * as it is written.
+ * Edits JSON text so that one property matches the same property in `from`, by replacing, adding or removing it. The
+ * rest of the text is unchanged.
  *
- * @param path names of members, and indices of lists
- * @param order where a new member goes
+ * @param path Property names and array indexes.
+ * @param order Determines where a new property is inserted.
  */
 export function withMemberOf(text: string, path: readonly (string | number)[], from: JsonObject, order: Shape): string {
   const root = parseTree(text);
@@ -26,7 +26,7 @@ export function withMemberOf(text: string, path: readonly (string | number)[], f
     if (member === undefined) return edit.insert(node, String(key), wanted, shape);
     const present = member.type === 'property' ? member.children?.[1] : member;
     if (present === undefined) return text;
-    // The members of a list's elements have the list's shape.
+    // An array's shape describes its elements, so an index does not change the shape.
     shape = typeof key === 'string' ? (shape[key] ?? {}) : shape;
     const goesOn = index + 1 < path.length && isContainerOf(present, wanted);
     if (!goesOn) return edit.replace(present, String(key), wanted, shape);
@@ -35,7 +35,7 @@ export function withMemberOf(text: string, path: readonly (string | number)[], f
   return text;
 }
 
-/** One change of a text. */
+/** A single edit to a JSON text. */
 class Edit {
   constructor(
     private readonly text: string,
@@ -78,7 +78,10 @@ class Edit {
     return this.splice(endOf(before), endOf(before), between + written);
   }
 
-  /** What stands between the member and one beside it; where it has none, what the brace before it tells. */
+  /**
+   * Returns the separator between the property and a neighbor. If there is no neighbor, infers it from the text after
+   * the opening brace.
+   */
   private separator(parent: Node, members: Node[], member: Node): string {
     const index = Math.max(1, members.indexOf(member));
     const [one, two] = [members[index - 1], members[index]];
@@ -87,7 +90,7 @@ class Edit {
     return inline ? this.style.comma : `,${this.style.lineEnd}${indentAt(this.text, member.offset)}`;
   }
 
-  /** Elements that the list has already stay as they are written, in their place where the order means nothing. */
+  /** Renders an array. Existing elements keep their original text, and also their position if order does not matter. */
   private list(
     node: Node,
     values: JsonValue[],
@@ -118,7 +121,10 @@ class Edit {
   }
 }
 
-/** Whether a member stands before a new one: both in the known order, or unknown ones by name after all known. */
+/**
+ * Returns whether an existing property sorts before a new one. Known properties come first in their defined order,
+ * followed by unknown ones in alphabetical order.
+ */
 function comesBefore(present: string, wanted: string, shape: Shape): boolean {
   const order = Object.keys(shape);
   const [a, b] = [order.indexOf(present), order.indexOf(wanted)];
@@ -128,7 +134,7 @@ function comesBefore(present: string, wanted: string, shape: Shape): boolean {
 
 function memberOf({ type, children = [] }: Node, key: string | number): Node | undefined {
   if (typeof key === 'number') return type === 'array' ? children[key] : undefined;
-  // Of a name that stands there twice the last one counts.
+  // If a name is duplicated, the last occurrence wins.
   return type === 'object' ? children.findLast((member) => nameOf(member) === key) : undefined;
 }
 

@@ -3,22 +3,22 @@ import type { JsonValue } from '../../model';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { isObject } from '../../util/isObject';
 
-/** How a JSON text is laid out, so that what is put into it looks like what is there. */
+/** The formatting of a JSON text, used to make inserted text match. */
 export interface JsonStyle {
   lineEnd: string;
-  /** White space of one level. */
+  /** Whitespace for one level of indentation. */
   unit: string;
-  /** Between a name and its value: `: `. */
+  /** Separator between a name and its value, such as `: `. */
   colon: string;
-  /** Between elements on one line: `, `. */
+  /** Separator between elements on the same line, such as `, `. */
   comma: string;
-  /** Between the braces of an object on one line and its members. */
+  /** Whitespace between the braces and the properties of a single-line object. */
   padding: string;
-  /** Lists of plain values stand on one line. */
+  /** Whether arrays of primitive values are written on one line. */
   inlineLists: boolean;
 }
 
-/** The style of a text that `root` is the parsed tree of. */
+/** Detects the formatting of a JSON text. `root` is its parse tree. */
 export function styleOf(text: string, root: Node): JsonStyle {
   const nodes = allNodes(root);
   const [first] = root.children ?? [];
@@ -44,7 +44,12 @@ export function styleOf(text: string, root: Node): JsonStyle {
   };
 }
 
-/** @param indent white space of the line that the value begins on; `inline` keeps it on that line */
+/**
+ * Renders a value in the given style.
+ *
+ * @param indent Indentation of the line on which the value starts.
+ * @param inline Whether to keep the value on that line.
+ */
 export function render(value: JsonValue, indent: string, style: JsonStyle, inline: boolean): string {
   if (!Array.isArray(value) && !isObject(value)) return stringifyJson(value);
   const oneLine = inline || (Array.isArray(value) && style.inlineLists && value.every(isPlain));
@@ -57,7 +62,7 @@ export function render(value: JsonValue, indent: string, style: JsonStyle, inlin
   return brackets(items, Array.isArray(value), indent, style, oneLine);
 }
 
-/** Elements or members that are text already, in their brackets. */
+/** Joins rendered elements or properties and encloses them in brackets or braces. */
 export function brackets(items: string[], list: boolean, indent: string, style: JsonStyle, inline: boolean): string {
   const [open, close] = list ? ['[', ']'] : ['{', '}'];
   if (items.length === 0) return open + close;
@@ -77,7 +82,7 @@ export function endOf({ offset, length }: Node): number {
   return offset + length;
 }
 
-/** The white space that the line of this place begins with. */
+/** Returns the indentation of the line that contains the offset. */
 export function indentAt(text: string, offset: number): string {
   const begin = text.lastIndexOf('\n', offset - 1) + 1;
   return /^[ \t]*/.exec(text.slice(begin, offset))?.[0] ?? '';

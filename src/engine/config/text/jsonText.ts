@@ -12,14 +12,14 @@ import { RepeatedNameError } from '../../util/json/repeatedName';
 import { ConfigurationError } from './configurationError';
 import { isObject } from '../../util/isObject';
 
-/** A JSON object, and where in its text the members are. */
+/** A parsed JSON object with the source positions of its properties. */
 export interface JsonText {
   value: JsonObject;
-  /** Line, from 1, of what is at a path; undefined where nothing is. */
+  /** Returns the 1-based line number of the value at a path, or undefined if the path does not exist. */
   lineOf: (path: JSONPath) => number | undefined;
 }
 
-/** No configuration is as deep, and a parser that calls itself has an end. */
+/** Maximum nesting depth. No configuration is this deep, and the recursive parser could overflow the stack. */
 const maxDepth = 64;
 
 const reasons: Readonly<Record<string, string>> = {
@@ -41,9 +41,10 @@ const reasons: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads JSON as strictly as a server does, and stricter: no member twice, in whatever case, no number beyond 64 bits.
+ * Parses JSON as strictly as the server does. Also rejects duplicate properties (compared case-insensitively) and
+ * numbers that exceed 64 bits.
  *
- * @param file absolute path, for messages
+ * @param file Absolute path, used in error messages.
  * @throws ConfigurationError `notABackup`, `limitExceeded`
  */
 export function parseJsonText(text: string, file: string): JsonText {
@@ -106,7 +107,7 @@ function checkNumbers(node: Node, text: string, file: string, lineAt: (offset: n
   for (const child of node.children ?? []) checkNumbers(child, text, file, lineAt);
 }
 
-/** Servers have signed and unsigned integers of 64 bits. */
+/** Checks that a number fits the server's signed or unsigned 64-bit integers. */
 function checkNumber(node: Node, text: string, file: string, lineAt: (offset: number) => number): void {
   const digits = text.slice(node.offset, node.offset + node.length);
   const fits = /^-?\d+$/.test(digits)

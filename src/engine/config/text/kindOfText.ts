@@ -1,13 +1,18 @@
 import { parseTree, type Node } from 'jsonc-parser';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
 
-/** Whether a text, which may be half written, is a stream's or a consumer's configuration; undefined if it is neither. */
+/**
+ * Detects whether a possibly incomplete text is a stream or consumer configuration. Returns undefined if it is neither.
+ */
 export function kindOfText(text: string): 'stream' | 'consumer' | undefined {
   const root = parseTree(text);
   return root && kindOfTree(root);
 }
 
-/** A configuration has a field that only streams have, or one that only consumers have. */
+/**
+ * Detects the configuration kind of a parse tree. It must have stream-only fields or consumer-only fields, but not
+ * both.
+ */
 export function kindOfTree(root: Node): 'stream' | 'consumer' | undefined {
   if (root.type !== 'object') return undefined;
   const names = (root.children ?? []).map((member) => String(member.children?.[0]?.value));

@@ -2,8 +2,8 @@ import type { JsonObject } from '../../model';
 import { isObject } from '../../util/isObject';
 
 /**
- * A configuration with the fields of a change put in: an object's members are put in one by one, a list replaces a list,
- * null takes a field away (RFC 7396).
+ * Applies a change to a configuration as a JSON merge patch (RFC 7396). Objects are merged recursively, arrays are
+ * replaced, and null removes a field.
  */
 export function mergeChange<T extends JsonObject>(config: T, change: JsonObject): T {
   const merged = new Map(Object.entries(config));

@@ -11,31 +11,31 @@ import { wantedType } from '../fields/wantedType';
 import { withoutNull } from '../fields/withoutNull';
 import { isObject } from '../../util/isObject';
 
-/** What a configuration file holds, as its content says. */
+/** A parsed configuration file. The kind is determined from its contents. */
 export type ParsedConfiguration = {
   /**
-   * `plain`: the file is the configuration itself. Else the configuration is inside an envelope of the old
-   * `nats backup`, or in what a server says of a stream or consumer: `nats stream backup` writes it beside an archive,
-   * `nats stream info -j` and `nats consumer info -j` print it.
+   * Format of the file. `plain` means that it contains only the configuration. Otherwise the configuration is embedded
+   * in a legacy `nats backup` envelope or in stream or consumer info, which `nats stream backup` writes next to an
+   * archive and which `nats stream info -j` and `nats consumer info -j` print.
    */
   form: 'plain' | 'envelope' | 'backupJson';
-  /** Where the name is in the file, from 1. */
+  /** 1-based line number of the name. */
   line?: number;
 } &
-  /** `uncertain`: it has a name, and nothing that other JSON does not have as well. */
+  /** `uncertain` is set if the object has a name but only fields that are also common in unrelated JSON. */
   (
     | { kind: 'stream'; name: string; config: StreamConfig; uncertain?: true }
-    /** Only a file that is not `plain` says which stream a consumer is of. */
+    /** `stream` is set only for forms other than `plain`, because a plain consumer file does not name its stream. */
     | { kind: 'consumer'; name: string; stream?: string; config: ConsumerConfig }
   );
 
 /**
- * Reads the text of a configuration file: a plain `StreamConfig` or `ConsumerConfig`, an old envelope, a `backup.json`.
+ * Parses a configuration file: a plain `StreamConfig` or `ConsumerConfig`, a legacy envelope, or a `backup.json`.
  *
- * @param text without a byte order mark
- * @param file absolute path, for messages
- * @throws ConfigurationError with the line where it can be told: `notABackup`, `archiveDamaged`, `limitExceeded`,
- *   `notSupported`
+ * @param text File contents without a byte order mark.
+ * @param file Absolute path, used in error messages.
+ * @throws ConfigurationError `notABackup`, `archiveDamaged`, `limitExceeded` or `notSupported`, with the line number if
+ * known.
  */
 export function parseConfiguration(text: string, file: string): ParsedConfiguration {
   const json = parseJsonText(text, file);
@@ -73,7 +73,7 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
 }
 
 /**
- * A stream's configuration that is not in a file of its own, checked like one.
+ * Validates an embedded stream configuration with the same checks as a configuration file.
  *
  * @throws ConfigurationError `notABackup`
  */
@@ -83,15 +83,15 @@ export function checkConfiguration(config: JsonObject, file: string): { name: st
 
 type LineOf = (path: JSONPath) => number | undefined;
 
-/** Also what other JSON is likely to have. */
+/** Fields that are also common in unrelated JSON. */
 const commonFields = new Set(['name', 'description', 'metadata']);
 
 /**
- * By the fields that only one of them has. An object with a name and nothing that tells is a stream, since a server
- * takes it for one, unless it has what neither of them knows.
+ * Determines the kind from the fields that are unique to streams or consumers. An object with a name and no
+ * distinguishing field is a stream, because the server accepts it as one, unless it has fields that belong to neither.
  */
 function kindOfConfig(config: JsonObject): 'stream' | 'consumer' | undefined {
-  // A name in another case is refused once it is known of what it is.
+  // Ignore case here. A name in the wrong case is rejected after the kind is known.
   const fields = Object.keys(config).map(foldName);
   const known = (order: object) => fields.filter((field) => Object.hasOwn(order, field) && !commonFields.has(field));
   const [ofStream, ofConsumer] = [known(streamConfigOrder), known(consumerConfigOrder)];
@@ -105,13 +105,18 @@ function hasOnlyCommonFields(config: JsonObject): boolean {
   return Object.keys(config).every((field) => commonFields.has(foldName(field)));
 }
 
-/** Older servers name a consumer that is not durable only beside its configuration. */
+/**
+ * Copies the consumer name into the configuration. Older servers report an ephemeral consumer's name only outside it.
+ */
 function namedConsumer(config: JsonObject, { name }: JsonObject): JsonObject {
   const isNamed = [config['durable_name'], config['name']].some((own) => typeof own === 'string' && own !== '');
   return isNamed || name === undefined ? config : { ...config, name };
 }
 
-/** A field beside `config` would be lost, or what is in `config`. */
+/**
+ * Rejects configuration fields at the same level as `config`, because either they or the contents of `config` would be
+ * ignored.
+ */
 function assertNoneBeside({ value, lineOf }: JsonText, file: string): void {
   const known = { ...streamConfigOrder, ...consumerConfigOrder };
   const beside = Object.keys(value).find((field) => Object.hasOwn(known, field));

@@ -2,20 +2,20 @@ import { findNodeAtOffset, getNodePath, parseTree, type Node } from 'jsonc-parse
 import { describeField } from '../fields/describeField';
 import { kindOfTree } from './kindOfText';
 
-/** What a quantity in the text of a configuration means, and where it stands. */
+/** The meaning and position of a quantity in a configuration's text. */
 export interface QuantityAt {
-  /** `24 h`; of a list `1 s, 5 s`. */
+  /** Human-readable value, such as `24 h`, or `1 s, 5 s` for an array. */
   meaning: string;
-  /** Of the value, or of the name where the position is in that: UTF-16 units. */
+  /** Offset in UTF-16 code units of the value, or of the property name if the position is inside the name. */
   offset: number;
   length: number;
 }
 
 /**
- * The quantity at a position of a configuration's text, which may be half written.
+ * Returns the quantity at a position in a possibly incomplete configuration text.
  *
- * @param offset in UTF-16 units
- * @returns undefined where there is none, or the text is no stream's or consumer's configuration
+ * @param offset Position in UTF-16 code units.
+ * @returns Undefined if there is no quantity at the position, or if the text is not a stream or consumer configuration.
  */
 export function quantityAt(text: string, offset: number): QuantityAt | undefined {
   const root = parseTree(text);
@@ -39,7 +39,7 @@ function isName(node: Node): boolean {
   return node.parent?.type === 'property' && node.parent.children?.[0] === node;
 }
 
-/** Read from the text: beyond 2^53 the parser's number is not exact. */
+/** Reads an integer from the source text, because the parser's number loses precision beyond 2^53. */
 function integerOf(node: Node, text: string): bigint | undefined {
   const digits = text.slice(node.offset, node.offset + node.length);
   return node.type === 'number' && /^-?\d+$/.test(digits) ? BigInt(digits) : undefined;

@@ -13,12 +13,12 @@ import { withMemberOf } from '../text/jsonEdits';
 import { isObject } from '../../util/isObject';
 
 /**
- * A configuration as text in the form of another text, so that a diff of the two shows real differences only. Where both
- * mean the same, defaults included, it is that text byte for byte; else that text with only the values that differ
- * replaced, added or removed: order, white space, line ends, lists on one line and fields left out at their default stay.
+ * Formats a configuration to match an existing text, so that a diff of the two shows only real differences. If the two
+ * are equivalent after defaults are applied, returns that text byte for byte. Otherwise replaces, adds or removes only
+ * the differing values, and preserves field order, whitespace, line endings, single-line arrays and omitted defaults.
  *
- * @param text of a configuration file; where it is none, the canonical text is returned
- * @param server whose defaults count
+ * @param text Contents of a configuration file. If it is not a valid configuration, the canonical text is returned.
+ * @param server The server whose defaults apply.
  */
 export function inFormOf(
   kind: ConfigurationKind,
@@ -37,23 +37,23 @@ export function inFormOf(
     for (const path of pathsOf(field, own, file)) formed = withMemberOf(formed, path, own, order);
   }
   const result = configurationIn(kind, formed);
-  // Never a text that says something else than the server.
+  // Fall back to the canonical text if the edited text does not match the server's configuration.
   return result !== undefined && changesBetween(kind, config, result, server).length === 0 ? formed : canonical();
 }
 
-/** Whose defaults count. */
+/** The server properties that determine default values. */
 export interface ServerOfDefaults extends Pick<JudgedServer, 'version' | 'clustered' | 'account'> {
-  /** The stream that gives the configuration some of them, as `relatedStreamName` says. */
+  /** The stream from which the configuration inherits some defaults. See `relatedStreamName`. */
   related?: StreamConfig;
 }
 
-/** Whose defaults count where no server is asked. */
+/** The server whose defaults apply if no server is connected. */
 export const newestServer: ServerOfDefaults = { version: newestKnown, clustered: false };
 
 /**
- * In which fields two configurations differ, with all that the server fills in: the one comparison for plans, marks of
- * files, diffs, and what a server answered. The first is the server's, and `from` is of it; the second is what it is, or
- * was, asked for.
+ * Returns the fields that differ between two configurations after the server's defaults are applied. Plans, file
+ * decorations, diffs and checks of server responses all use this comparison. The first configuration is the server's
+ * and supplies `from`. The second is the requested one.
  */
 export function changesBetween(
   kind: ConfigurationKind,
@@ -72,11 +72,14 @@ export function changesBetween(
     kind === 'stream'
       ? judgeStreamUpdate(one as StreamConfig, other as StreamConfig, server)
       : judgeConsumerUpdate(one, other, server);
-  // A rule may blame a field that is the same on both sides.
+  // A rule violation can be attributed to a field that has not changed.
   return changes.filter(({ from, to }) => JSON.stringify(from) !== JSON.stringify(to));
 }
 
-/** Undefined also where a server would read it in another way than we do. */
+/**
+ * Parses the text. Returns undefined if it is not a JSON object, or if the server would interpret its field names
+ * differently.
+ */
 function configurationIn(kind: ConfigurationKind, text: string): JsonObject | undefined {
   try {
     const value = parseJson(text);
@@ -89,8 +92,8 @@ function configurationIn(kind: ConfigurationKind, text: string): JsonObject | un
 type Path = (string | number)[];
 
 /**
- * What has to be changed for one field: the field itself; of a list whose elements are the same ones by name, what
- * differs in them. A name may hold dots itself, as in metadata.
+ * Returns the paths to edit for a changed field. This is the field itself or, for arrays whose elements match by name,
+ * the differing properties of those elements. A name can contain dots, as in metadata.
  */
 function pathsOf(field: string, config: JsonObject, file: JsonObject): Path[] {
   const path = resolvePath(field, config, file);
@@ -101,7 +104,7 @@ function pathsOf(field: string, config: JsonObject, file: JsonObject): Path[] {
   return within.flatMap((paths, index) => (paths ?? []).map((each) => [...path, index, ...each]));
 }
 
-/** Undefined where the two are not the same thing. */
+/** Returns the differing paths in two array elements, or undefined if they are not objects with the same name. */
 function pathsWithin(a: JsonValue, b: JsonValue): Path[] | undefined {
   if (!isObject(a) || !isObject(b) || typeof a['name'] !== 'string' || a['name'] !== b['name']) return undefined;
   return differencesOf(b, a).map(({ field }) => resolvePath(field, a, b));

@@ -22,31 +22,37 @@ import { streamUpdateRules } from './streams/streamUpdateRules';
 export type { JudgedServer, ServerAnswer } from './server/judgedServer';
 
 /**
- * What the server does with each changed field of a stream that exists, when `wanted` is sent as its whole
- * configuration. Defaults count as set, so that a field left out is its default; no change is an empty list.
+ * Predicts how the server handles each changed field of an existing stream if `wanted` is sent as its complete
+ * configuration. An omitted field is treated as set to its default. Returns an empty array if nothing changes.
  */
 export function judgeStreamUpdate(live: StreamConfig, wanted: StreamConfig, server: JudgedServer): FieldChange[] {
   return judge('stream', live, wanted, server);
 }
 
-/** The same for a consumer that exists. */
+/**
+ * Predicts how the server handles each changed field of an existing consumer if `wanted` is sent as its complete
+ * configuration.
+ */
 export function judgeConsumerUpdate(live: ConsumerConfig, wanted: ConsumerConfig, server: JudgedServer): FieldChange[] {
   return judge('consumer', live, wanted, server);
 }
 
-/** The fields that the server refuses or ignores when a stream or consumer is created from `wanted`. */
+/** Returns the fields that the server rejects or ignores when a stream or consumer is created from `wanted`. */
 export function judgeCreate(kind: ConfigurationKind, wanted: JsonObject, server: JudgedServer): FieldChange[] {
   return judge(kind, undefined, wanted, server).filter(({ verdict }) => verdict !== 'applies');
 }
 
-/** The same where a restore makes it: some rules are only for those that a request of its own creates. */
+/**
+ * Returns the fields that the server rejects or ignores when a stream or consumer is restored. Some rules apply only to
+ * create requests.
+ */
 export function judgeRestore(kind: ConfigurationKind, wanted: JsonObject, server: JudgedServer): FieldChange[] {
   return judgeCreate(kind, wanted, { ...server, restores: true });
 }
 
 /**
- * What is sent: the configuration without the server's own metadata, and without fields that are null or that the server
- * does not know and are at their default.
+ * Returns the configuration to send. Omits the server's own metadata, null fields, and unsupported fields that have
+ * their default value.
  */
 export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, wanted: T, version: string): T {
   const given = Object.entries(withoutServerMetadata(wanted)).filter(([, value]) => value !== null);
@@ -54,8 +60,8 @@ export function configurationToSend<T extends JsonObject>(kind: ConfigurationKin
 }
 
 /**
- * The same for a cluster with a member below 2.12, which drops unknown fields in silence: a newer member may know them, and
- * a stream of both goes offline. So they are not sent at all.
+ * Removes all unsupported fields for a cluster that has a member older than 2.12. That member would silently drop them
+ * while a newer member might accept them, and a stream replicated on both would go offline.
  */
 export function withoutUnknownInCluster<T extends JsonObject>(
   kind: ConfigurationKind,
@@ -70,7 +76,10 @@ export function withoutUnknownInCluster<T extends JsonObject>(
   );
 }
 
-/** Whether the server can read every value. One that cannot may end altogether: 2.9 to 2.11 do at `storage: "any"`. */
+/**
+ * Returns whether the server can decode every value. An undecodable value can crash the server: 2.9 to 2.11 crash on
+ * `storage: "any"`.
+ */
 export function isReadable(kind: ConfigurationKind, wanted: JsonObject, version: string): boolean {
   return wrongTypes(kind, wanted, version).length === 0;
 }
@@ -101,17 +110,17 @@ function judge(
     ),
     ...unknown.map((each) => unknownChange(each, before, server)),
   ];
-  // Nothing is sent where nothing is asked for, so that no rule is broken.
+  // If nothing changes, no request is sent, so no rule can be violated.
   if (asked.length === 0 && !creates) return [];
   const broken = wrong.length > 0 ? wrong : brokenRules(kind, creates ? undefined : before, stored.checked, server);
-  // What is known of refusals holds for the servers that it was proved on.
+  // The rules are certain only for the server versions that they were verified against.
   const byRule = isNewerThanTable(server.version) ? 'probablyRefused' : 'refused';
   const byServer = server.answer?.valid === false && server.answer.changing === true ? 'probablyRefused' : 'refused';
   const blamed = blame(broken, byRule, asked, before, stored.config);
   return blame(refusedByServer(server), byServer, blamed, before, stored.config);
 }
 
-/** In the server's own words. */
+/** Returns the violations that the server reported, with its own error text. */
 function refusedByServer({ answer, version }: JudgedServer): Violation[] {
   if (answer?.valid !== false) return [];
   return answer.fields.map((field) => violation(field, `nats-server ${version}: ${answer.text} (${answer.code}).`));
@@ -131,7 +140,10 @@ function brokenRules(
   return rulesOf(kind, live === undefined, server).flatMap((rule) => rule(judged) ?? []);
 }
 
-/** Of streams only what a server does not check when it is asked; of consumers also the rest where it was not. */
+/**
+ * Returns the rules to check locally. For streams, these are only the rules that server validation does not cover. For
+ * consumers, the remaining rules are included if the server did not validate the configuration.
+ */
 function rulesOf(kind: ConfigurationKind, creates: boolean, { answer, restores }: JudgedServer): readonly Rule[] {
   if (kind === 'stream') {
     const createRules = restores === true ? accountCreateRules : [...streamCreateRules, ...accountCreateRules];
@@ -155,7 +167,7 @@ function wrongTypes(kind: ConfigurationKind, config: JsonObject, version: string
       const within = (Array.isArray(value) ? value : [value]).flatMap((each) =>
         check((each ?? {}) as JsonObject, members, `${path}${name}.`),
       );
-      // A list is compared whole.
+      // Arrays are compared as a single value, so report the array itself.
       return Array.isArray(value)
         ? within.map(({ reason: why }) => ({ fields: [`${path}${name}`], reason: why }))
         : within;
@@ -163,7 +175,10 @@ function wrongTypes(kind: ConfigurationKind, config: JsonObject, version: string
   return check(config, fieldsOf(kind), '');
 }
 
-/** What differs between what is there and what the server would keep, and what is asked for in vain. */
+/**
+ * Returns the differences between the current configuration and the one the server would store, plus the requested
+ * values that the server would override.
+ */
 function changesOf(
   before: JsonObject,
   stored: Stored,
@@ -189,7 +204,7 @@ function changesOf(
   return changes;
 }
 
-/** What a person should know of a change that the server takes. */
+/** Returns a note for the user about a change that the server accepts. */
 function noteOf(
   kind: ConfigurationKind,
   { field, from, to }: FieldDifference,
@@ -232,9 +247,10 @@ function unknownChange(
         ? `Servers from 2.${until} on no longer know it`
         : `No server from 2.9 to 2.${minorOf(newestKnown)} knows it`;
   const refused = isAtLeast(server.version, 12);
-  // Only a newer server can have taken it: in a cluster that is being upgraded its leader answers, and others keep streams.
+  // Only a newer server can have accepted the field. During a rolling upgrade, the leader responds while older servers
+  // still host streams.
   const isMixed = refused && since !== undefined && server.answer?.valid === true;
-  // What the server says of the whole counts for more than our table.
+  // The server's own validation takes precedence over the field table.
   if (refused && server.answer !== undefined && !isMixed)
     return applies({ field, from: valueAt(before, field), to: value });
   const what = isMixed
@@ -251,7 +267,9 @@ function unknownChange(
   };
 }
 
-/** Marks what breaks a rule as refused; the first rule that is broken is the one that is told. */
+/**
+ * Marks each change that violates a rule as rejected. If a change violates several rules, the first one is reported.
+ */
 function blame(
   broken: Violation[],
   verdict: 'refused' | 'probablyRefused',

@@ -3,8 +3,8 @@ import { isObject } from '../../util/isObject';
 import { valueAt } from '../fields/valueAt';
 
 /**
- * What a person should know of a list that the server has and that a configuration does not have at all, also within one
- * of its sources: a tool that does not know a field reads a file and writes it back without.
+ * Returns a warning if the new configuration omits an array that the server has, including one inside a source. A tool
+ * that does not support a field can drop it when it rewrites a file.
  */
 export function leftOutNote(field: string, live: JsonValue | undefined, sent: JsonObject): string | undefined {
   const lost = [...new Set(leftOutLists(field, live, valueAt(sent, field)))];

@@ -5,7 +5,7 @@ import { feedsOf } from '../../names/feeds';
 import { integer, object, text } from '../server/normalForm';
 import { isLiteral, isSubset, isValidSubject } from '../server/subjectChecks';
 
-/** Servers below 2.10 need one delivery more than a backoff has delays. */
+/** Checks that `max_deliver` exceeds the number of backoff delays, as servers before 2.10 require. */
 export function backoffBefore10({ wanted, server }: Judged): Violation | undefined {
   const delays = Array.isArray(wanted['backoff']) ? wanted['backoff'].length : 0;
   if (isAtLeast(server.version, 10) || delays === 0 || integer(wanted, 'max_deliver') > BigInt(delays))
@@ -16,7 +16,7 @@ export function backoffBefore10({ wanted, server }: Judged): Violation | undefin
   );
 }
 
-/** Below 2.10 a filter must match some subject of the stream, or of the origins it reads. */
+/** Checks that the filter matches a subject of the stream or of its origins, as servers before 2.10 require. */
 export function filterBefore10({ wanted, server: { version, stream, streams } }: Judged): Violation | undefined {
   const filter = text(wanted, 'filter_subject');
   if (isAtLeast(version, 10) || filter === '' || stream === undefined) return undefined;

@@ -9,8 +9,8 @@ import { accountPending, consumerCount, limitsOfStream, replicas, sameReplicas }
 import { changedWorkQueue, filtersOf, workQueue } from './consumerWorkQueue';
 
 /**
- * What a server asks of every consumer, made anew or changed, where it was not asked itself. For servers below 2.10 that
- * is all; later ones ask for more.
+ * Rules for creating or updating any consumer, applied if the server did not validate the configuration itself. The
+ * list is complete for servers before 2.10. Later versions have additional rules.
  */
 export const consumerRules: readonly Rule[] = [
   replicas,
@@ -31,7 +31,7 @@ export const consumerRules: readonly Rule[] = [
       : violation('sample_freq', 'sample_freq is a percentage such as "100" or "30%" (10095). Correct it.'),
 ];
 
-/** Only when a consumer is made. */
+/** Rules that apply only when a consumer is created. */
 export const consumerCreateRules: readonly Rule[] = [
   sameNames,
   consumerCount,
@@ -39,16 +39,19 @@ export const consumerCreateRules: readonly Rule[] = [
   ({ wanted, server }) => endsByWaiting(wanted, server.version),
 ];
 
-/** What no server, or none of some version, changes about a consumer that exists: the table, and what is no row of it. */
+/** Rules for updating an existing consumer: the version-dependent update table, plus rules that it cannot express. */
 export const consumerUpdateRules: readonly Rule[] = [sameNames, ...tabledUpdateRules('consumer'), changedWorkQueue];
 
-/** A server cannot be asked: a question gives the consumer another name. */
+/**
+ * Checks that `name` and `durable_name` match. The server cannot validate this, because a validation request uses a
+ * different consumer name.
+ */
 function sameNames({ wanted }: Judged): Violation | undefined {
   if (['', text(wanted, 'name')].includes(text(wanted, 'durable_name'))) return undefined;
   return violation('name durable_name', 'name and durable_name must be the same (10132). Leave name out.');
 }
 
-/** What holds for consumers that messages are sent to. */
+/** Checks the rules for push consumers. */
 function push({ wanted, server: { stream } }: Judged): Violation[] {
   const deliver = text(wanted, 'deliver_subject');
   const heartbeat = integer(wanted, 'idle_heartbeat');
@@ -89,7 +92,7 @@ function push({ wanted, server: { stream } }: Judged): Violation[] {
   ]);
 }
 
-/** What holds for consumers that ask for messages. */
+/** Checks the rules for pull consumers. */
 function pull({ wanted, server: { stream } }: Judged): Violation[] {
   const expires = integer(wanted, 'max_expires');
   const pushOnly = (field: string, code: number, isSet: boolean): [boolean, string, string] => [
@@ -125,7 +128,7 @@ function pull({ wanted, server: { stream } }: Judged): Violation[] {
   ]);
 }
 
-/** Which message a consumer starts with. */
+/** Checks that the start position and filter are consistent with `deliver_policy`. */
 function start({ wanted }: Judged): Violation[] {
   const policy = text(wanted, 'deliver_policy');
   const rows = [

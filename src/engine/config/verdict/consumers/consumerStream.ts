@@ -4,7 +4,7 @@ import { violation, type Judged, type JudgedServer, type Violation } from '../se
 import { integer, object } from '../server/normalForm';
 import { countOf } from '../../../util/countOf';
 
-/** Replicas, which depend on those of the stream. */
+/** Checks the consumer's replica count against the server and the stream. */
 export function replicas({ wanted, server }: Judged): Violation | undefined {
   const wantedReplicas = integer(wanted, 'num_replicas');
   if (wantedReplicas < 0n)
@@ -21,7 +21,10 @@ export function replicas({ wanted, server }: Judged): Violation | undefined {
   );
 }
 
-/** Consumers of an interest or work-queue stream have its replicas, from 2.9.12 on. */
+/**
+ * Checks that a consumer of an interest or work queue stream has the stream's replica count, as servers 2.9.12 and
+ * later require.
+ */
 export function sameReplicas({ wanted, server: { stream, version } }: Judged): Violation | undefined {
   if (stream === undefined || !isAtLeast(version, 9, 12)) return undefined;
   if (stream.retention !== 'interest' && stream.retention !== 'workqueue') return undefined;
@@ -31,7 +34,7 @@ export function sameReplicas({ wanted, server: { stream, version } }: Judged): V
   return violation('num_replicas', reason);
 }
 
-/** From 2.10 on a stream may limit what its consumers ask for. */
+/** Checks the consumer against the stream's `consumer_limits` (servers 2.10 and later). */
 export function limitsOfStream({ wanted, server: { stream, version } }: Judged): Violation[] {
   const limits = stream === undefined ? undefined : object(stream, 'consumer_limits');
   if (limits === undefined || !isAtLeast(version, 10)) return [];
@@ -42,18 +45,18 @@ export function limitsOfStream({ wanted, server: { stream, version } }: Judged):
   });
 }
 
-/** The account limits what each consumer may have pending. */
+/** Checks `max_ack_pending` against the account's limit. */
 export function accountPending({ wanted, server }: Judged): Violation | undefined {
   const most = BigInt(limitsOfConsumer(server, wanted)?.maxAckPending ?? 0);
   if (most <= 0n || integer(wanted, 'max_ack_pending') <= most) return undefined;
   return violation('max_ack_pending', `In this account max_ack_pending is at most ${most} (10121). Lower it.`);
 }
 
-/** How many consumers a stream has: the lower one of its own limit and that of the account. */
+/** Checks the stream's consumer count against both the stream's limit and the account's limit. */
 export function consumerCount({ wanted, server }: Judged): Violation | undefined {
   const { stream, consumers = [], restores, clustered, version } = server;
   if (stream === undefined) return undefined;
-  // From 2.12.8 on a cluster counts them only when it is asked to create one.
+  // Since 2.12.8, a cluster enforces this limit only on consumer create requests, not on restores.
   if (restores === true && clustered && isAtLeast(version, 12, 8)) return undefined;
   const limits = [
     [integer(stream, 'max_consumers'), consumers.length],
@@ -67,15 +70,15 @@ export function consumerCount({ wanted, server }: Judged): Violation | undefined
   );
 }
 
-/** Consumers that a server takes of a stream from 2.15 on, unless the stream, the account or the server says otherwise. */
+/** Default maximum number of consumers per stream since 2.15. The stream, the account or the server can override it. */
 const usualConsumers = 1000;
 
 /**
- * What a person should know of one consumer more. No rule, since nobody tells a client what `default_max_consumers` of the
- * server is.
+ * Returns a warning if one more consumer would exceed the default limit. This is not a rule, because clients cannot
+ * read the server's `default_max_consumers`.
  *
- * @param present how many consumers the stream has on the server now
- * @param before how many it will have when this one is made
+ * @param present Number of consumers that the stream currently has on the server.
+ * @param before Number of consumers that the stream will have just before this one is created.
  */
 export function usualConsumersReached(server: JudgedServer, present: number, before: number): string | undefined {
   const { stream, version } = server;

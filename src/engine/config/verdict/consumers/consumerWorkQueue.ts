@@ -3,7 +3,10 @@ import { isAtLeast } from '../../../util/serverVersion';
 import { violation, type Judged, type Violation } from '../server/judgedServer';
 import { text, texts } from '../server/normalForm';
 
-/** Consumers of a work queue share out its subjects. */
+/**
+ * Checks a new consumer of a work queue stream: its acknowledgment policy, its deliver policy, and that its filters do
+ * not overlap those of other consumers.
+ */
 export function workQueue({ wanted, server }: Judged): Violation | undefined {
   if (server.stream?.['retention'] !== 'workqueue') return undefined;
   const policy = text(wanted, 'ack_policy');
@@ -22,7 +25,10 @@ export function workQueue({ wanted, server }: Judged): Violation | undefined {
   return sharedSubjects(wanted, server);
 }
 
-/** When one is changed, servers below 2.10 do not look at its filters, nor does a cluster; no server where it has none. */
+/**
+ * Checks an updated work queue consumer for overlapping filters. Servers before 2.10 and clusters skip this check on
+ * update, and all servers skip it for a consumer without filters.
+ */
 export function changedWorkQueue({ wanted, server }: Judged): Violation | undefined {
   if (server.clustered || server.stream?.['retention'] !== 'workqueue') return undefined;
   if (filtersOf(wanted).length === 0 || !isAtLeast(server.version, 10)) return undefined;
@@ -45,7 +51,7 @@ function sharedSubjects(wanted: Judged['wanted'], { consumers = [] }: Judged['se
   return undefined;
 }
 
-/** The subjects that a consumer takes; none for all of its stream. */
+/** Returns a consumer's filter subjects. An empty array means all subjects of the stream. */
 export function filtersOf(consumer: Judged['wanted']): string[] {
   const several = texts(consumer, 'filter_subjects');
   const single = text(consumer, 'filter_subject');

@@ -6,13 +6,13 @@ import type { JudgedServer } from '../server/judgedServer';
 import { integer, normalForm, object, text } from '../server/normalForm';
 import type { Override, Stored } from '../streams/storedStream';
 
-/** Nanoseconds between heartbeats with ack_policy flow_control. */
+/** Heartbeat interval in nanoseconds if `ack_policy` is `flow_control`. */
 const flowControlHeartbeat = 1_000_000_000;
 
 /**
- * What a server stores when it takes this configuration, with all that it fills in.
+ * Predicts the consumer configuration that the server stores, including all values that it fills in.
  *
- * @param live as it is on the server; absent when it is created
+ * @param live Current configuration on the server. Undefined if the consumer is being created.
  */
 export function storedConsumer(wanted: JsonObject, live: ConsumerConfig | undefined, server: JudgedServer): Stored {
   const config: JsonObject = { ...normalForm('consumer', wanted) };
@@ -28,14 +28,14 @@ export function storedConsumer(wanted: JsonObject, live: ConsumerConfig | undefi
   return { checked: config, config, overrides };
 }
 
-/** The normal form with the defaults that depend on other fields of the consumer. */
+/** Returns the normal form with the defaults that depend on the consumer's other fields. */
 export function filledConsumer(given: JsonObject): JsonObject {
   const config: JsonObject = { ...normalForm('consumer', given) };
   fillDefaults(config);
   return config;
 }
 
-/** @param mostPending what the account allows, which may be less than the default; 0 for no limit */
+/** @param mostPending The account's `max_ack_pending` limit, which can be lower than the default. 0 means no limit. */
 function fillDefaults(config: JsonObject, mostPending = 0): void {
   const fill = (field: string, holds: boolean, most = 0) => {
     const { usual = 0 } = fieldsOf('consumer')[field] ?? {};
@@ -48,14 +48,14 @@ function fillDefaults(config: JsonObject, mostPending = 0): void {
   fill('priority_timeout', config['priority_policy'] === 'pinned_client');
 }
 
-/** From 2.12 on negative values are stored as 0. */
+/** Replaces negative values with 0, as servers 2.12 and later do. */
 function clamp(config: JsonObject, version: string): void {
   if (!isAtLeast(version, 12)) return;
   const fields = 'max_waiting max_batch max_expires max_bytes idle_heartbeat inactive_threshold priority_timeout';
   for (const field of fields.split(' ')) if (integer(config, field) < 0n) config[field] = 0;
 }
 
-/** From 2.12 on a durable consumer that is made or changed as such gets that name. */
+/** Sets `name` to `durable_name`, as servers 2.12 and later do when they create or update a durable consumer. */
 function nameOfDurable(config: JsonObject, version: string): Override[] {
   const durable = text(config, 'durable_name');
   if (durable === '' || text(config, 'name') === durable || !isAtLeast(version, 12)) return [];
@@ -72,7 +72,9 @@ function backoffFirst(config: JsonObject): Override[] {
   return [{ field: 'ack_wait', reason: 'With a backoff the server takes its first element for ack_wait.' }];
 }
 
-/** A consumer is paused and resumed by requests of their own; an update leaves that as it is (2.11+). */
+/**
+ * Keeps the live `pause_until`. Pausing and resuming are separate requests, and an update does not affect them (2.11+).
+ */
 function keepPause(config: JsonObject, live: ConsumerConfig | undefined, version: string): Override[] {
   if (live === undefined || !isAtLeast(version, 11)) return [];
   const paused = normalForm('consumer', live)['pause_until'] ?? null;
@@ -92,7 +94,7 @@ function flowControl(config: JsonObject): Override[] {
   });
 }
 
-/** From 2.10 on a stream's limits are the defaults of its consumers. */
+/** Applies the stream's `consumer_limits` as the consumer's defaults, as servers 2.10 and later do. */
 function takeStreamLimits(config: JsonObject, { stream, version }: JudgedServer): void {
   const limits = stream === undefined ? undefined : object(stream, 'consumer_limits');
   if (limits === undefined || !isAtLeast(version, 10)) return;

@@ -6,25 +6,25 @@ import { violation, type Judged, type JudgedServer, type Rule, type Violation } 
 import { integer, text } from './normalForm';
 import { countOf } from '../../../util/countOf';
 
-/** What an account with limits asks of every stream, made anew or changed. */
+/** Account limit rules for creating or updating any stream. */
 export const accountRules: readonly Rule[] = [largestStream, consumersOfStream, reservedBytes];
 
-/** Only when a stream is made. */
+/** Account limit rules that apply only when a stream is created. */
 export const accountCreateRules: readonly Rule[] = [replicasWithLimits, streamCount];
 
-/** What holds for streams with so many replicas; undefined where only the server can tell. */
+/** Returns the account limits for streams with this replica count, or undefined if they are unknown. */
 function limitsOf({ account }: JudgedServer, replicas: bigint): AccountLimits | undefined {
   return account?.tiers === undefined ? account?.limits : account.tiers[tierOf(replicas)];
 }
 
-/** The same for a consumer, which may have fewer replicas than its stream. */
+/** Returns the account limits for a consumer, which can have fewer replicas than its stream. */
 export function limitsOfConsumer(server: JudgedServer, consumer: JsonObject): AccountLimits | undefined {
   const { account, stream, version } = server;
   if (stream === undefined) return account?.tiers === undefined ? account?.limits : undefined;
   return limitsOf(server, replicasOfConsumer(consumer, stream, version));
 }
 
-/** The consumers among `others` that count for the same limits of the account as this one. */
+/** Counts the consumers in `others` that fall under the same account limits as this consumer. */
 export function countedWith(server: JudgedServer, consumer: JsonObject, others: readonly JsonObject[]): number {
   const { account, stream, version } = server;
   if (account?.tiers === undefined || stream === undefined) return others.length;
@@ -32,7 +32,7 @@ export function countedWith(server: JudgedServer, consumer: JsonObject, others: 
   return others.filter((other) => replicasOfConsumer(other, stream, version) === replicas).length;
 }
 
-/** Up to 2.9 the limits are those of the stream. */
+/** Returns the replica count that selects a consumer's tier. Servers up to 2.9 use the stream's. */
 function replicasOfConsumer(consumer: JsonObject, stream: JsonObject, version: string): bigint {
   const [own, most] = [integer(consumer, 'num_replicas'), integer(stream, 'num_replicas') || 1n];
   if (!isAtLeast(version, 10) || own > most) return most;
@@ -44,7 +44,10 @@ function tierOf(replicas: bigint): string {
   return `R${replicas}`;
 }
 
-/** What is said of a change where only the server can tell. */
+/**
+ * Returns a note for a change to a replica count that has no tier, because only the server can decide whether it is
+ * allowed.
+ */
 export function tierNote(field: string, replicas: unknown, { account }: JudgedServer): string | undefined {
   if (account?.tiers === undefined || field !== 'num_replicas' || tierOf(BigInt(Number(replicas))) in account.tiers)
     return undefined;
@@ -55,7 +58,7 @@ function replicasWithLimits({ wanted, server }: Judged): Violation | undefined {
   const { replicas } = reservationOf(wanted);
   const { tiers = {} } = server.account ?? {};
   const held = Object.entries(tiers).filter(([, limits]) => limits.maxMemory !== 0 || limits.maxStorage !== 0);
-  // Beside a number of replicas that has lost its limits a server may not list one that has some.
+  // If one tier has lost its limits, the server may omit another tier that still has limits.
   if (held.length === 0 || held.length < Object.keys(tiers).length || tierOf(replicas) in tiers) return undefined;
   const names = held.map(([name]) => name.slice(1)).sort();
   return violation(
@@ -75,7 +78,7 @@ function streamCount({ wanted, server }: Judged): Violation | undefined {
   );
 }
 
-/** The other streams that count for the same limits. */
+/** Returns the reservations of the other streams that fall under the same limits. */
 function othersOf(wanted: JsonObject, { account, streams }: JudgedServer): Reservations[] {
   const { replicas } = reservationOf(wanted);
   const others = streams.reservedWithout(text(wanted, 'name'));
@@ -103,7 +106,10 @@ function consumersOfStream({ wanted, server }: Judged): Violation | undefined {
   );
 }
 
-/** A stream reserves its max_bytes, once for each replica; one without max_bytes needs a byte when it is made. */
+/**
+ * Checks the account's memory or storage limit. A stream reserves `max_bytes` for each replica. A stream without
+ * `max_bytes` needs one byte when it is created.
+ */
 function reservedBytes({ wanted, live, server }: Judged): Violation | undefined {
   const { inMemory, replicas, bytes } = reservationOf(wanted);
   const limits = limitsOf(server, replicas);
@@ -122,15 +128,18 @@ function reservedBytes({ wanted, live, server }: Judged): Violation | undefined 
   );
 }
 
-/** Before 2.14.5 a stream that gets other replicas, and so other limits, may have more there than these allow. */
+/**
+ * Returns whether the server skips the check. Before 2.14.5, a stream that moves to another tier by changing its
+ * replica count can exceed that tier's limits.
+ */
 function entersUncounted(live: JsonObject | undefined, replicas: bigint, { account, version }: JudgedServer): boolean {
   if (account?.tiers === undefined || live === undefined || isAtLeast(version, 14, 5)) return false;
   return reservationOf(live).replicas !== replicas;
 }
 
 /**
- * Between 2.11 and 2.14.4 a cluster counts the others with the replicas of this one: the fewer are certain. Limits for a
- * number of replicas are, from 2.10 on, those of one replica.
+ * Returns how many replicas count toward a reservation. From 2.11 to 2.14.4, a cluster counts other streams with this
+ * stream's replica count, so only the lower of the two is certain. Since 2.10, tier limits apply to a single replica.
  */
 function countedReplicas(replicas: bigint, own: bigint, { account, clustered, version }: JudgedServer): bigint {
   if (account?.tiers !== undefined) return isAtLeast(version, 10) ? 1n : replicas;

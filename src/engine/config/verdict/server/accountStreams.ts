@@ -3,30 +3,30 @@ import { Turns } from '../../../util/turns';
 import { integer, object, objects, text, texts } from './normalForm';
 import { effectiveSubjects, type TakesSubjects } from '../../names/subjects';
 
-/** Tokens of subjects, each below the one before it; at the last, the streams that take the subject, and the subject. */
+/** A node in a trie of subject tokens. `taken` maps each stream whose subject ends at this node to that subject. */
 interface Node {
   below: Map<string, Node>;
   taken: Map<string, string>;
 }
 
-/** A subject of one stream, and one of another that some message would match too. */
+/** A subject of one stream and an overlapping subject of another stream. */
 export interface SubjectOverlap {
   subject: string;
   taken: string;
   stream: string;
 }
 
-/** What a stream reserves of its account: its max_bytes, once for each replica. */
+/** The account resources that a stream reserves: `max_bytes` for each replica. */
 export interface Reservation {
   inMemory: boolean;
   replicas: bigint;
-  /** 0 for a stream without max_bytes. */
+  /** The stream's `max_bytes`, or 0 if it has no limit. */
   bytes: bigint;
 }
 
-/** The same of several streams together. */
+/** The combined reservation of several streams. */
 export interface Reservations extends Reservation {
-  /** How many they are; -1 takes one away. */
+  /** Number of streams. An entry with -1 subtracts one stream. */
   streams: number;
 }
 
@@ -39,7 +39,7 @@ export function reservationOf(stream: JsonObject): Reservation {
   };
 }
 
-/** What says which subjects a stream takes, without what is of a wrong type. */
+/** Extracts the fields that determine a stream's subjects, ignoring values of the wrong type. */
 export function takenBy(config: JsonObject): TakesSubjects {
   const mirror = object(config, 'mirror');
   const own = { name: text(config, 'name'), subjects: texts(config, 'subjects'), sources: objects(config, 'sources') };
@@ -47,20 +47,20 @@ export function takenBy(config: JsonObject): TakesSubjects {
 }
 
 /**
- * The streams of an account, found by name and by subject without a look at each: a plan of thousands of streams asks for
- * every one of them.
+ * An index of an account's streams by name and by subject. It avoids linear scans, because a plan can run a lookup for
+ * each of thousands of streams.
  */
 export class AccountStreams {
   private readonly byName = new Map<string, StreamConfig>();
   private readonly root = newNode();
-  /** Those with the same storage and replicas together. */
+  /** Reservations grouped by storage type and replica count. */
   private readonly reserved = new Map<string, Reservations>();
 
   constructor(streams: Iterable<StreamConfig> = []) {
     for (const config of streams) this.set(config);
   }
 
-  /** The same of thousands of streams; other work of the thread has its turn meanwhile. */
+  /** Builds an index of thousands of streams, yielding to the event loop periodically. */
   static async ofMany(streams: Iterable<StreamConfig>): Promise<AccountStreams> {
     const turns = new Turns();
     const all = new AccountStreams();
@@ -79,7 +79,7 @@ export class AccountStreams {
     return this.byName.get(name);
   }
 
-  /** Adds a stream, in the place of one of the same name. */
+  /** Adds a stream, replacing any stream with the same name. */
   set(config: StreamConfig): void {
     const { name } = config;
     const before = this.byName.get(name);
@@ -92,7 +92,7 @@ export class AccountStreams {
     for (const subject of effectiveSubjects(config)) add(this.root, subject, name);
   }
 
-  /** What the streams reserve, but the one of this name. */
+  /** Returns the reservations of all streams except the named one. */
   reservedWithout(name: string): Reservations[] {
     const own = this.byName.get(name);
     const all = [...this.reserved.values()];
@@ -102,9 +102,9 @@ export class AccountStreams {
   }
 
   /**
-   * The subject of another stream that this one would take too; servers refuse that (10065).
+   * Finds a subject of another stream that overlaps this stream's subjects. The server rejects such a stream (10065).
    *
-   * @param counts whether that other stream is one that is looked for
+   * @param counts Selects which other streams to consider.
    */
   overlapWith(
     config: TakesSubjects,
@@ -121,7 +121,10 @@ export class AccountStreams {
     return undefined;
   }
 
-  /** The names of all other streams that take a subject of this one, which may be as somebody wrote it. */
+  /**
+   * Returns the names of all other streams whose subjects overlap this stream's. `config` can be unvalidated user
+   * input.
+   */
   overlapping(config: JsonObject): string[] {
     const found = new Set<string>();
     this.overlapWith(takenBy(config), ({ name }) => {
@@ -143,7 +146,7 @@ function newNode(): Node {
   return { below: new Map(), taken: new Map() };
 }
 
-/** What comes after `>` counts for nothing. */
+/** Splits a subject into tokens, ignoring any after `>`. */
 function tokensOf(subject: string): string[] {
   const tokens = subject.split('.');
   const end = tokens.indexOf('>');
@@ -174,7 +177,7 @@ function remove(node: Node, [token, ...rest]: string[], stream: string): void {
 type Found = Omit<SubjectOverlap, 'subject'>;
 type Wanted = (stream: string) => boolean;
 
-/** The same rule as `subjectsOverlap`, for all subjects below a node at once. */
+/** Searches all subjects under a node for an overlap, using the same rule as `subjectsOverlap`. */
 function search(node: Node, tokens: readonly string[], wanted: Wanted, index = 0): Found | undefined {
   const token = tokens[index];
   if (token === undefined) return takenAt(node, wanted);

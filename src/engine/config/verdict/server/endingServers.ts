@@ -4,12 +4,12 @@ import { feedsOf } from '../../names/feeds';
 import { violation, type Violation } from './judgedServer';
 import { integer, object, objects, text } from './normalForm';
 
-/** More than any consumer has, and memory that every server can reserve: 80 MB. */
+/** Maximum safe `max_waiting`. It is more than any consumer needs, and any server can allocate the resulting 80 MB. */
 const mostWaiting = 10_000_000n;
 
 /**
- * A `max_waiting` at which the whole server ends, out of memory: below 2.10.13 it reserves 8 bytes at once for each request
- * that may wait.
+ * Detects a `max_waiting` that would crash the server with an out-of-memory error. Servers before 2.10.13 preallocate 8
+ * bytes for each possible waiting request.
  */
 export function endsByWaiting(consumer: JsonObject, version: string): Violation | undefined {
   const waiting = integer(consumer, 'max_waiting');
@@ -21,8 +21,8 @@ export function endsByWaiting(consumer: JsonObject, version: string): Violation 
 }
 
 /**
- * A subject mapping into 0 partitions: below 2.12 the whole server ends at the first message for it (integer divide by
- * zero).
+ * Detects a subject mapping with 0 partitions. Servers before 2.12 crash on the first matching message (integer divide
+ * by zero).
  */
 export function endsByPartition(stream: JsonObject, version: string): Violation | undefined {
   if (isAtLeast(version, 12)) return undefined;
@@ -42,7 +42,7 @@ export function endsByPartition(stream: JsonObject, version: string): Violation 
   return violation(fields, reason);
 }
 
-/** Servers keep the lower 32 bits of the number. */
+/** Returns whether a mapping has 0 partitions. The server truncates the count to its lower 32 bits. */
 function hasNoPartition(destination: string): boolean {
   const counts = [...destination.matchAll(/\{\{\s*partition\s*\(\s*[+-]?(\d+)/gi)];
   return counts.some(([, count = '1']) => BigInt.asUintN(32, BigInt(count)) === 0n);

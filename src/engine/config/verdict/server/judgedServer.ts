@@ -1,51 +1,62 @@
 import type { AccountInfo, ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import type { AccountStreams } from './accountStreams';
 
-/** What a server said when it was asked about a configuration, without being told to use it. */
+/** The server's response to a request that validates a configuration without applying it. */
 export type ServerAnswer =
   | { valid: true }
   | {
       valid: false;
-      /** Its err_code. */
+      /** The server's `err_code`. */
       code: number;
       text: string;
-      /** Fields of which each alone gets the same answer; none where the text is about the whole. */
+      /**
+       * Fields that each cause the same error on their own. Empty if the error concerns the configuration as a whole.
+       */
       fields: readonly string[];
-      /** It may say otherwise once an earlier change of the same plan is made. */
+      /** Whether the response may change after an earlier step of the same plan is applied. */
       changing?: boolean;
     };
 
-/** What the rules of configuration need to know of a server. */
+/** The server state that the configuration rules depend on. */
 export interface JudgedServer {
-  /** As the server writes it. */
+  /** Version string as reported by the server. */
   version: string;
-  /** Whether it is part of a cluster. */
+  /** Whether the server is part of a cluster. */
   clustered: boolean;
-  /** The account's streams, as the same plan makes them before. */
+  /** The account's streams, including earlier changes in the same plan. */
   streams: Pick<AccountStreams, 'find' | 'overlapWith' | 'reservedWithout'>;
-  /** What the account may have. Where it is absent only the server can tell. */
+  /** The account's limits. If undefined, only the server can check them. */
   account?: Pick<AccountInfo, 'limits' | 'tiers'>;
-  /** For a consumer: its stream, as it is when the consumer is sent. Without it no rule of the stream is applied. */
+  /**
+   * For a consumer, its stream's configuration at the time the consumer is sent. If undefined, rules that depend on the
+   * stream are skipped.
+   */
   stream?: StreamConfig;
-  /** What the server said of this configuration: then only those rules count that it does not check when it is asked. */
+  /**
+   * The server's validation result for this configuration. If set, only the rules that server validation does not cover
+   * are checked.
+   */
   answer?: ServerAnswer;
-  /** It is made by the restore of an archive, to which not all rules apply. */
+  /** Set if the stream or consumer is created by restoring an archive, which is exempt from some rules. */
   restores?: true;
-  /** For a consumer the others of its stream, for a stream its own, as far as they are known. */
+  /** Known consumers: for a consumer, the other consumers of its stream; for a stream, its own. */
   consumers?: readonly ConsumerConfig[];
 }
 
-/** A rule that a configuration breaks. */
+/** A rule that a configuration violates. */
 export interface Violation {
-  /** Fields that the rule is about, the one to blame first: it is blamed on the first that changes, else on the first. */
+  /**
+   * Fields that the rule concerns, in order of priority. The violation is attributed to the first changed field, or to
+   * the first field if none changed.
+   */
   fields: readonly string[];
-  /** The rule and what to do, in plain sentences. */
+  /** User-facing explanation of the rule and how to fix the violation. */
   reason: string;
 }
 
-/** What a rule looks at: normal forms, `wanted` as the server would store it. */
+/** The input to a rule. Both configurations are in normal form, and `wanted` is as the server would store it. */
 export interface Judged {
-  /** As it is on the server; absent when it is created. */
+  /** Current configuration on the server. Undefined if the stream or consumer is being created. */
   live?: JsonObject;
   wanted: JsonObject;
   server: JudgedServer;

@@ -7,9 +7,9 @@ import { isZeroTime } from '../../fields/serverFields';
 import { isObject } from '../../../util/isObject';
 
 /**
- * A configuration with every field that some server knows: what is left out has the value that a server takes it for,
- * and values that mean the same are the same. Two configurations that a server does the same for have one normal form,
- * whichever versions wrote them. What a server fills in from other fields ({@link storedStream}) is not done here.
+ * Returns a configuration's normal form: every known field is present, omitted fields have their server default, and
+ * equivalent values are identical. Two configurations with the same effect have the same normal form, regardless of
+ * which server versions wrote them. Defaults that depend on other fields are applied by {@link storedStream}, not here.
  */
 export function normalForm<T extends JsonObject>(kind: ConfigurationKind, config: T): T {
   const form = filled(withoutServerMetadata(config), fieldsOf(kind));
@@ -20,7 +20,7 @@ export function normalForm<T extends JsonObject>(kind: ConfigurationKind, config
 
 function normaliseStream(form: JsonObject): void {
   for (const limit of ['max_consumers', 'max_msgs', 'max_bytes', 'max_msgs_per_subject', 'max_msg_size']) {
-    // 2.9 to 2.11 keep other negative limits as they are; to all they are none.
+    // Servers 2.9 to 2.11 store other negative limits unchanged, but every version treats them as unlimited.
     if (isZero(form[limit]) || isNegative(form[limit])) form[limit] = -1;
   }
   if (isZero(form['num_replicas'])) form['num_replicas'] = 1;
@@ -33,11 +33,11 @@ function normaliseConsumer(form: JsonObject): void {
   if (isZero(form['max_deliver']) || isNegative(form['max_deliver'])) form['max_deliver'] = -1;
   if (isNegative(form['max_ack_pending'])) form['max_ack_pending'] = -1;
   if (isZeroTime(form['pause_until'])) form['pause_until'] = null;
-  // A server from 2.9 leaves the name of a durable consumer out, a later one does not.
+  // Server 2.9 omits the `name` of a durable consumer. Later versions include it.
   if (form['name'] === '') form['name'] = form['durable_name'] ?? '';
 }
 
-/** Every known field, and the unknown ones as they are. */
+/** Fills in every known field and keeps unknown fields unchanged. */
 function filled(config: JsonObject, fields: Readonly<Record<string, Field>>): JsonObject {
   const known = Object.entries(fields).map(([name, field]): [string, JsonValue] => [
     name,
@@ -57,7 +57,10 @@ function value(name: string, given: JsonValue, field: Field): JsonValue {
   return Array.isArray(given) ? given.map((each) => (isObject(each) ? filled(each, members) : each)) : given;
 }
 
-/** A time in UTC without needless digits of its fraction; servers keep the zone that they were given. */
+/**
+ * Converts a timestamp to UTC and trims trailing zeros from its fraction. The server keeps whichever time zone it was
+ * sent.
+ */
 function sameInstant(given: JsonValue): JsonValue {
   if (typeof given !== 'string') return given;
   const [, fraction = ''] = /\.(\d+)/.exec(given) ?? [];
@@ -83,7 +86,7 @@ function isEmpty(object: JsonObject): boolean {
   return Object.values(object).every((each) => each === '' || (Array.isArray(each) && each.length === 0));
 }
 
-/** An integer of a normal form; 0 for what is none. */
+/** Returns an integer field, or 0 if the value is not an integer. */
 export function integer(config: JsonObject, field: string): bigint {
   const given = config[field];
   return typeof given === 'bigint' || (typeof given === 'number' && Number.isInteger(given)) ? BigInt(given) : 0n;
@@ -94,7 +97,7 @@ export function text(config: JsonObject, field: string): string {
   return typeof given === 'string' ? given : '';
 }
 
-/** The texts of a list. */
+/** Returns the strings in an array field. */
 export function texts(config: JsonObject, field: string): string[] {
   const given = config[field];
   return Array.isArray(given) ? given.filter((each) => typeof each === 'string') : [];

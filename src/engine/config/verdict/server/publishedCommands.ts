@@ -4,24 +4,24 @@ import { feedsOf } from '../../names/feeds';
 import { subjectsOverlap } from '../../names/subjects';
 import { foldName } from '../../../util/json/repeatedName';
 
-/** Subjects on which servers take a message as a request, an acknowledgement or a part of a transfer. */
+/** Subjects on which the server treats a message as a request, an acknowledgment or part of a transfer. */
 const commandSubjects = ['$JS.API.>', '$JS.*.API.>', '$JS.ACK.>', '$JS.FC.>', '$JS.SNAPSHOT.>'];
 
-/** A field by which the server itself would send commands, with the rights of the account. */
+/** A field that would make the server itself publish commands, with the account's permissions. */
 export interface PublishedCommand {
-  /** As `republish.dest`. */
+  /** Path of the field, such as `republish.dest`. */
   field: string;
-  /** With wildcards for what the messages decide. */
+  /** Destination subject, with wildcards for the tokens that depend on the message. */
   subject: string;
-  /** The subject does not say so itself: it hangs on the messages whether they are commands. */
+  /** Whether it depends on the messages, not on the destination alone, that commands are published. */
   byMessages: boolean;
 }
 
 /**
- * Where a stream's configuration would have the server send commands: an empty message that is republished to
- * `$JS.API.STREAM.DELETE.ORDERS` deletes ORDERS.
+ * Finds a field in a stream's configuration that would make the server publish commands. For example, an empty message
+ * republished to `$JS.API.STREAM.DELETE.ORDERS` deletes ORDERS.
  *
- * @param apiPrefix of the context, which may lead to another account
+ * @param apiPrefix The context's API prefix, which can point to another account.
  */
 export function commandOfStream(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
   const stream = withFoldedKeys(config);
@@ -38,7 +38,7 @@ export function commandOfStream(config: JsonObject, apiPrefix: string): Publishe
   ].map(([field, destination]) => ({ field, subject: pattern(destination), byMessages: false }));
   const certain = plain.find(({ subject }) => !/^[*>]/.test(subject) && isCommand(subject, apiPrefix));
   if (certain !== undefined || republish === undefined) return certain;
-  // Without a destination, and with ">", each message keeps its subject.
+  // If the destination is empty or ">", each message keeps its subject.
   const subject = pattern(text(republish, 'dest')) || '>';
   const own = feeds.length === 0 && transform === undefined ? texts(stream, 'subjects') : ['>'];
   const possible = subject === '>' ? own : [subject];
@@ -47,13 +47,13 @@ export function commandOfStream(config: JsonObject, apiPrefix: string): Publishe
     : undefined;
 }
 
-/** The same of a push consumer, whose every message would be a command. */
+/** Detects a push consumer whose deliver subject would turn every message into a command. */
 export function commandOfConsumer(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
   const subject = text(withFoldedKeys(config), 'deliver_subject');
   return isCommand(subject, apiPrefix) ? { field: 'deliver_subject', subject, byMessages: false } : undefined;
 }
 
-/** Where a stream's republish sends messages, with wildcards for what these decide. */
+/** Returns the subject that a stream republishes to, with wildcards for the tokens that depend on the message. */
 export function republishedTo(config: JsonObject): string | undefined {
   const republish = object(withFoldedKeys(config), 'republish');
   return republish === undefined ? undefined : pattern(text(republish, 'dest')) || '>';
@@ -63,7 +63,10 @@ function isCommand(subject: string, apiPrefix: string): boolean {
   return subject !== '' && [...commandSubjects, `${apiPrefix}.>`].some((each) => subjectsOverlap(subject, each));
 }
 
-/** `{{wildcard(1)}}` and `$1` stand for any token; of another function several may come. */
+/**
+ * Converts a mapping destination to a subject pattern. `{{wildcard(1)}}` and `$1` produce one token. Other functions
+ * can produce several.
+ */
 function pattern(destination: string): string {
   const tokens = destination
     .split('.')

@@ -1,4 +1,4 @@
-/** Whether servers take it for a subject: tokens that are not empty, no white space, `>` only at the end. */
+/** Returns whether the server accepts a subject: no empty tokens, no whitespace, and `>` only as the last token. */
 export function isValidSubject(subject: string): boolean {
   const tokens = subject.split('.');
   return tokens.every(
@@ -6,12 +6,12 @@ export function isValidSubject(subject: string): boolean {
   );
 }
 
-/** A subject without wildcards. */
+/** Returns whether a subject has no wildcards. */
 export function isLiteral(subject: string): boolean {
   return !subject.split('.').some((token) => token === '*' || token === '>');
 }
 
-/** Whether every subject that `a` matches is matched by `b` too. */
+/** Returns whether `b` matches every subject that `a` matches. */
 export function isSubset(a: string, b: string): boolean {
   const [left, right] = [a.split('.'), b.split('.')];
   for (const [index, token] of right.entries()) {

@@ -5,7 +5,7 @@ import { sameValue } from '../../fields/differences';
 import { violation, type Judged, type Rule } from './judgedServer';
 import { updateTable, type UpdateRow } from './updateTable';
 
-/** The table's rows for a stream or a consumer, as rules. */
+/** Converts the update table's stream or consumer rows to rules. */
 export function tabledUpdateRules(kind: ConfigurationKind): Rule[] {
   return updateTable[kind].map(
     (row) => (judged) =>
@@ -15,7 +15,7 @@ export function tabledUpdateRules(kind: ConfigurationKind): Rule[] {
   );
 }
 
-/** Whether a field, once it is set, can never be unset. */
+/** Returns whether a field cannot be unset after it has been set. */
 export function isOneWay(kind: ConfigurationKind, field: string): boolean {
   return updateTable[kind].some((row) => row.field === field && row.rule === 'only set');
 }
@@ -37,7 +37,7 @@ function isBroken({ field, rule }: UpdateRow, { live = {}, wanted }: Judged): bo
   return rule !== `only ${change}`;
 }
 
-/** In a normal form. */
+/** Returns whether a value from a normal form is set. */
 function isSet(value: JsonValue | undefined): boolean {
   return value !== undefined && value !== null && value !== false && value !== '';
 }

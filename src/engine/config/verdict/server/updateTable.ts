@@ -1,27 +1,36 @@
 import type { ConfigurationKind } from '../../../configurationResults';
 
-/** What an update may not do to one field. A server cannot be asked: it tells only of a stream or consumer that it has. */
+/**
+ * A restriction on updating one field. Server validation cannot check these, because the server applies them only to an
+ * existing stream or consumer.
+ */
 export interface UpdateRow {
   field: string;
-  /** What is still allowed; with `bars updates` nothing at all is changed while the field is set, before or after. */
+  /**
+   * The kind of change that is still allowed. `bars updates` rejects every update if the field is set before or after
+   * it.
+   */
   rule: 'never changes' | 'only set' | 'only replaced' | 'only removed' | 'bars updates';
-  /** The first server with the rule, as 2.minor or 2.minor.patch; every one where it is left out. */
+  /**
+   * First server version with the rule, as 2.minor or 2.minor.patch. If undefined, the rule applies from the oldest
+   * version.
+   */
   since?: string;
-  /** The first server without it again. */
+  /** First server version without the rule. */
   until?: string;
-  /** The server's err_code where it is not the usual one: 10052 for a stream, 10012 for a consumer. */
+  /** The server's `err_code`, if it differs from the default of 10052 for a stream or 10012 for a consumer. */
   code?: number;
-  /** What to do instead. The sentence before it, which says the rule, is made from the row. */
+  /** Suggested remedy. It follows a sentence that is generated from the row and states the rule. */
   text: string;
 }
 
 const keep = 'Leave it as the stream has it.';
 const keepTrue = 'Leave it at true.';
-/** The next step where a stream cannot be changed in place. */
+/** Remedy for a stream that cannot be updated in place. */
 export const restoreInstead = 'Back the stream up, delete it, and restore it with the other value.';
 const renew = 'Delete the consumer and make it anew, which loses its position, or give the new one another name.';
 
-/** A new server version that refuses or allows more is a row more, or a `since` or `until`. */
+/** Update restrictions. If a new server version changes them, add a row or set `since` or `until`. */
 export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[]>> = {
   stream: [
     { field: 'name', rule: 'never changes', code: 10056, text: 'Make a stream of that name, and restore into it.' },
@@ -47,7 +56,7 @@ export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[
     { field: 'deliver_policy', rule: 'never changes', text: renew },
     { field: 'opt_start_seq', rule: 'never changes', text: renew },
     { field: 'opt_start_time', rule: 'never changes', text: renew },
-    // 2.9 compares where the two times are in its memory, not what they are.
+    // Server 2.9 compares the two timestamps by pointer instead of by value.
     { field: 'opt_start_time', rule: 'bars updates', until: '2.10', text: renew },
     { field: 'ack_policy', rule: 'never changes', text: renew },
     { field: 'replay_policy', rule: 'never changes', text: renew },

@@ -4,23 +4,26 @@ import { isAtLeast } from '../../../util/serverVersion';
 import { integer, normalForm, object, objects, text, texts } from '../server/normalForm';
 import type { JudgedServer } from '../server/judgedServer';
 
-/** A field that the server stores otherwise than it was sent, and why. */
+/** A field that the server stores with a different value than was sent, and the reason. */
 export interface Override {
   field: string;
   reason: string;
 }
 
-/** What a server makes of a configuration, step by step; all in normal form. */
+/** The stages of the server's processing of a configuration. All are in normal form. */
 export interface Stored {
-  /** With defaults and with what other fields need: what the server checks, and compares with the stream that it has. */
+  /**
+   * Configuration with defaults and implied values applied. The server validates this and compares it with the existing
+   * stream.
+   */
   checked: JsonObject;
-  /** What it keeps. */
+  /** Configuration that the server stores. */
   config: JsonObject;
-  /** Fields whose value the server sets whatever was sent. */
+  /** Fields that the server sets regardless of the value sent. */
   overrides: Override[];
 }
 
-/** The normal form with the defaults that depend on other fields of the stream. */
+/** Returns the normal form with the defaults that depend on the stream's other fields. */
 export function filledStream(given: JsonObject, version: string): JsonObject {
   const config: JsonObject = { ...normalForm('stream', given) };
   if (integer(config, 'duplicate_window') === 0n && hasDuplicateWindow(config, version)) {
@@ -34,10 +37,10 @@ export function filledStream(given: JsonObject, version: string): JsonObject {
 }
 
 /**
- * What a server stores when it takes this configuration, with all that it fills in. The server's own limits, which a
- * client cannot see (`jetstream { limits {…} }`), are left out of account.
+ * Predicts the stream configuration that the server stores, including all values that it fills in. Ignores server-level
+ * limits (`jetstream { limits {…} }`), which clients cannot read.
  *
- * @param creates whether the stream is made, not changed
+ * @param creates Whether the stream is being created rather than updated.
  */
 export function storedStream(wanted: JsonObject, server: JudgedServer, creates: boolean): Stored {
   const config = filledStream(wanted, server.version);
@@ -50,13 +53,16 @@ export function storedStream(wanted: JsonObject, server: JudgedServer, creates: 
   return { checked, config, overrides };
 }
 
-/** A mirror has no default window, nor from 2.14 on has a stream with sources. */
+/**
+ * Returns whether the stream gets a default duplicate window. Mirrors do not, and since 2.14 neither do streams with
+ * sources.
+ */
 function hasDuplicateWindow(config: JsonObject, version: string): boolean {
   if (object(config, 'mirror') !== undefined) return false;
   return !isAtLeast(version, 14) || objects(config, 'sources').length === 0;
 }
 
-/** From 2.11 on all messages can be republished by the subject that the stream's own transform gives them. */
+/** Since 2.11, republishing all messages uses the subjects produced by the stream's own subject transform. */
 function republishTransformed(config: JsonObject, version: string): void {
   const [republish, transform] = [object(config, 'republish'), object(config, 'subject_transform')];
   if (!isAtLeast(version, 11) || republish === undefined || transform === undefined) return;
@@ -66,17 +72,17 @@ function republishTransformed(config: JsonObject, version: string): void {
   config['republish'] = { ...republish, src: transform['dest'], dest: transform['dest'] };
 }
 
-/** An update without a destination takes all subjects for it, after the check for a cycle. */
+/** On update, the server replaces an empty republish destination with ">", after it has checked for a cycle. */
 function republishEverywhere(config: JsonObject, version: string): void {
   const republish = object(config, 'republish');
   if (republish?.['dest'] === '' && isAtLeast(version, 10)) config['republish'] = { ...republish, dest: '>' };
 }
 
-/** A mirror answers direct reads if its origin does. */
+/** Sets a mirror's `mirror_direct` from its origin's `allow_direct`. */
 function inheritDirect(config: JsonObject, { streams, version }: JudgedServer): Override[] {
   const mirror = object(config, 'mirror');
   if (mirror === undefined) return [];
-  // 2.9 looks for the name in the account even if the origin is in another one.
+  // Server 2.9 looks up the origin in this account even if it is external.
   if (object(mirror, 'external') !== undefined && isAtLeast(version, 10)) return [];
   const origin = streams.find(text(mirror, 'name'));
   if (origin === undefined) return [];
@@ -87,7 +93,9 @@ function inheritDirect(config: JsonObject, { streams, version }: JudgedServer): 
   return [{ field: 'mirror_direct', reason }];
 }
 
-/** Delete markers and schedules are messages with headers that roll up. */
+/**
+ * Enables the fields that delete markers and schedules require. Both are implemented as messages with rollup headers.
+ */
 function enableWhatIsNeeded(config: JsonObject): Override[] {
   const overrides: Override[] = [];
   const set = (field: string, value: boolean, because: string) => {
@@ -105,7 +113,10 @@ function enableWhatIsNeeded(config: JsonObject): Override[] {
   return overrides;
 }
 
-/** A window means nothing to a mirror: servers take it away when they read what they have stored. */
+/**
+ * Handles a mirror's duplicate window, which has no effect. The server removes it when it loads the stored
+ * configuration.
+ */
 function windowOfMirror(config: JsonObject, { clustered }: JudgedServer): Override[] {
   if (object(config, 'mirror') === undefined || integer(config, 'duplicate_window') === 0n) return [];
   const field = 'duplicate_window';

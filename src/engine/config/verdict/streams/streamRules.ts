@@ -9,8 +9,8 @@ import { isValidSubject } from '../server/subjectChecks';
 import { isAtLeast } from '../../../util/serverVersion';
 
 /**
- * What a server asks of every stream, made anew or changed, and does not check when it is only asked: that hangs on the
- * account's other streams, and on where the stream is to be (10052 where no code is named).
+ * Rules for creating or updating any stream that server validation does not cover, because they depend on the account's
+ * other streams or on the stream's placement. The error code is 10052 unless the message names another.
  */
 export const streamRules: readonly Rule[] = [
   replicas,
@@ -20,7 +20,9 @@ export const streamRules: readonly Rule[] = [
   ({ wanted, server }) => endsByPartition(wanted, server.version),
 ];
 
-/** Only when a stream is created. A restore makes also sealed streams, and those of a template. */
+/**
+ * Rules that apply only to create requests. A restore can also create sealed streams and streams owned by a template.
+ */
 export const streamCreateRules: readonly Rule[] = [
   ({ wanted, server }) =>
     text(wanted, 'template_owner') !== '' && !isAtLeast(server.version, 14)
@@ -37,7 +39,7 @@ export const streamCreateRules: readonly Rule[] = [
     wanted['mirror_direct'] === true && object(wanted, 'mirror') === undefined
       ? violation('mirror_direct', 'mirror_direct is for mirrors only. Set it to false.')
       : undefined,
-  // An update does not look at these filters, nor does an answer.
+  // Neither an update nor server validation checks these filters.
   ({ wanted, server }) => {
     if (!isAtLeast(server.version, 10)) return undefined;
     const filters = feedsOf(wanted).map((feed) => text(feed, 'filter_subject'));
@@ -51,7 +53,7 @@ export const streamCreateRules: readonly Rule[] = [
 ];
 
 function replicas({ wanted, live, server }: Judged): Violation | undefined {
-  // Below 2.14 an update is not checked: the stream keeps the number and has one replica all the same.
+  // Before 2.14, updates are not checked: the stream stores the new count but still has one replica.
   const unchecked = live !== undefined && !isAtLeast(server.version, 14);
   const problem = replicasProblem(integer(wanted, 'num_replicas'), server.clustered || unchecked);
   if (problem === undefined) return undefined;
@@ -61,9 +63,9 @@ function replicas({ wanted, live, server }: Judged): Violation | undefined {
 }
 
 /**
- * Why a stream cannot have so many replicas; undefined where it can, or where only the servers of a cluster know.
+ * Returns why a stream cannot have this replica count. Returns undefined if it can, or if only the cluster can decide.
  *
- * @param replicas 0 stands for 1
+ * @param replicas Replica count. 0 means 1.
  */
 export function replicasProblem(
   replicas: bigint,
@@ -85,8 +87,8 @@ function subjectsOfOthers({ wanted, server: { streams } }: Judged): Violation | 
 }
 
 /**
- * A server sets allow_msg_ttl because of other fields after it has checked, and checks a second time only what is changed;
- * a cluster also what is made.
+ * Checks that a counter stream does not have `allow_msg_ttl`. The server enables that field implicitly after
+ * validation, and validates again only on update or, in a cluster, also on create.
  */
 function countersWithTtl({ wanted, live, server }: Judged): Violation | undefined {
   if (live === undefined && !server.clustered) return undefined;
@@ -95,7 +97,7 @@ function countersWithTtl({ wanted, live, server }: Judged): Violation | undefine
   return violation(fields, 'A stream of counters cannot have allow_msg_ttl. Set it to false.');
 }
 
-/** Streams that would feed each other for ever, some of which the same plan makes. */
+/** Detects a cycle of mirrors and sources, including streams that the same plan creates. */
 function fedByItself({ wanted, server }: Judged): Violation | undefined {
   const waiting = [wanted];
   const visited = new Set<string>();

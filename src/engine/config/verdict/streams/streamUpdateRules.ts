@@ -4,7 +4,7 @@ import { integer, object, text } from '../server/normalForm';
 import { tabledUpdateRules } from '../server/updateRows';
 import { restoreInstead } from '../server/updateTable';
 
-/** What no server, or none of some version, changes about a stream that exists: the table, and what is no row of it. */
+/** Rules for updating an existing stream: the version-dependent update table, plus rules that it cannot express. */
 export const streamUpdateRules: readonly Rule[] = [...tabledUpdateRules('stream'), workQueue, consumerLimits];
 
 function workQueue({ live, wanted }: Judged): Violation | undefined {
@@ -12,7 +12,10 @@ function workQueue({ live, wanted }: Judged): Violation | undefined {
   return violation('retention', `No server changes retention to or from "workqueue". ${restoreInstead}`);
 }
 
-/** A limit that changes must not be below what a consumer has (2.10+); whichever limit changes, both are checked. */
+/**
+ * Checks that changed `consumer_limits` are not below the values of existing consumers (2.10+). If either limit
+ * changes, both are checked.
+ */
 function consumerLimits(judged: Judged): Violation[] {
   const { live, wanted, server } = judged;
   const limits = object(wanted, 'consumer_limits');
