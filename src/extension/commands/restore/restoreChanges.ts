@@ -20,6 +20,7 @@ import { commandId } from '../../ids';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { PlanDraft } from '../plan/planChange';
 import type { ExistingChoice } from './existingStreams';
+import { changeOf, withOutputs } from './restoreDraft';
 
 /** What is restored otherwise than the backup has it. */
 export interface RestoreChange {
@@ -71,11 +72,12 @@ export class RestoreChanges {
     if (what === 'disableOutputs') return { ...restore.change, inactive: true };
     if (what === 'placement') return await this.askPlacement(restore);
     if (single?.upload === undefined) return undefined;
-    const { source, config } = single.upload;
-    if (what === 'name') return await this.askName(restore.context, source.config, restore.change);
-    // Outputs that are only disabled stay in the draft, so that the next plan can still offer to keep them.
-    const outputs = single.outputs === 'inactive' ? outputsOf(source.config, restore.change) : {};
-    await this.edit(restore, source.config, { ...config, ...outputs });
+    const { upload, outputs } = single;
+    const backedUp = upload.source.config;
+    if (what === 'name') return await this.askName(restore.context, backedUp, restore.change);
+    const { overrides } = restore.change;
+    const draft = outputs === 'inactive' ? withOutputs(upload.config, backedUp, overrides) : upload.config;
+    await this.edit(restore, backedUp, draft);
     return undefined;
   }
 
@@ -265,20 +267,6 @@ function freeName(name: string, taken: ReadonlySet<string>): string {
     ...Array.from({ length: 1000 }, (_, index) => `${name}_restored_${index + 2}`),
   ];
   return names.find((each) => !taken.has(each)) ?? name;
-}
-
-/** What somebody wrote in the place of a backup's configuration: what they took out is taken away. */
-function changeOf(backedUp: StreamConfig, { name, ...edited }: JsonObject): RestoreChange {
-  const gone = Object.keys(backedUp).filter((field) => field !== 'name' && !(field in edited));
-  const config = { ...edited, ...Object.fromEntries(gone.map((field) => [field, null])) };
-  const renamed = typeof name === 'string' && name !== backedUp.name ? { renameTo: name } : {};
-  return { overrides: { config }, ...renamed };
-}
-
-function outputsOf(backedUp: StreamConfig, { overrides }: RestoreChange): JsonObject {
-  const wanted: JsonObject = { ...backedUp, ...overrides.config };
-  const fields = ['republish', 'allow_msg_schedules'].filter((field) => (wanted[field] ?? null) !== null);
-  return Object.fromEntries(fields.map((field) => [field, wanted[field]]));
 }
 
 function clustersOf(streams: readonly StreamInfo[]): string[] {
