@@ -15,6 +15,13 @@ describe('the streams of a copy that end with their backup', () => {
     assert.deepEqual(told('/sets/1'), ['IN_MEMORY failed notSupported']);
   });
 
+  it('include a stream whose backup was kept but is incomplete', () => {
+    const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' } as const;
+    const partial = { name: 'PARTIAL', outcome: 'backedUp' as const, ...figures, missingConsumers: [], error };
+    const [result] = notCopied('prod', { directory: '/sets/1', streams: [partial] });
+    assert.deepEqual([result?.name, result?.outcome, result?.error], ['PARTIAL', 'failed', error]);
+  });
+
   it('are all of them where nothing was kept', () => {
     assert.deepEqual(told(undefined), ['WHOLE cancelled cancelled', 'IN_MEMORY failed notSupported']);
   });

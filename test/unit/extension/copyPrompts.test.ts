@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { CopyPrompts } from '../../../src/extension/commands/copy/copyPrompts';
+
+describe('the prompts of a copy', () => {
+  it('restore nothing if the backup of the stream is incomplete', async () => {
+    const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' };
+    const saved = { directory: '/sets/1', streams: [{ name: 'ORDERS', outcome: 'backedUp', error }] };
+    const copies = { through: (_: unknown, use: (backup: typeof saved) => Promise<unknown>) => use(saved) };
+    const restoreAs = mock.fn();
+    const prompts = new CopyPrompts(copies as never, {} as never, {} as never, { restoreAs } as never);
+    const copied = prompts.copyAs({ from: 'prod', to: 'spare', stream: 'ORDERS' }, { overrides: {}, renameTo: 'COPY' });
+    await assert.rejects(copied, { code: 'timeout', message: `${error.message} Nothing of prod was copied.` });
+    assert.equal(restoreAs.mock.callCount(), 0);
+  });
+});

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { BackupError } from '../../../../src/engine/errors';
+import { resumeIntake } from '../../../../src/engine/jobs/replace/intake/intakePause';
+import { findAssignedStream } from '../../../../src/engine/jobs/run/findAssignedStream';
+import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+
+/** Returns an API that replies "not found" for every stream, and replies to a request for the stream names with `names`. */
+function createApi(names: string[] | BackupError, clustered = true): JetStreamApi {
+  const api: Pick<JetStreamApi, 'clustered' | 'findStream' | 'streamNames'> = {
+    clustered,
+    findStream: () => Promise.resolve(undefined),
+    streamNames: () => (Array.isArray(names) ? Promise.resolve(names) : Promise.reject(names)),
+  };
+  return api as JetStreamApi;
+}
+
+describe('a stream that the server reports as not found', () => {
+  const timeout = new BackupError('timeout', 'No reply.');
+
+  it('is unavailable, not deleted, if the cluster still lists its name', async () => {
+    await assert.rejects(findAssignedStream(createApi(['ORDERS']), 'ORDERS'), { code: 'timeout', message: /ORDERS/ });
+  });
+
+  it('does not count as having its subjects back if the cluster still lists its name', async () => {
+    const original = { name: 'ORDERS', subjects: ['orders'] };
+    await assert.rejects(resumeIntake(createApi(['ORDERS']), original, 'paused'), { code: 'timeout' });
+  });
+
+  it('does not count as deleted if the request for the names fails', async () => {
+    await assert.rejects(findAssignedStream(createApi(timeout), 'ORDERS'), timeout);
+  });
+
+  it('counts as deleted if the cluster does not list its name', async () => {
+    assert.equal(await findAssignedStream(createApi(['OTHER']), 'ORDERS'), undefined);
+  });
+
+  it('counts as deleted if the user may not list the names', async () => {
+    const denied = new BackupError('permissionDenied', 'Denied.');
+    assert.equal(await findAssignedStream(createApi(denied), 'ORDERS'), undefined);
+  });
+
+  it('counts as deleted on a standalone server without a request for the names', async () => {
+    assert.equal(await findAssignedStream(createApi(timeout, false), 'ORDERS'), undefined);
+  });
+});
