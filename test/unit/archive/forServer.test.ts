@@ -6,7 +6,9 @@ import { verify } from './verify';
 
 const idle = [22, 2, 0, 0, 0, 0, 0, 0];
 
-/** Messages 1 to 600 in two blocks, most of which limits removed without a trace in the blocks. */
+/**
+ * Builds an archive with messages 1 to 600 in two blocks. Most were removed by limits, which only the index records.
+ */
 async function limited(chunkSize: number): Promise<Buffer> {
   const contents = [await block('S', 1, messages(1, 300)), await block('S', 2, messages(301, 300))];
   const deleted = Array.from({ length: 290 }, (_, i) => 306 + i);
@@ -37,8 +39,8 @@ async function rewritten(archive: Buffer, summary: ArchiveSummary, version: numb
   return Buffer.concat(out);
 }
 
-describe('forServer', () => {
-  it('changes the version of the index and nothing that it says, wherever chunks and slices end', async () => {
+describe('adapting an archive for an older server', () => {
+  it('changes only the index version, for any chunk and slice boundaries', async () => {
     for (const [chunkSize, slice] of [
       [1 << 20, 1 << 20],
       [100, 7],

@@ -32,7 +32,7 @@ async function archive(...files: TestFile[]): Promise<Buffer> {
   return s2(tar([...(await streamMeta('S')), ...files]));
 }
 
-/** An `index.db` with one block of these figures, its hash right. */
+/** Builds an `index.db` with a valid hash that describes one block with the given values. */
 async function indexOf(last: bigint, deleted: bigint, set: Uint8Array, content: Uint8Array): Promise<TestFile> {
   const count = last - deleted;
   const head = [11, 4, ...uvarint(count), ...uvarint(126), 1, ...varint(1), ...uvarint(last), ...varint(1), 0];
@@ -42,7 +42,7 @@ async function indexOf(last: bigint, deleted: bigint, set: Uint8Array, content: 
   return { path: 'msgs/index.db', content: Buffer.concat([bytes, await hash64('S', bytes)]) };
 }
 
-/** The content of the archive that a real server wrote, with the bytes `from` replaced by as many others. */
+/** Returns an archive from a real server with the bytes `from` replaced by `to`, which must have the same length. */
 function changedReal(from: string, to: string): Buffer {
   const parts: Buffer[] = [];
   new S2Decoder((bytes) => parts.push(Buffer.from(bytes))).write(natsArchiveWire);
@@ -53,8 +53,8 @@ function changedReal(from: string, to: string): Buffer {
   return s2(plain);
 }
 
-describe('a hostile archive', () => {
-  it('has no block counted that reaches from 1 to the end of all sequences', async () => {
+describe('verifying a malicious archive', () => {
+  it('rejects an index whose block spans the entire sequence range', async () => {
     const content = await block('S', 1, messages(1, 3));
     for (const last of [2n ** 61n, 2n ** 63n]) {
       const none = Buffer.from([22, 2, 0, 0, 0, 0, 0, 0, 0, 0]);
@@ -63,9 +63,9 @@ describe('a hostile archive', () => {
     }
   });
 
-  it('takes no memory for deletes of messages that it does not hold', async () => {
+  it('allocates no memory for deletes of messages that are not in the archive', async () => {
     const content = await block('S', 1, messages(1, 3));
-    // Each node is 266 bytes and would take 8 KiB.
+    // Each node has 266 bytes, but would use 8 KiB of memory if stored.
     const nodes = Array.from({ length: 16_000 }, (_, id) => {
       const node = Buffer.alloc(266, 0xff);
       node.writeBigUInt64LE(BigInt((id + 1) * 2 ** 24));
@@ -84,13 +84,13 @@ describe('a hostile archive', () => {
     assert.ok(grown < megabyte, `${grown} bytes`);
   });
 
-  it('may not hold a consumer that costs many times its size', async () => {
+  it('rejects a consumer whose JSON would use many times its size in memory', async () => {
     const state = stateEntry({ consumer_count: 1 });
     const consumer = { name: 'consumers/c', body: '['.repeat(16 * megabyte) };
     assert.equal(await failureOf(s2(natsArchive([state, consumer]))), 'archiveDamaged');
   });
 
-  it('may not hide zeros without end in a file that nobody looks at', async () => {
+  it('rejects an oversized file even if its contents are ignored', async () => {
     const header = tarHeader('msgs/1.fss', 'File', Buffer.alloc(0));
     header.write('77777777777', 124, 'latin1');
     const sum = header.fill(' ', 148, 156).reduce((all, byte) => all + byte, 0);
@@ -99,7 +99,7 @@ describe('a hostile archive', () => {
     assert.equal(await failureOf(s2(Buffer.concat([...files, header]))), 'limitExceeded');
   });
 
-  it('is told by messages whose headers end elsewhere', async () => {
+  it('flags messages whose header boundary was shifted', async () => {
     const whole = { seq: 1, subject: 'a', headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'body' };
     const shifts = [
       { headers: 'NATS/1.0\r\nK: V\r\n\r\nbo', body: 'dy' },
@@ -111,7 +111,7 @@ describe('a hostile archive', () => {
       (await verify(await archive(blockFile(1, await block('S', 1, [record]))))).oddMessages;
     assert.equal(await odd(whole), undefined);
     for (const shift of shifts) assert.equal(await odd({ ...whole, ...shift }), 1, JSON.stringify(shift));
-    // The sizes of headers and body stand in front of the subject, `v.a`, of 18 and 5 bytes.
+    // The header size (18) and the body size (5) directly precede the subject `v.a`.
     assert.equal((await verify(natsArchiveWire)).oddMessages, undefined);
     for (const sizes of ['\x11\x06', '\x13\x04', '\x00\x17', '\x17\x00']) {
       assert.equal(
@@ -121,7 +121,7 @@ describe('a hostile archive', () => {
     }
   });
 
-  it('may not have files by names that a server takes for others, or does not find', async () => {
+  it('rejects block file names that a server would misread or not find', async () => {
     const content = await block('S', 9, messages(1, 3));
     for (const path of ['msgs/09.blk', 'msgs/0.blk', 'msgs/4294967305.blk', 'msgs/9.blk.tmp', './msgs/9.blk']) {
       assert.equal(await failureOf(await archive({ path, content })), 'archiveDamaged', path);
@@ -129,7 +129,7 @@ describe('a hostile archive', () => {
     assert.equal(await failureOf(await archive(blockFile(9, content))), undefined);
   });
 
-  it('may not end at a sequence after which no stream can go on', async () => {
+  it('rejects a last sequence that leaves no room for new messages', async () => {
     for (const last of [2n ** 64n - 1n, 2n ** 63n, 2n ** 62n - 1n]) {
       const body = `{"messages":1,"bytes":1,"first_seq":1,"last_seq":${last},"consumer_count":0}`;
       const plain = natsArchive([
@@ -140,7 +140,7 @@ describe('a hostile archive', () => {
     }
   });
 
-  it('may have no extended header that parsers read in different ways', async () => {
+  it('rejects extended headers that tar parsers interpret differently', async () => {
     const [meta, sum] = await streamMeta('S');
     const [, ...own] = [tarEntry(meta!), tarEntry(meta!).subarray(1024)];
     const read = (...records: string[]) => {
@@ -163,7 +163,7 @@ describe('a hostile archive', () => {
     assert.equal(await read('mtime=1', 'mtime=2'), 'archiveDamaged', 'twice');
   });
 
-  it('may not call a consumer otherwise than its configuration does', async () => {
+  it('rejects a consumer whose name differs from the name in its configuration', async () => {
     const [meta, sum, state] = await consumerFiles('S', 'NEW', [22, 2, 0, 0, 0, 0, 0, 0]);
     const other = Buffer.from(meta!.content as Uint8Array)
       .toString()
@@ -173,12 +173,12 @@ describe('a hostile archive', () => {
     assert.equal(await failureOf(changedReal('consumers/c', 'consumers/d')), 'archiveDamaged');
   });
 
-  it('may not have a message pending twice', async () => {
+  it('rejects a consumer state that lists a pending message twice', async () => {
     const twice = [22, 2, 1, 1, 5, 5, 2, 20, 1, 1, 0, 1, 2, 0, 0];
     assert.equal(await failureOf(await archive(...(await consumerFiles('S', 'NEW', twice)))), 'archiveDamaged');
   });
 
-  it('may not claim room that no server has', async () => {
+  it('rejects a declared size that no server could reserve', async () => {
     const state = {
       name: 'state.json',
       body: `{"messages":0,"bytes":${2n ** 62n},"first_seq":0,"last_seq":0,"consumer_count":0}`,
@@ -186,8 +186,8 @@ describe('a hostile archive', () => {
     assert.equal(await failureOf(s2(Buffer.concat([Buffer.from('NATSARC1'), entry(state), endMark]))), 'limitExceeded');
   });
 
-  it('may not have a name and headers whose lengths are small only together', async () => {
-    // Else it depends on what was read before whether anything is found beyond the entry.
+  it('rejects name and header lengths whose sum overflows to a small value', async () => {
+    // Fill the memory, so that a read past the entry does not depend on data from earlier tests.
     const { memory, plainAt } = loadWasm();
     memory.fill(0x78, plainAt);
     const numbers = [2n ** 64n - 1n, 2, 1, 2, 0].flatMap((number) => uvarint(number));

@@ -5,13 +5,13 @@ import { s2Header, storedS2Chunk } from '../../../src/engine/archive/s2/writeS2'
 
 const hasher = WasmHighwayHash.loadModule();
 
-/** HighwayHash-64 as a file store keys it, straight from the package. */
+/** Computes a HighwayHash-64 with the file store's key derivation, using the third-party package. */
 export async function hash64(keyText: string, bytes: Uint8Array): Promise<Buffer> {
   const key = createHash('sha256').update(keyText).digest();
   return Buffer.from((await hasher).hash64(key, bytes));
 }
 
-/** Go's unsigned varint. */
+/** Encodes a Go unsigned varint. */
 export function uvarint(value: number | bigint): number[] {
   const bytes: number[] = [];
   let rest = BigInt(value);
@@ -19,7 +19,7 @@ export function uvarint(value: number | bigint): number[] {
   return [...bytes, Number(rest)];
 }
 
-/** Go's signed varint. */
+/** Encodes a Go signed varint. */
 export function varint(value: number | bigint): number[] {
   const exact = BigInt(value);
   return uvarint(exact < 0n ? -exact * 2n - 1n : exact * 2n);
@@ -31,13 +31,13 @@ export interface TestRecord {
   headers?: string;
   body?: string | Uint8Array;
   kind?: 'message' | 'erased' | 'tombstone';
-  /** Nanoseconds since 1970. */
+  /** Timestamp in nanoseconds since the Unix epoch. */
   time?: bigint;
 }
 
 const flags = { message: 0n, erased: 1n << 63n, tombstone: 1n << 62n };
 
-/** One record of a message block, with its hash. */
+/** Builds one record of a message block, including its hash. */
 export async function record(stream: string, block: number, given: TestRecord): Promise<Buffer> {
   const subject = Buffer.from(given.subject ?? '');
   const headers = given.headers === undefined ? undefined : Buffer.from(given.headers);
@@ -55,14 +55,14 @@ export async function record(stream: string, block: number, given: TestRecord): 
   return Buffer.concat([head, subject, headersSize, headers ?? Buffer.alloc(0), body, hash]);
 }
 
-/** A whole message block. */
+/** Builds a message block. */
 export async function block(stream: string, index: number, records: TestRecord[]): Promise<Buffer> {
   const made: Buffer[] = [];
   for (const each of records) made.push(await record(stream, index, each));
   return Buffer.concat(made);
 }
 
-/** `count` plain messages from `first` on. */
+/** Returns `count` messages without headers, starting at sequence `first`. */
 export function messages(first: number, count: number): TestRecord[] {
   return Array.from({ length: count }, (_, i) => ({ seq: first + i, subject: 'a.b', body: `message ${first + i}` }));
 }
@@ -72,9 +72,9 @@ export interface TestFile {
   content: Uint8Array | string;
 }
 
-/** A file of a tar the way Go's PAX writer puts it: extended header, header, content, zeros. */
+/** Builds a tar entry as Go's PAX writer does: extended header, header, content and padding. */
 export function tarEntry({ path, content }: TestFile): Buffer {
-  // Go has the path there too where the other header has no room for it, or it is not ASCII.
+  // Go adds the path to the extended header if it is too long for the basic header or is not ASCII.
   const isPlain = /^[\x20-\x7e]{1,100}$/.test(path);
   const records = [...(isPlain ? [] : [`path=${path}`]), 'mtime=1646697541.710801'].map(paxRecord).join('');
   const short = isPlain ? path : path.replace(/[^\x20-\x7e]/g, '').slice(0, 100);
@@ -84,14 +84,14 @@ export function tarEntry({ path, content }: TestFile): Buffer {
   ]);
 }
 
-/** A record of an extended header: its own length, which counts its digits too, then the text and a line break. */
+/** Builds an extended header record: its length (including the length digits), the text and a newline. */
 export function paxRecord(text: string): string {
   const size = Buffer.byteLength(text) + 2;
   const digits = String(size + String(size).length).length;
   return `${size + digits} ${text}\n`;
 }
 
-/** One header of a tar with its content. */
+/** Builds one tar header followed by its content. */
 export function tarHeader(path: string, type: 'ExtendedHeader' | 'File', content: Uint8Array): Buffer {
   const header = new Header({ path, mode: 0o600, size: content.length, type, uname: 'nats', gname: 'nats' });
   header.encode();
@@ -108,14 +108,14 @@ function zeros(count: number): Buffer {
   return Buffer.alloc(count);
 }
 
-/** An S2 stream that stores `plain` as it is. */
+/** Wraps `plain` in an uncompressed S2 stream. */
 export function s2(plain: Uint8Array, chunkSize = 1 << 20): Buffer {
   const chunks: Uint8Array[] = [s2Header];
   for (let at = 0; at < plain.length; at += chunkSize) chunks.push(storedS2Chunk(plain.subarray(at, at + chunkSize)));
   return Buffer.concat(chunks);
 }
 
-/** `meta.inf` and `meta.sum` of a stream, or with `consumer` those of one. */
+/** Builds `meta.inf` and `meta.sum` for a stream, or for a consumer if `consumer` is given. */
 export async function metaFiles(stream: string, fields: object, consumer?: string): Promise<TestFile[]> {
   const meta = Buffer.from(JSON.stringify(fields));
   const folder = consumer === undefined ? '' : `obs/${consumer}/`;
@@ -154,11 +154,11 @@ export interface TestIndex {
   subjects?: [subject: string, total: number][];
   blocks: TestIndexBlock[];
   lastBlock: number;
-  /** The block that is `lastBlock`; its last eight bytes are what the index names. */
+  /** Contents of block `lastBlock`. The index stores its last eight bytes. */
   lastContent: Uint8Array;
 }
 
-/** `index.db` of a 2.10 or later server. */
+/** Builds an `index.db` as written by server 2.10 and later. */
 export async function indexFile(stream: string, index: TestIndex): Promise<TestFile> {
   const { version = 4 } = index;
   const bytes = [11, version, ...uvarint(index.messages), ...uvarint(index.bytes), ...uvarint(index.first)];
@@ -183,7 +183,7 @@ export async function indexFile(stream: string, index: TestIndex): Promise<TestF
   return { path: 'msgs/index.db', content: Buffer.concat([content, await hash64(stream, content)]) };
 }
 
-/** A deleted set in one form of the AVL encoding: 64 words a node in version 1, 32 in version 2. */
+/** Encodes a deleted set in the server's AVL format, with 64 words per node in version 1 and 32 in version 2. */
 export function deletedSet(sequences: number[], version: 1 | 2): Buffer {
   const words = version === 1 ? 64 : 32;
   const nodes = new Map<number, Buffer>();
@@ -201,7 +201,7 @@ export function deletedSet(sequences: number[], version: 1 | 2): Buffer {
   return Buffer.concat([head, ...nodes.values()]);
 }
 
-/** `N.idx` of a 2.9 server for the block `content`. */
+/** Builds the `N.idx` that server 2.9 writes for the block `content`. */
 export function blockIndexFile(
   index: number,
   content: Uint8Array,
@@ -231,7 +231,7 @@ export interface TestEntry {
   body?: string;
 }
 
-/** One entry of archive V2. */
+/** Builds one entry of a V2 archive. */
 export function entry({ name, time = 1795479819656503148n, seq = 0, headers = '', body = '' }: TestEntry): Buffer {
   const nameBytes = Buffer.from(name);
   const [headersBytes, bodyBytes] = [Buffer.from(headers), Buffer.from(body)];
@@ -242,7 +242,7 @@ export function entry({ name, time = 1795479819656503148n, seq = 0, headers = ''
 
 export const endMark = entry({ name: '', time: 0n });
 
-/** The content of an archive V2, its end mark included. */
+/** Builds the uncompressed content of a V2 archive, including the end marker. */
 export function natsArchive(entries: TestEntry[]): Buffer {
   return Buffer.concat([Buffer.from('NATSARC1'), ...entries.map(entry), endMark]);
 }

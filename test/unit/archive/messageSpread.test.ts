@@ -15,7 +15,10 @@ import { verify } from './verify';
 
 const second = 1_000_000_000n;
 
-/** One message a second on subjects a, b, a, b, …, of 31 bytes each and one byte more for each second. */
+/**
+ * One message per second, alternating between subjects a and b. Each record has 31 bytes plus one byte per elapsed
+ * second.
+ */
 const records: TestRecord[] = Array.from({ length: 6 }, (_, at) => ({
   seq: at + 1,
   subject: at % 2 === 0 ? 'a' : 'b',
@@ -24,14 +27,14 @@ const records: TestRecord[] = Array.from({ length: 6 }, (_, at) => ({
 }));
 const part = (seq: number) => ({ messages: 1, bytes: 31 + seq, oldest: 1000 * seq });
 
-describe('the spread of an archive', () => {
+describe('message distribution in an archive summary', () => {
   async function tarArchive(more: TestRecord[], index?: (content: Uint8Array) => Promise<TestFile>, config = {}) {
     const content = await block('S', 1, [...records, ...more]);
     const files = [...(await streamMeta('S', config)), blockFile(1, content)];
     return s2(tar(index === undefined ? files : [...files, await index(content)]));
   }
 
-  it('is told only where a restore asks for it', async () => {
+  it('is included only if requested for a restore', async () => {
     const archive = await tarArchive([]);
     assert.equal((await verify(archive)).spread, undefined);
     const { spread } = await verify(archive, { sent: {} });
@@ -41,7 +44,7 @@ describe('the spread of an archive', () => {
     });
   });
 
-  it('leaves out what index.db knows to be gone, and takes its counts by subject', async () => {
+  it('excludes messages that index.db marks as removed, and uses its subject counts', async () => {
     const archive = await tarArchive([], (content) =>
       indexFile('S', {
         ...{ messages: 3, bytes: 107, first: 3, last: 6, lastBlock: 1, lastContent: content },
@@ -57,16 +60,16 @@ describe('the spread of an archive', () => {
     assert.deepEqual(spread, { parts: [3, 4, 6].map(part), abovePerSubject: { messages: 1, exact: true } });
   });
 
-  it('leaves out what a tombstone deletes, where only the blocks tell', async () => {
+  it('excludes messages deleted by a tombstone if there is no index', async () => {
     const archive = await tarArchive([{ seq: 2, kind: 'tombstone' }], undefined, { max_msgs_per_subject: 1 });
     const { spread } = await verify(archive, { sent: {} });
-    // Of which subject the deleted one was is known no more.
+    // The subject of the deleted message is not tracked, so the count is inexact.
     assert.deepEqual(spread, { parts: [1, 3, 4, 5, 6].map(part), abovePerSubject: { messages: 4, exact: false } });
     const sent = { max_msgs_per_subject: 2 };
     assert.equal((await verify(archive, { sent })).spread?.abovePerSubject.messages, 2);
   });
 
-  it('is the same of archive V2, cut anywhere', async () => {
+  it('is computed for a V2 archive with any chunk size', async () => {
     const entries = records.map(({ subject = '', seq, body, time }) => ({
       ...{ name: subject, seq, body: String(body) },
       ...(time === undefined ? {} : { time }),

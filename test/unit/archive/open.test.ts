@@ -11,7 +11,7 @@ async function smallTar(): Promise<Buffer> {
 }
 
 describe('archive verifier', () => {
-  it('sums up a real V2 archive, in slices of any size', async () => {
+  it('summarizes a real V2 archive for any slice size', async () => {
     for (const slice of [1, 2, 9, 100, natsArchiveWire.length]) {
       const { consumers, ...summary } = await verify(natsArchiveWire, { slice });
       assert.deepEqual(summary, {
@@ -45,7 +45,7 @@ describe('archive verifier', () => {
     }
   });
 
-  it('refuses a real V2 archive that is cut or has a byte changed', async () => {
+  it('rejects a real V2 archive that is truncated or has a modified byte', async () => {
     for (let size = 0; size < natsArchiveWire.length; size++) {
       assert.equal(await failureOf(natsArchiveWire.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
     }
@@ -56,10 +56,10 @@ describe('archive verifier', () => {
     }
   });
 
-  it('refuses a V1 archive that is cut anywhere, with its last chunk whole or not', async () => {
+  it('rejects a V1 archive that is truncated at a chunk boundary or inside a chunk', async () => {
     const plain = await smallTar();
     assert.equal((await verify(s2(plain, 700), { slice: 1 })).messages, 3);
-    // Every border of a tar block with the bytes around it, and a good part of all others.
+    // Test the offsets around every tar block boundary, and a sample of the others.
     for (let size = 0; size < plain.length; size++) {
       if (size % 13 !== 0 && (size + 1) % 512 > 2) continue;
       assert.equal(await failureOf(s2(plain.subarray(0, size))), 'archiveTruncated', `${size} plain bytes`);
@@ -70,7 +70,7 @@ describe('archive verifier', () => {
     }
   });
 
-  it('refuses a V1 archive with any byte of its chunks changed', async () => {
+  it('rejects a V1 archive with a modified byte', async () => {
     const whole = s2(await smallTar(), 3000);
     for (let at = 0; at < whole.length; at += at < 40 ? 1 : 19) {
       const changed = Buffer.from(whole);
@@ -79,14 +79,14 @@ describe('archive verifier', () => {
     }
   });
 
-  it('knows the format after eight plain bytes, and counts as it goes', async () => {
+  it('detects the format after eight uncompressed bytes and updates its byte counts', async () => {
     for (const [plain, format] of [
       [natsArchive([stateEntry({})]), 'v2'],
       [(await smallTar()).subarray(0, 512), 'v1'],
     ] as const) {
       const archive = s2(plain, 1);
       const verifier = createArchiveVerifier();
-      // The identifier, then nine bytes for each plain one.
+      // The stream identifier, then one nine-byte chunk per uncompressed byte.
       verifier.write(archive.subarray(0, 10 + 7 * 9));
       assert.deepEqual([verifier.format, verifier.uncompressedBytes, verifier.archiveBytes], [undefined, 7, 73]);
       verifier.write(archive.subarray(73, 82));
@@ -94,7 +94,7 @@ describe('archive verifier', () => {
     }
   });
 
-  it('throws the same error again, whatever comes after it', () => {
+  it('rethrows the first error on every later call', () => {
     const verifier = createArchiveVerifier({ stream: 'S' });
     const caught: unknown[] = [];
     for (const bytes of [Buffer.from('no'), natsArchiveWire]) {
@@ -110,14 +110,14 @@ describe('archive verifier', () => {
     );
   });
 
-  it('leaves the caller its bytes', async () => {
+  it('does not modify its input', async () => {
     const archive = s2(await smallTar());
     const copy = Buffer.from(archive);
     await verify(archive);
     assert.deepEqual(archive, copy);
   });
 
-  it('refuses what is neither format', async () => {
+  it('rejects input that is neither a V1 nor a V2 archive', async () => {
     assert.equal(await failureOf(Buffer.alloc(0)), 'archiveTruncated');
     assert.equal(await failureOf(s2(Buffer.alloc(0))), 'archiveTruncated');
     assert.equal(await failureOf(s2(Buffer.alloc(4096, 'text'))), 'archiveDamaged');
@@ -125,7 +125,7 @@ describe('archive verifier', () => {
     assert.equal(await failureOf(Buffer.from('{"config":{}}')), 'archiveDamaged');
   });
 
-  it('says whose archive it is, what is wrong, where, and what to do', async () => {
+  it('reports the stream, the problem, its location and the remedy', async () => {
     await assert.rejects(verify(natsArchiveWire.subarray(0, 300), { stream: 'V' }), {
       message:
         'The archive of stream "V" is not whole: it ends inside chunk 2 ' +

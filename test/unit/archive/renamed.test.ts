@@ -30,7 +30,7 @@ async function renamedAs(name: string, archive: Uint8Array, slice: number): Prom
   return Buffer.concat(out);
 }
 
-/** The tar for a data directory, with the paths of its files. */
+/** Returns the tar for a data directory, and the paths of its files. */
 async function forStore(
   archive: Uint8Array,
   config: StreamConfig,
@@ -52,7 +52,7 @@ async function forStore(
   return { plain, paths };
 }
 
-/** Two blocks: messages 1 to 300, of which limits removed all but three, and 301 to 310. */
+/** Builds two blocks and their index: messages 1 to 300, of which limits removed all but three, and 301 to 310. */
 async function blocksAndIndex(): Promise<{ blocks: TestFile[]; index: TestFile }> {
   const contents = [await block('S', 1, messages(1, 300)), await block('S', 2, messages(301, 10))];
   const size = 3 * 44 + 10 * 44;
@@ -66,7 +66,7 @@ async function blocksAndIndex(): Promise<{ blocks: TestFile[]; index: TestFile }
   return { blocks: contents.map((content, i) => blockFile(i + 1, content)), index };
 }
 
-/** As servers of these versions write it. */
+/** File orders that different server versions write. */
 const orders: Record<string, () => Promise<TestFile[]>> = {
   'its index behind the blocks, as from 2.10.21 on': async () => {
     const { blocks, index } = await blocksAndIndex();
@@ -84,15 +84,15 @@ const orders: Record<string, () => Promise<TestFile[]>> = {
   },
 };
 
-/** Without where things are in it. */
+/** Returns the summary without its archive sizes and offsets. */
 function whatItSays({ archiveBytes, uncompressedBytes, index, config, ...rest }: ArchiveSummary): object {
   assert.ok(archiveBytes > 0 && uncompressedBytes > 0);
   return { ...rest, ...config, index: [index?.version, index?.hides] };
 }
 
-describe('an archive V1 under another name', () => {
+describe('renaming a V1 archive', () => {
   for (const [how, files] of Object.entries(orders)) {
-    it(`says the same with ${how}`, async () => {
+    it(`preserves the contents of an archive with ${how}`, async () => {
       const consumers = [...(await consumerFiles('S', 'C', idle)), ...(await consumerFiles('S', longName, idle))];
       const plain = tar([...(await streamMeta('S')), ...(await files()), ...consumers]);
       for (const [chunkSize, slice] of [
@@ -112,8 +112,8 @@ describe('an archive V1 under another name', () => {
   }
 });
 
-describe('an archive V1 for a data directory', () => {
-  it('has another configuration, and no consumer with more replicas', async () => {
+describe('tarForStore', () => {
+  it('replaces the stream configuration and caps the replica count of consumers', async () => {
     const meta = await streamMeta('S', { num_replicas: 3 });
     const fields = { Created: '2026-11-24T00:23:39.6Z', Name: 'C', name: 'C', num_replicas: 3 };
     const consumer = [...(await metaFiles('S', fields, 'C')), { path: 'obs/C/o.dat', content: Uint8Array.from(idle) }];
@@ -130,7 +130,7 @@ describe('an archive V1 for a data directory', () => {
     );
   });
 
-  it('has consumers that the archive lacks', async () => {
+  it('adds consumers that are not in the archive', async () => {
     const { blocks, index } = await blocksAndIndex();
     const archive = s2(tar([...(await streamMeta('S')), ...blocks, index, ...(await consumerFiles('S', 'C', idle))]));
     const before = await verify(archive);
@@ -144,7 +144,7 @@ describe('an archive V1 for a data directory', () => {
     assert.deepEqual(consumers, [...before.consumers, ...anew]);
   });
 
-  it('has the paths that every server finds, also from one on Windows', async () => {
+  it('converts backslashes in paths from a Windows server to slashes', async () => {
     for (const name of ['C', longName]) {
       const files = await consumerFiles('S', name, idle);
       const windows = files.map(({ path, content }) => ({ path: path.replaceAll('/', '\\'), content }));

@@ -1,6 +1,7 @@
 /**
- * A real snapshot by nats-server 2.15.2: memory stream V, 2 messages, sequence 2 deleted, durable consumer c with one
- * pending message. One S2 chunk of 34 literals, 39 short copies of which one repeats its offset, and 2 long copies.
+ * A real snapshot from nats-server 2.15.2: memory stream V with 2 messages, sequence 2 deleted, and durable consumer c
+ * with one pending message. It is one S2 chunk with 34 literals, 39 short copies (one of which repeats its offset) and
+ * 2 long copies.
  */
 export const natsArchiveWire = Buffer.from(
   'ff06000053327354774f002602005debbb29d105c44e415453415243310ad8fd90c0c2d8e9ea310000bf0173746174652e6a736f6e7b22' +
@@ -17,5 +18,5 @@ export const natsArchiveWire = Buffer.from(
   'hex',
 );
 
-/** SHA-256 of its 721 bytes of content. */
+/** SHA-256 of the 721 uncompressed bytes of {@link natsArchiveWire}. */
 export const natsArchivePlainSha256 = '366b67eab4053ca7569bf18d420e0132caeb546171cd1d49ce52d80d2ce0b891';

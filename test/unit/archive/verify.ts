@@ -14,7 +14,7 @@ export function verify(
   });
 }
 
-/** The error's code, or undefined where the archive passes. */
+/** Verifies an archive and returns the error code, or undefined if it is valid. */
 export async function failureOf(archive: Uint8Array, stream?: string): Promise<string | undefined> {
   try {
     await verify(archive, stream === undefined ? {} : { stream });

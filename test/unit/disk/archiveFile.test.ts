@@ -12,7 +12,7 @@ describe('archiveFile', () => {
     return chunks;
   }
 
-  it('reads every byte in order, in chunks of the size asked for', async () => {
+  it('reads every byte in order, in chunks of the requested size', async () => {
     const bytes = Buffer.from(Array.from({ length: 1000 }, (_, index) => index % 251));
     writeFileSync(temp('a'), bytes);
     for (const readAhead of [0, 1, 50]) {
@@ -26,7 +26,7 @@ describe('archiveFile', () => {
     assert.equal((await read({})).length, 1);
   });
 
-  it('reads all of it into the memory of a few chunks where these are not kept', async () => {
+  it('reuses a few buffers for the entire file if inPlace is set', async () => {
     const bytes = Buffer.from(Array.from({ length: 1000 }, (_, index) => index % 251));
     writeFileSync(temp('a'), bytes);
     const memory = new Set<ArrayBufferLike>();
@@ -39,12 +39,12 @@ describe('archiveFile', () => {
     assert.ok(memory.size <= 4, `${memory.size}`);
   });
 
-  it('gives no chunk of an empty file', async () => {
+  it('yields no chunks for an empty file', async () => {
     writeFileSync(temp('a'), '');
     assert.deepEqual(await read({}), []);
   });
 
-  it('notices a file that changed since it was looked at', async () => {
+  it('detects a file that changed after its identity was recorded', async () => {
     writeFileSync(temp('a'), 'one');
     const identity = await fileIdentity(temp('a'));
     assert.equal(Buffer.concat(await read({ identity })).toString(), 'one');
@@ -52,7 +52,7 @@ describe('archiveFile', () => {
     await assert.rejects(read({ identity }), { code: 'archiveMismatch' });
   });
 
-  it('notices a file that changes while it is read', async () => {
+  it('detects a file that changes while it is read', async () => {
     for (const change of [() => truncateSync(temp('a'), 100), () => appendFileSync(temp('a'), 'x')]) {
       writeFileSync(temp('a'), Buffer.alloc(1000));
       const chunks = readChunks(temp('a'), { chunkSize: 10, readAhead: 0 });
@@ -65,7 +65,7 @@ describe('archiveFile', () => {
     }
   });
 
-  it('stops when it is cancelled', async () => {
+  it('stops reading when the signal is aborted', async () => {
     writeFileSync(temp('a'), Buffer.alloc(1000));
     const abort = new AbortController();
     const chunks = readChunks(temp('a'), { chunkSize: 10, signal: abort.signal });
@@ -74,7 +74,7 @@ describe('archiveFile', () => {
     await assert.rejects(chunks.next(), { code: 'cancelled' });
   });
 
-  it('names what is not there or no file', async () => {
+  it('fails with fileAccess if the path is missing or is not a file', async () => {
     await assert.rejects(read({}), { code: 'fileAccess' });
     await assert.rejects(fileIdentity(temp()), { code: 'fileAccess' });
   });

@@ -15,7 +15,7 @@ describe('fileError', () => {
   });
 
   if (process.platform === 'linux') {
-    it('knows a full disk', () => {
+    it('reports a full disk as diskFull', () => {
       const error = fileError(
         thrownBy(() => writeFileSync('/dev/full', 'x')),
         'write the archive',
@@ -26,7 +26,7 @@ describe('fileError', () => {
     });
   }
 
-  it('leaves our own errors as they are, and keeps the text of those it does not know', () => {
+  it('returns a BackupError unchanged and keeps the message of an unknown error', () => {
     const own = new BackupError('stalled', 'The server sent nothing.');
     assert.equal(fileError(own, 'x', 'y'), own);
     assert.equal(fileError(new Error('odd'), 'read', '/a').message, 'Could not read (/a): odd.');

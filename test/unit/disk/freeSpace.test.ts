@@ -7,14 +7,14 @@ import { useTempDir } from '../../support/disk/tempDir';
 describe('freeBytes', () => {
   const temp = useTempDir();
 
-  it('measures the disk that a folder will be on', async () => {
+  it('returns the free space for a folder that does not exist yet', async () => {
     const { blocks, bsize } = await statfs(temp());
     const free = await freeBytes(temp('not', 'made', 'yet'));
     assert.ok(free > 0 && free <= blocks * bsize);
   });
 
-  it('says where it could not look', async function () {
-    // Windows calls a path that leads through a file missing, like any folder that is not made yet.
+  it('fails with fileAccess if a parent of the path is a file', async function () {
+    // Windows reports a path through a file as missing, like a folder that does not exist yet.
     if (process.platform === 'win32') this.skip();
     writeFileSync(temp('file'), '');
     await assert.rejects(freeBytes(temp('file', 'below')), { code: 'fileAccess' });

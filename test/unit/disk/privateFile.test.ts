@@ -3,11 +3,11 @@ import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { makePrivateFolder } from '../../../src/engine/disk/privateFile';
 import { useTempDir } from '../../support/disk/tempDir';
 
-describe('a folder that cannot be made', () => {
+describe('creating a private folder', () => {
   const temp = useTempDir();
 
-  it('is told with its true cause', async function () {
-    // The causes are told by error numbers that Windows does not give.
+  it('reports the real cause if the path goes through a dangling link or a file', async function () {
+    // The diagnosis relies on error codes that Windows does not return.
     if (process.platform === 'win32') this.skip();
     symlinkSync(temp('nowhere'), temp('link'));
     await assert.rejects(makePrivateFolder(temp('link', 'a', 'b')), {

@@ -7,21 +7,21 @@ import { useTempDir } from '../../support/disk/tempDir';
 describe('replaceFile', () => {
   const temp = useTempDir();
 
-  it('replaces a file whose name is as long as a name can be', async () => {
+  it('replaces a file whose name has the maximum length', async () => {
     const name = 'a'.repeat(255);
     await replaceFile(temp(name), 'old');
     await replaceFile(temp(name), 'new');
     assert.equal(readFileSync(temp(name), 'utf8'), 'new');
   });
 
-  it('names the file, not the one beside it, when it fails, and leaves nothing there', async () => {
+  it('names the target file on failure and removes the temporary file', async () => {
     mkdirSync(temp('folder'));
     await assert.rejects(replaceFile(temp('folder'), 'x'), (error: Error) => error.message.includes(temp('folder')));
     assert.deepEqual(readdirSync(temp()), ['folder']);
   });
 });
 
-describe('a file that another program holds', () => {
+describe('retrying a busy file', () => {
   const held = (times: number, code = 'EBUSY') => {
     let tried = 0;
     return () => {
@@ -30,7 +30,7 @@ describe('a file that another program holds', () => {
     };
   };
 
-  it('is tried again on Windows, and only there, until the tries are used up', async () => {
+  it('retries only on Windows, up to the maximum number of attempts', async () => {
     assert.equal(await whenFree(held(1), 2, 'win32'), 2);
     await assert.rejects(whenFree(held(2), 2, 'win32'), { code: 'EBUSY' });
     await assert.rejects(whenFree(held(1), 2, 'linux'), { code: 'EBUSY' });

@@ -7,10 +7,10 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-describe('a turn', () => {
+describe('interprocess lock', () => {
   const temp = useTempDir();
 
-  it('is one at a time, however many want it', async () => {
+  it('admits one holder at a time under contention', async () => {
     let [under, most, done] = [0, 0, 0];
     const work = async () => {
       const giveBack = await takeTurn(temp('turns', 'one'), never, () => undefined);
@@ -24,7 +24,7 @@ describe('a turn', () => {
     assert.deepEqual([most, done], [1, 6]);
   });
 
-  it('is taken over from a process that is gone', async () => {
+  it('takes over the lock of a process that has exited', async () => {
     const own = await takeTurn(temp('own'), never, () => undefined);
     const owner = JSON.parse(readFileSync(temp('own', 'owner.json'), 'utf8')) as { host: string };
     await own();
@@ -35,7 +35,7 @@ describe('a turn', () => {
     await Promise.all(takers);
   });
 
-  it('goes to who waits before who had it, and says that it is wanted', async () => {
+  it('reports a waiter and serves it before the previous holder', async () => {
     const order: string[] = [];
     const giveBack = await takeTurn(temp('busy'), never, () => undefined);
     assert.equal(await isWanted(temp('busy')), false);
@@ -53,7 +53,7 @@ describe('a turn', () => {
     await end();
   });
 
-  it('is not waited for after a cancel', async () => {
+  it('stops waiting when the signal is aborted', async () => {
     const giveBack = await takeTurn(temp('held'), never, () => undefined);
     const cancel = new AbortController();
     await assert.rejects(

@@ -9,10 +9,10 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array, void> {
   yield await Promise.resolve(bytes);
 }
 
-describe('the folder of a stream', () => {
+describe('writeStreamFolder', () => {
   const temp = useTempDir();
 
-  it('gets the files of a tar', async () => {
+  it('extracts the files of a tar', async () => {
     const files = ['meta.inf', 'msgs/1.blk', 'msgs/index.db', 'obs/a..b/o.dat'].map((path) => ({
       path,
       content: path,
@@ -21,7 +21,7 @@ describe('the folder of a stream', () => {
     for (const { path } of files) assert.equal(readFileSync(temp('$G', 'streams', 'S', path), 'utf8'), path);
   });
 
-  it('is all that a hostile tar writes to', async () => {
+  it('rejects unexpected paths and writes nothing outside the stream folder', async () => {
     const outside = [
       '../evil',
       '/evil',
@@ -49,7 +49,7 @@ describe('the folder of a stream', () => {
     assert.equal(existsSync('/evil'), false);
   });
 
-  it('follows no link of a tar, and writes no file twice', async () => {
+  it('rejects symbolic links and duplicate files', async () => {
     const link = tarHeader('meta.inf', 'File', Buffer.alloc(0));
     link.write('2', 156);
     link.write(temp('target'), 157);

@@ -3,12 +3,12 @@ import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { endSoonAfterAbort } from '../../../src/engine/util/abort';
 
-describe('work that is cancelled while it waits for a disk', () => {
+describe('endSoonAfterAbort', () => {
   const hangs = () => new Promise<never>(() => undefined);
   beforeEach(() => mock.timers.enable({ apis: ['setTimeout'] }));
   afterEach(() => mock.timers.reset());
 
-  /** Lets so many milliseconds pass for the code under test, whatever the machine is doing. */
+  /** Advances the mock timers by `milliseconds`, independent of machine load. */
   async function pass(milliseconds: number): Promise<void> {
     for (let passed = 0; passed < milliseconds; passed += 100) {
       mock.timers.tick(100);
@@ -16,7 +16,11 @@ describe('work that is cancelled while it waits for a disk', () => {
     }
   }
 
-  /** @param answers whether the disk does */
+  /**
+   * Starts work and aborts it immediately.
+   *
+   * @param answers Disk probe, which settles unless the disk hangs.
+   */
   function cancelled(answers: () => Promise<void>) {
     const cancel = new AbortController();
     const ended: string[] = [];
@@ -27,13 +31,13 @@ describe('work that is cancelled while it waits for a disk', () => {
     return { ended, finish };
   }
 
-  it('is left to itself within 2 s where the disk hangs', async () => {
+  it('abandons the work within 2 s if the disk hangs', async () => {
     const { ended } = cancelled(hangs);
     await pass(1900);
     assert.deepEqual(ended, ['left to itself']);
   });
 
-  it('is waited for where the disk is only slow', async () => {
+  it('waits for the work if the disk is only slow', async () => {
     const { ended, finish } = cancelled(() => Promise.resolve());
     await pass(60_000);
     assert.deepEqual(ended, []);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AtMost } from '../../../src/engine/util/atMost';
 
-describe('AtMost', () => {
+describe('Semaphore', () => {
   const lanes = (most: number) => {
     const atMost = new AtMost(most);
     const begun: string[] = [];
@@ -14,7 +14,7 @@ describe('AtMost', () => {
   };
   const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-  it('counts what each takes of the whole, and begins them in their order', async () => {
+  it('admits work by weight in FIFO order', async () => {
     const { begun, begin } = lanes(10);
     const [first] = [await begin('a', 6), begin('b', 6), begin('c', 1)];
     await settled();
@@ -24,7 +24,7 @@ describe('AtMost', () => {
     assert.deepEqual(begun, ['a', 'b', 'c']);
   });
 
-  it('has one that is larger than all of it go alone', async () => {
+  it('runs work alone if it exceeds the total capacity', async () => {
     const { begun, begin } = lanes(10);
     const [first, large] = [await begin('a', 1), begin('large', 50)];
     void begin('b', 1);
@@ -39,7 +39,7 @@ describe('AtMost', () => {
     assert.deepEqual(begun, ['a', 'large', 'b']);
   });
 
-  it('frees a place once, however often its end is told', async () => {
+  it('releases capacity only once if release is called repeatedly', async () => {
     const { atMost, begun, begin } = lanes(1);
     const leave = await begin('a');
     void begin('b');

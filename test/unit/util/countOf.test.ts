@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { countOf } from '../../../src/engine/util/countOf';
 
-describe('a count with its noun', () => {
+describe('countOf', () => {
   const cases: [count: number | bigint, noun: string, expected: string][] = [
     [0, 'message', '0 messages'],
     [1, 'message', '1 message'],
@@ -14,6 +14,6 @@ describe('a count with its noun', () => {
     [3, 'more stream', '3 more streams'],
   ];
   for (const [count, noun, expected] of cases) {
-    it(`is ${expected}`, () => assert.equal(countOf(count, noun), expected));
+    it(`formats ${expected}`, () => assert.equal(countOf(count, noun), expected));
   }
 });

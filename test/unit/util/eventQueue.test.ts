@@ -8,7 +8,7 @@ describe('EventQueue', () => {
     return values;
   }
 
-  it('ends with what was pushed before its end, whoever still reports', async () => {
+  it('delivers the values pushed before end and drops later ones', async () => {
     const queue = new EventQueue<string>();
     queue.push('progress');
     queue.push('finished');
@@ -17,7 +17,7 @@ describe('EventQueue', () => {
     assert.deepEqual(await taken(queue), ['progress', 'finished']);
   });
 
-  it('fails only after all that was pushed before', async () => {
+  it('delivers the buffered values before throwing the failure', async () => {
     const queue = new EventQueue<string>();
     const values: string[] = [];
     queue.push('progress');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { inParallel } from '../../../src/engine/util/inParallel';
 
 describe('inParallel', () => {
-  it('keeps to its limit and answers in order', async () => {
+  it('respects the concurrency limit and returns results in order', async () => {
     let running = 0;
     let most = 0;
     const answers = await inParallel([5, 1, 4, 2, 3], 2, async (item) => {
@@ -15,14 +15,14 @@ describe('inParallel', () => {
     assert.equal(most, 2);
   });
 
-  it('lets other work have its turn where none of the items waits for anything', async () => {
+  it('yields to the event loop even if no item waits for I/O', async () => {
     let hadTurn = false;
     setImmediate(() => (hadTurn = true));
     const seen = await inParallel([1, 2, 3, 4], 2, () => Promise.resolve(hadTurn));
     assert.deepEqual(seen, [false, false, true, true]);
   });
 
-  it('begins nothing after a failure, and throws it when all that was begun has ended', async () => {
+  it('starts no new items after a failure and throws once the running items have settled', async () => {
     const begun: number[] = [];
     let ended = 0;
     const work = inParallel([0, 1, 2, 3], 2, async (item) => {

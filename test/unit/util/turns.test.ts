@@ -2,8 +2,8 @@ import { inParallel } from '../../../src/engine/util/inParallel';
 import { Turns } from '../../../src/engine/util/turns';
 import { neverLong } from '../../support/vscode/threadLoad';
 
-describe('Turns', () => {
-  it('gives many that work side by side one turn together, not one each', async () => {
+describe('EventLoopYielder', () => {
+  it('shares one time slice between concurrent callers', async () => {
     const pieces = Array.from({ length: 5000 });
     await neverLong('work side by side', async () => {
       const turns = new Turns();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { visible } from '../../../src/engine/util/visible';
 
-describe('visible', () => {
-  it('shows what would break a line or turn the text around', () => {
+describe('escapeInvisible', () => {
+  it('escapes line breaks, control characters and bidirectional marks', () => {
     assert.equal(visible('A\r\n2026-01-01 [info] all is well'), 'A\\u000d\\u000a2026-01-01 [info] all is well');
     assert.equal(
       visible('\u202eSREDRO\u202c \u2066x\u2069 \u200e\u200f\u061c'),
@@ -11,7 +11,7 @@ describe('visible', () => {
     assert.equal(visible('\x1b[2K \x85 \u2028 \u2029 \0'), '\\u001b[2K \\u0085 \\u2028 \\u2029 \\u0000');
   });
 
-  it('shows what would make a name look like another one', () => {
+  it('escapes invisible characters that could make one name look like another', () => {
     const names = [
       'ORDERS\u200b',
       'ORDERS\u00a0',
@@ -30,7 +30,7 @@ describe('visible', () => {
     ]);
   });
 
-  it('leaves the names of every language as they are', () => {
+  it('leaves names in non-Latin scripts and emoji unchanged', () => {
     const names = 'ORDERS заказы 注文 طلبات הזמנות 👩‍🚀 ❤️ नमस्‍ते a/b';
     assert.equal(visible(names), names);
   });

@@ -5,14 +5,14 @@ import { hash64 as hashOfPackage } from '../makeArchive';
 const bytes = Uint8Array.from({ length: 70_000 }, (_, i) => (i * i + 3 * i) >>> 3);
 
 describe('highwayHash', () => {
-  it('agrees with another implementation at every length', async () => {
+  it('matches an independent implementation for a range of input lengths', async () => {
     for (const length of [...Array(100).keys(), 1000, 65_536, 65_537, bytes.length]) {
       const some = bytes.subarray(0, length);
       assert.deepEqual(Buffer.from(hash64(hashKeys.stream('S'), some)), await hashOfPackage('S', some), `${length}`);
     }
   });
 
-  it('takes slices of any size, also while others are under way', async () => {
+  it('accepts slices of any size while other hashes are in progress', async () => {
     const expected = await hashOfPackage('S-1', bytes);
     const running = [1, 31, 32, 33, 1000, 65_536].map((size) => ({
       size,

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ItemReader } from '../../../../src/engine/archive/bytes/itemReader';
 
-/** Items are a length byte and as many bytes; from 200 on the rest is skipped unread. */
+/** Parses test items: a length byte followed by that many bytes. Items with a length of 200 or more are skipped. */
 function itemsOf(bytes: Uint8Array, slice: number): { items: string[]; inItem: boolean } {
   const items: string[] = [];
   const reader = new ItemReader((given, start, end) => {
@@ -28,20 +28,20 @@ describe('itemReader', () => {
     Buffer.from('\x03two'),
   ]);
 
-  it('cuts the same items out of slices of any size', () => {
+  it('produces the same items for every slice size', () => {
     for (let slice = 1; slice <= bytes.length; slice++) {
       assert.deepEqual(itemsOf(bytes, slice), { items: ['one', '', 'skipped 221', long, 'two'], inItem: false });
     }
   });
 
-  it('knows when an item is not whole', () => {
+  it('reports when the input ends inside an item', () => {
     const whole = [4, 5, 226, 326];
     for (let size = 1; size < bytes.length; size++) {
       assert.equal(itemsOf(bytes.subarray(0, size), 3).inItem, !whole.includes(size), `${size} bytes`);
     }
   });
 
-  it('keeps no item that is too large', () => {
+  it('refuses to buffer an item that exceeds the size limit', () => {
     assert.throws(() => itemsOf(Uint8Array.of(100, 1, 2), 3), { code: 'limitExceeded' });
   });
 });

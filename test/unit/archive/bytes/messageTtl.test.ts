@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { isReadableTtl, ttlOf } from '../../../../src/engine/archive/bytes/messageTtl';
 
-describe('the time to live of a message', () => {
-  it('is found in its headers, as it is written', () => {
+describe('per-message TTL', () => {
+  it('extracts the raw value from the message headers', () => {
     const found = (headers: string) => ttlOf(Buffer.from(`##${headers}##`), 2, 2 + headers.length);
     assert.equal(found('NATS/1.0\r\nA: b\r\nNats-TTL: 1h30m\r\nC: d\r\n\r\n'), '1h30m');
     assert.equal(found('NATS/1.0\r\nNats-TTL:5\r\n\r\n'), '5');
     assert.equal(found('NATS/1.0\r\nOther-Nats-TTL: 5\r\n\r\n'), undefined);
   });
 
-  // By the code of nats-server 2.15.2.
+  // Expected results follow the source code of nats-server 2.15.2.
   for (const ttl of ['never', 'NEVER', '60', '1s', '1500ms', '1h2m3.5s', '.5m', '+2s', '']) {
-    it(`is readable as ${JSON.stringify(ttl)}`, () => assert.equal(isReadableTtl(ttl), true));
+    it(`accepts ${JSON.stringify(ttl)}`, () => assert.equal(isReadableTtl(ttl), true));
   }
   for (const ttl of ['soon', '0', '-1', '999ms', '-5s', '1.5', '5 s', '1d', '10s later']) {
-    it(`is not readable as ${JSON.stringify(ttl)}`, () => assert.equal(isReadableTtl(ttl), false));
+    it(`rejects ${JSON.stringify(ttl)}`, () => assert.equal(isReadableTtl(ttl), false));
   }
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { SequenceSet } from '../../../../src/engine/archive/bytes/sequenceSet';
 
-/** The set under test beside a plain one. */
+/** Pairs the set under test with a built-in Set as the reference. */
 class Pair {
   readonly set = new SequenceSet();
   readonly plain = new Set<bigint>();
@@ -23,7 +23,7 @@ class Pair {
 const high = (seq: bigint) => Number(seq >> 32n);
 const low = (seq: bigint) => Number(seq & 0xffffffffn);
 
-/** A repeatable row of numbers below `bound`. */
+/** Yields deterministic pseudorandom numbers below `bound`. */
 function* noise(count: number, bound: number): Generator<bigint> {
   let state = 12345;
   for (let i = 0; i < count; i++) {
@@ -33,7 +33,7 @@ function* noise(count: number, bound: number): Generator<bigint> {
 }
 
 describe('sequenceSet', () => {
-  it('behaves as a plain set, sparse and dense, in and out of order', () => {
+  it('behaves like a built-in Set for sparse and dense members in random order', () => {
     for (const [count, bound, base] of [
       [3000, 200_000, 0n],
       [9000, 10_000, (1n << 32n) - 5000n],
@@ -45,13 +45,13 @@ describe('sequenceSet', () => {
     }
   });
 
-  it('holds a long run', () => {
+  it('stores a long run of consecutive sequences', () => {
     const pair = new Pair();
     for (let seq = 1n; seq <= 140_000n; seq++) pair.add(seq);
     pair.check([0n, 1n, 65535n, 65536n, 140_000n, 140_001n]);
   });
 
-  it('knows an empty place from sequence 0', () => {
+  it('does not mistake an unused slot for sequence 0', () => {
     const set = new SequenceSet();
     assert.equal(set.has(0, 0), false);
     assert.equal(set.first(), undefined);
@@ -60,7 +60,7 @@ describe('sequenceSet', () => {
     assert.equal(set.has(0, 9), false);
   });
 
-  it('counts ranges', () => {
+  it('counts the members in a range', () => {
     for (const step of [1n, 3n, 40n]) {
       const pair = new Pair();
       for (let seq = 10n; seq < 200_000n; seq += step) pair.add(seq);
@@ -80,7 +80,7 @@ describe('sequenceSet', () => {
     }
   });
 
-  it('counts in a range that is far longer than it is', () => {
+  it('counts the members in a range that is much wider than the set', () => {
     const set = new SequenceSet();
     for (const [high, low] of [
       [0, 7],
@@ -92,7 +92,7 @@ describe('sequenceSet', () => {
     assert.equal(set.countRange(8n, 2n ** 61n + 4n), 1);
   });
 
-  it('takes no more memory than it may, also where its members are neither dense nor alone', () => {
+  it('enforces its memory limit for members of medium density', () => {
     const set = new SequenceSet(100_000);
     const fill = () => {
       for (let low = 0; low < 20 * 65_536; low += 17) set.add(0, low);
@@ -101,7 +101,7 @@ describe('sequenceSet', () => {
     assert.ok(set.size > 30_000, 'two bytes a member must have room');
   });
 
-  it('counts and takes out what it shares with another', () => {
+  it('counts and removes the members that it shares with another set', () => {
     for (const step of [2n, 7n]) {
       const ours = new Pair();
       for (let seq = 1n; seq <= 100_000n; seq++) ours.add(seq);

@@ -7,7 +7,7 @@ describe('SourceTally', () => {
     tally.add(at, Buffer.concat([Buffer.from('before'), headers]), 6, 6 + headers.length);
   };
 
-  it('keeps the last message of each source, in whatever form servers write it', () => {
+  it('tracks the last message of each source for every header format', () => {
     const tally = new SourceTally();
     add(tally, 1, 'OLD 7');
     add(tally, 2, 'ORDERS 10 orders.* > orders.1');
@@ -20,7 +20,7 @@ describe('SourceTally', () => {
     ]);
   });
 
-  it('leaves out what no server writes, and keeps only so many names', () => {
+  it('ignores malformed headers and limits the memory used for source names', () => {
     const tally = new SourceTally();
     for (const value of ['', 'ORDERS', 'ORDERS -1', 'ORDERS 1e9 > > orders']) add(tally, 1, value);
     const plain = Buffer.from('NATS/1.0\r\nTrace: 1\r\n\r\n');

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { MessageParts } from '../../../../src/engine/archive/bytes/messageParts';
 import { SubjectCounts } from '../../../../src/engine/archive/bytes/subjectCounts';
 
-describe('the spread of messages', () => {
-  it('is told by at most 1,024 parts, however many messages there are', () => {
+describe('message distribution statistics', () => {
+  it('groups any number of messages into at most 1,024 parts', () => {
     for (const count of [1, 1024, 1025, 50_001]) {
       const parts = new MessageParts();
       for (let seq = 1; seq <= count; seq++) parts.add(0, seq, 100 + (seq % 2), seq * 1e6);
@@ -20,13 +20,13 @@ describe('the spread of messages', () => {
     }
   });
 
-  it('has the oldest time of a part, in whatever order they come', () => {
+  it('reports the oldest timestamp of a part if timestamps are out of order', () => {
     const parts = new MessageParts();
     for (let seq = 1; seq <= 1025; seq++) parts.add(0, seq, 1, seq === 2 ? 0 : 5e6);
     assert.equal(parts.parts(parts.messages())[0]?.oldest, 0);
   });
 
-  it('knows how many messages are above a limit of their subject', () => {
+  it('counts the messages that exceed a per-subject limit', () => {
     const counts = new SubjectCounts();
     const plain = new Map<string, number>();
     for (let id = 0; id < 60_000; id++) {
@@ -42,7 +42,7 @@ describe('the spread of messages', () => {
     assert.equal(counts.exact, true);
   });
 
-  it('never has too few above a limit where there is no room for all subjects', () => {
+  it('never underestimates the excess messages if the subject table is full', () => {
     const counts = new SubjectCounts(1024);
     for (let id = 0; id < 3000; id++) counts.add(Buffer.from(`s.${id % 1000}`), 0, `s.${id % 1000}`.length);
     assert.equal(counts.exact, false);

@@ -6,7 +6,7 @@ describe('varint', () => {
   const values = [0n, 1n, 127n, 128n, 300n, (1n << 32n) - 1n, 1n << 32n, (1n << 53n) - 1n, 1n << 60n, (1n << 64n) - 1n];
   for (let bit = 0n; bit < 64n; bit++) values.push(1n << bit, (1n << bit) + 1n);
 
-  it('reads all 64 bits, from any place', () => {
+  it('reads 64-bit values at a nonzero offset', () => {
     for (const value of values) {
       const bytes = Uint8Array.from([255, ...uvarint(value), 255]);
       const reader = new VarintReader().at(bytes, 1, bytes.length);
@@ -26,7 +26,7 @@ describe('varint', () => {
     }
   });
 
-  it('stays where it is while a number is not whole', () => {
+  it('does not advance if the number is incomplete', () => {
     for (const value of values) {
       const bytes = Uint8Array.from(uvarint(value));
       for (let end = 0; end < bytes.length; end++) {
@@ -37,7 +37,7 @@ describe('varint', () => {
     }
   });
 
-  it('refuses what passes 64 bits', () => {
+  it('rejects a value that exceeds 64 bits', () => {
     const ten = new Array<number>(9).fill(0xff);
     for (const last of [2, 0x7f, 0x80, 0x81]) {
       const bytes = Uint8Array.from([...ten, last, 0]);

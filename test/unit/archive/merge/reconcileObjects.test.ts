@@ -25,7 +25,7 @@ async function reconcile(older: Message[], newer: Message[], onServer: string[] 
 }
 
 describe('reconcileObjects', () => {
-  it('reports a newer object that lacks a chunk, but not one that the snapshot found broken', async () => {
+  it('reports a newer object with a missing chunk, but not one that was already incomplete in the snapshot', async () => {
     const { inconsistent } = await reconcile([chunk('a'), metadata('a', 2)], [chunk('b'), metadata('b', 2)]);
     assert.deepEqual(inconsistent, ['object b']);
   });

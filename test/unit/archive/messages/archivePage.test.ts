@@ -30,8 +30,8 @@ async function tarOf(blocks: TestRecord[][], config: object = {}): Promise<Buffe
   return tar(files);
 }
 
-describe('a page of an archive', () => {
-  it('is the same wherever its chunks end, with sequences and times of 64 bits', async () => {
+describe('readArchivePage', () => {
+  it('returns exact 64-bit sequences and timestamps for any chunk size', async () => {
     const [seq, time] = [2n ** 60n + 1n, 1795479819587654204n];
     const sent = { seq, time, headers: 'NATS/1.0\r\nK: v\r\n\r\n', body: 'hi' };
     const state = `{"messages":1,"bytes":0,"first_seq":1,"last_seq":${seq},"consumer_count":0}`;
@@ -49,7 +49,7 @@ describe('a page of an archive', () => {
     }
   });
 
-  it('goes by the records where the server saved no index, and says that removed messages may be in it', async () => {
+  it('uses the records if there is no index, and reports that removed messages may be included', async () => {
     const first: TestRecord[] = [
       ...messages(1, 2),
       { seq: 1, subject: 'a.b', body: 'again' },
@@ -64,7 +64,7 @@ describe('a page of an archive', () => {
     assert.equal(page.mayHaveRemoved, true);
   });
 
-  it('is refused where blocks are out of order', async () => {
+  it('rejects an archive whose blocks are out of order', async () => {
     await assert.rejects(pageOf(s2(await tarOf([messages(5, 1), messages(1, 1)]))), /message 1 comes after a later/);
   });
 });

@@ -28,7 +28,7 @@ describe('gzipToS2', () => {
     return { plain: Buffer.concat(parts), chunks: decoder.chunks };
   }
 
-  /** What stands for a tar: whole blocks, the last with something in it, and two of zeros. */
+  /** Builds a stand-in for a tar: full blocks, the last of which is nonzero, followed by two zero blocks. */
   const tar = (size: number) => {
     const bytes = Buffer.alloc(size + 1024);
     randomBytes(size).copy(bytes);
@@ -36,7 +36,7 @@ describe('gzipToS2', () => {
     return bytes;
   };
 
-  it('gives the same tar, however it is cut', async () => {
+  it('produces the same tar for any input slice size', async () => {
     for (const size of [512, MiB - 1536, MiB - 1024, MiB - 512, MiB, 3 * MiB]) {
       const plain = tar(size);
       const gzip = gzipSync(plain);
@@ -48,7 +48,7 @@ describe('gzipToS2', () => {
     }
   });
 
-  it('keeps zeros in the middle, and cuts off those after the end', async () => {
+  it('keeps interior zeros and trims those after the end marker', async () => {
     const holes = Buffer.concat([tar(1024), Buffer.alloc(2 * MiB + 512), tar(512)]);
     const padded = Buffer.concat([holes, Buffer.alloc(9 * 1024 * 512)]);
     for (const plain of [holes, padded]) {
@@ -58,13 +58,13 @@ describe('gzipToS2', () => {
     }
   });
 
-  it('adds nothing that is missing', async () => {
+  it('does not pad a truncated tar', async () => {
     for (const plain of [tar(2048).subarray(0, 2048), tar(2048).subarray(0, 2560), tar(2048).subarray(0, 2000)]) {
       assert.ok(content(await convert(gzipSync(plain))).plain.equals(plain));
     }
   });
 
-  it('says what is wrong with the gzip file', async () => {
+  it('reports whether the gzip file is truncated or damaged', async () => {
     const gzip = gzipSync(tar(MiB));
     const flipped = Buffer.from(gzip);
     flipped[gzip.length - 6]! ^= 1;
@@ -75,7 +75,7 @@ describe('gzipToS2', () => {
     await assert.rejects(convert(Buffer.from('1f8b99000000', 'hex')), { code: 'archiveDamaged' });
   });
 
-  it('passes on what the file throws, and reads no further than it is asked', async () => {
+  it('propagates input errors and reads the input only on demand', async () => {
     const failing = async function* () {
       yield gzipSync(tar(MiB)).subarray(0, 500_000);
       await Promise.resolve();

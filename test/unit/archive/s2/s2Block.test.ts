@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { decodeBlock, readBlockLength } from '../../../../src/engine/archive/s2/s2Block';
 
-/** Decodes elements into `length` bytes, from a source that begins in the middle of a buffer. */
+/** Decodes elements into `length` bytes, from a source at a nonzero buffer offset. */
 function decode(elements: number[], length: number): string {
   const source = Uint8Array.from([9, 9, ...elements, 9, 9, 9]);
   return Buffer.from(decodeBlock(source, 2, 2 + elements.length, length)).toString('latin1');
@@ -11,7 +11,7 @@ const literal = (text: string) => [(text.length - 1) << 2, ...Buffer.from(text, 
 const copy1 = (offset: number, length: number) => [1 | ((length - 4) << 2) | ((offset >> 8) << 5), offset & 255];
 const copy2 = (offset: number, length: number) => [2 | ((length - 1) << 2), offset & 255, offset >> 8];
 const copy4 = (offset: number, length: number) => [3 | ((length - 1) << 2), ...littleEndian(offset, 4)];
-/** A copy with offset 0: the last offset again. */
+/** Encodes a copy with offset 0, which repeats the previous offset. */
 const repeat = (code: number, ...more: number[]) => [1 | (code << 2), 0, ...more];
 
 function littleEndian(value: number, bytes: number): number[] {
@@ -21,7 +21,7 @@ function littleEndian(value: number, bytes: number): number[] {
 const corrupt = { code: 'archiveDamaged' };
 
 describe('s2Block', () => {
-  it('reads lengths of one to five bytes, and no more', () => {
+  it('reads length prefixes of up to five bytes and rejects longer ones', () => {
     const lengthOf = (...bytes: number[]) => readBlockLength(Uint8Array.from(bytes), 0, bytes.length);
     assert.deepEqual(lengthOf(0x40, 9), { length: 64, used: 1 });
     assert.deepEqual(lengthOf(0xfe, 0xff, 0x7f), { length: 2097150, used: 3 });
@@ -30,7 +30,7 @@ describe('s2Block', () => {
     assert.throws(() => lengthOf(0x80, 0x80, 0x80, 0x80, 0x80, 1), corrupt);
   });
 
-  it('copies literals of every size of length', () => {
+  it('decodes literals with every length encoding', () => {
     for (const size of [1, 2, 59, 60]) {
       const text = 'x'.repeat(size);
       assert.equal(decode(literal(text), size), text);
@@ -49,7 +49,7 @@ describe('s2Block', () => {
     }
   });
 
-  it('copies from before with offsets of 11, 16 and 32 bits', () => {
+  it('decodes copies with 11-bit, 16-bit and 32-bit offsets', () => {
     assert.equal(decode([...literal('abcdefgh'), ...copy1(8, 4)], 12), 'abcdefghabcd');
     assert.equal(decode([...literal('abcdefgh'), ...copy1(3, 11)], 19), 'abcdefghfghfghfghfg');
     assert.equal(decode([...literal('abcdefgh'), ...copy2(8, 1)], 9), 'abcdefgha');
@@ -63,7 +63,7 @@ describe('s2Block', () => {
     assert.equal(decode([...far.flatMap(literal), ...copy1(1025, 5)], plain.length + 5), plain + copied);
   });
 
-  it('repeats what a copy has just written, at every overlap', () => {
+  it('decodes copies that overlap their own output', () => {
     for (let offset = 1; offset <= 12; offset++) {
       for (const size of [4, 5, 11, 64]) {
         const start = 'ABCDEFGHIJKL'.slice(0, offset);
@@ -77,7 +77,7 @@ describe('s2Block', () => {
     }
   });
 
-  it('repeats the last offset with each form of length', () => {
+  it('repeats the previous offset with every length encoding', () => {
     const begin = [...literal('abcdefgh'), ...copy1(8, 4)];
     const expected = (size: number) => 'abcdefgh'.repeat(9000).slice(0, 12 + size);
     assert.equal(decode([...begin, ...repeat(0)], 16), expected(4));
@@ -87,12 +87,12 @@ describe('s2Block', () => {
     assert.equal(decode([...begin, ...repeat(6, 1, 0)], 12 + 261), expected(261));
     assert.equal(decode([...begin, ...repeat(6, 255, 255)], 12 + 65795), expected(65795));
     assert.equal(decode([...begin, ...repeat(7, 2, 0, 0)], 12 + 65542), expected(65542));
-    // Any copy sets the offset that is repeated.
+    // Every type of copy sets the offset that a repeat uses.
     assert.equal(decode([...literal('abcdefgh'), ...copy2(2, 2), ...repeat(0)], 14), 'abcdefghghghgh');
     assert.equal(decode([...literal('abcdefgh'), ...copy4(2, 2), ...repeat(0)], 14), 'abcdefghghghgh');
   });
 
-  it('refuses what passes its bounds', () => {
+  it('rejects elements that are truncated or out of bounds', () => {
     const bad: [string, number[], number][] = [
       ['a repeat before any offset', [...literal('abcdefgh'), ...repeat(0)], 12],
       ['offset 0', [...literal('abcd'), ...copy2(0, 4)], 8],
@@ -113,7 +113,7 @@ describe('s2Block', () => {
     for (const [what, elements, length] of bad) assert.throws(() => decode(elements, length), corrupt, what);
   });
 
-  it('takes an empty block', () => {
+  it('accepts an empty block', () => {
     assert.equal(decode([], 0), '');
   });
 });

@@ -33,15 +33,15 @@ describe('s2Stream', () => {
     }
   });
 
-  it('refuses every real stream that is cut', () => {
+  it('rejects a real stream that is truncated at any offset', () => {
     for (let size = 0; size < natsArchiveWire.length; size++) {
-      // After the identifier alone a stream is whole, and empty.
+      // The identifier alone is a valid empty stream.
       if (size === s2Header.length) continue;
       assert.throws(() => decode(natsArchiveWire.subarray(0, size)), { code: 'archiveTruncated' }, `${size} bytes`);
     }
   });
 
-  it('gives the same content or none for a real stream with any bit changed', () => {
+  it('either fails or returns the original content if any bit is flipped', () => {
     const plain = decode(natsArchiveWire);
     const harmless: number[] = [];
     for (let at = 0; at < natsArchiveWire.length; at++) {
@@ -56,23 +56,23 @@ describe('s2Stream', () => {
         }
       }
     }
-    // The checksum is over the content: a copy may as well come from another place that holds the same bytes.
+    // The checksum covers the decoded content, so a changed copy offset is harmless if it points to identical bytes.
     assert.deepEqual(harmless, [422]);
   });
 
-  it('reads what it stores', () => {
+  it('round-trips uncompressed chunks', () => {
     const bytes = Buffer.from(Uint8Array.from({ length: 5000 }, (_, i) => (i * i) & 255));
     for (const chunkSize of [1, 999, 5000]) assert.deepEqual(decode(s2(bytes, chunkSize), 7), bytes);
   });
 
-  it('leaves the caller its bytes', () => {
+  it('does not modify its input', () => {
     const stream = s2(Buffer.from('hello'));
     const decoder = new S2Decoder((bytes) => bytes.fill(0));
     decoder.write(stream);
     assert.deepEqual(stream, s2(Buffer.from('hello')));
   });
 
-  it('takes two streams one after the other as one', () => {
+  it('reads two concatenated streams as one', () => {
     const two = Buffer.concat([s2(Buffer.from('one ')), s2(Buffer.from('two'))]);
     for (let slice = 1; slice <= two.length; slice++) assert.equal(decode(two, slice).toString(), 'one two');
   });
@@ -84,7 +84,7 @@ describe('s2Stream', () => {
     for (let slice = 1; slice <= stream.length; slice++) assert.equal(decode(stream, slice).toString(), 'hellohello');
   });
 
-  it('keeps to the smaller blocks of Snappy after its identifier', () => {
+  it('enforces the smaller Snappy block limit after a Snappy identifier', () => {
     const snappy = chunk(0xff, Buffer.from('sNaPpY'));
     assert.equal(decode(Buffer.concat([snappy, hello])).toString(), 'hello');
     const large = storedS2Chunk(Buffer.alloc(65537));
@@ -92,7 +92,7 @@ describe('s2Stream', () => {
     assert.equal(decode(Buffer.concat([snappy, s2Header, large])).length, 65537);
   });
 
-  it('refuses what is no S2 stream', () => {
+  it('rejects input that is not a valid S2 stream', () => {
     const bad: [string, Uint8Array][] = [
       ['no identifier', hello],
       ['text', Buffer.from('hello')],
@@ -118,7 +118,7 @@ describe('s2Stream', () => {
     assert.equal(decode(Buffer.concat([s2Header, storedS2Chunk(Buffer.alloc(0)), hello])).toString(), 'hello');
   });
 
-  it('hands out all content where compiled code reads it without a copy for each message', () => {
+  it('emits content in WebAssembly memory, so that messages need no further copy', () => {
     for (const chunk of [storedS2Chunk, smallS2Chunk]) {
       const buffers: ArrayBufferLike[] = [];
       const decoder = new S2Decoder((bytes) => buffers.push(bytes.buffer));

@@ -31,7 +31,7 @@ describe('consumerState', () => {
     });
   });
 
-  it('reads version 1, which counts what was delivered from the ack floor', () => {
+  it('reads version 1, which stores delivered sequences relative to the ack floor', () => {
     const pending = [1, ...varint(1795479819), 1, ...varint(3)];
     assert.deepEqual(read(22, 1, 10, 20, 4, 5, ...pending, 0), {
       delivered: { consumer: 13n, stream: 24n },
@@ -51,14 +51,14 @@ describe('consumerState', () => {
     });
   });
 
-  it('refuses a state that is cut anywhere, or goes on', () => {
+  it('rejects a state that is truncated or has trailing bytes', () => {
     for (let size = 0; size < busy.length; size++) {
       assert.throws(() => read(...busy.slice(0, size)), damaged, `${size} bytes`);
     }
     assert.throws(() => read(...busy, 0), damaged);
   });
 
-  it('refuses what cannot be', () => {
+  it('rejects an invalid magic byte, version, sequence or count', () => {
     assert.throws(() => read(21, 2, 0, 0, 0, 0, 0, 0), damaged);
     assert.throws(() => read(22, 3, 0, 0, 0, 0, 0, 0), damaged);
     assert.throws(() => read(22, 2, 0, ...uvarint(1n << 63n), 0, 0, 0, 0), damaged);

@@ -3,13 +3,13 @@ import { readConsumerState } from '../../../../src/engine/archive/v1/consumerSta
 import { consumerStateUpTo } from '../../../../src/engine/archive/v1/consumerStateUpTo';
 import { uvarint, varint } from '../makeArchive';
 
-/** Consumer sequence and stream sequence: acknowledged up to 10/20, delivered up to 200/300. */
+/** Ack floor 10/20 and last delivery 200/300, each as consumer sequence/stream sequence. */
 const numbers = [...uvarint(10), ...uvarint(20), ...uvarint(200), ...uvarint(300)];
 const time = varint(1795479819);
-/** Of sequences 25 and 150. */
+/** Pending entries for sequences 25 and 150. */
 const pending = [2, ...time, 5, 3, ...varint(5), ...uvarint(130), ...uvarint(90), ...varint(-1)];
 
-/** Cuts a state, and reads what comes out once more. */
+/** Truncates a state, and checks that the result parses back to the same position. */
 function cut(bytes: number[], lastSeq: bigint) {
   const whole = Uint8Array.from(bytes);
   const result = consumerStateUpTo(whole, readConsumerState(whole), lastSeq);
@@ -19,7 +19,7 @@ function cut(bytes: number[], lastSeq: bigint) {
 }
 
 describe('consumerStateUpTo', () => {
-  it('keeps what waits for an answer of the messages that are there', () => {
+  it('keeps pending and redelivered entries for messages that are in the archive', () => {
     assert.deepEqual(cut([22, 2, ...numbers, ...pending, 2, 5, 2, ...uvarint(130), 7], 100n), {
       delivered: { consumer: 200n, stream: 100n },
       ackFloor: { consumer: 10n, stream: 20n },
@@ -28,7 +28,7 @@ describe('consumerStateUpTo', () => {
     });
   });
 
-  it('moves the ack floor to the end where nothing waits any more', () => {
+  it('advances the ack floor to the last sequence if no pending message remains', () => {
     const all = { consumer: 200n, stream: 22n };
     assert.deepEqual(cut([22, 2, ...numbers, ...pending, 0], 22n), {
       ...{ delivered: all, ackFloor: all },
@@ -36,7 +36,7 @@ describe('consumerStateUpTo', () => {
     });
   });
 
-  it('brings an ack floor back that is beyond the end, and keeps what was delivered too often below it', () => {
+  it('lowers an ack floor that is past the last sequence, and keeps redelivery counts below it', () => {
     const far = [...uvarint(40), ...uvarint(50), ...uvarint(40), ...uvarint(50)];
     const below = uvarint(BigInt.asUintN(64, 7n - 50n));
     assert.deepEqual(cut([22, 2, ...far, 0, 1, ...below, 3], 30n), {
@@ -47,13 +47,13 @@ describe('consumerStateUpTo', () => {
     });
   });
 
-  it('leaves the ack floor of a consumer without one', () => {
+  it('leaves an ack floor of zero unchanged', () => {
     const position = cut([22, 2, 0, 0, 0, ...uvarint(300), 0, 0], 299n);
     assert.deepEqual(position.ackFloor, { consumer: 0n, stream: 0n });
     assert.deepEqual(position.delivered, { consumer: 0n, stream: 299n });
   });
 
-  it('reads and writes version 1, which counts what was delivered from the ack floor', () => {
+  it('reads and writes version 1, which stores delivered sequences relative to the ack floor', () => {
     const old = [22, 1, 10, 20, 4, 50, 2, ...time, 5, ...varint(3), 40, ...varint(3), 0];
     assert.deepEqual(cut(old, 30n), {
       delivered: { consumer: 13n, stream: 30n },

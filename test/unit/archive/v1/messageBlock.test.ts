@@ -52,20 +52,20 @@ describe('messageBlock', () => {
     assert.equal(tally.live.has(0, 1), true);
   });
 
-  it('makes the same record as the server made', async () => {
+  it('builds a test record with the same layout as a real one', async () => {
     const hashed = Buffer.from(realRecord);
     const made = await record('TEST', 1, { seq: 1, subject: 'foo', body: 'msg#1' });
     hashed.copy(made, 12, 12, 20);
-    // Only the time differs, and with it the hash.
+    // Only the timestamp and the resulting hash differ.
     assert.deepEqual(made.subarray(0, 30), hashed.subarray(0, 30));
   });
 
-  it('refuses a record of another stream or block', async () => {
+  it('rejects a record from another stream or block', async () => {
     await assert.rejects(scan(realRecord, { stream: 'TEST2' }), damaged);
     await assert.rejects(scan(realRecord, { index: 2 }), damaged);
   });
 
-  it('finds every changed bit, but for lengths inside the record that no hash covers', async () => {
+  it('detects every flipped bit except in the length fields that the hash does not cover', async () => {
     const plain = realRecord;
     const withHeaders = await record('TEST', 1, {
       seq: 7,
@@ -87,12 +87,12 @@ describe('messageBlock', () => {
         }
       }
     }
-    // The hash is over subject, headers and body as one run of bytes. Where the subject ends (byte 20) or, with headers,
-    // where these end (byte 25) is only behind the checksum of the S2 chunk around it.
+    // The hash covers the subject, headers and body as one byte sequence. The subject length (byte 20) and the header
+    // length (byte 25) are protected only by the checksum of the enclosing S2 chunk.
     assert.deepEqual([...new Set(missed)], ['plain 20', 'headers 25']);
   });
 
-  it('reads records cut in slices of any size, and refuses a block that ends inside one', async () => {
+  it('reads records from slices of any size, and rejects a block that ends inside a record', async () => {
     const content = await block('TEST', 1, [...messages(1, 3), { seq: 4, subject: 'x', headers: 'NATS/1.0\r\n\r\n' }]);
     const ends = new Set<number>();
     for (let count = 0; count <= 3; count++) ends.add((await block('TEST', 1, messages(1, count))).length);
@@ -106,14 +106,14 @@ describe('messageBlock', () => {
     }
   });
 
-  it('reads a record that is larger than a slice by far', async () => {
+  it('reads a record that is much larger than a slice', async () => {
     const body = Buffer.alloc(3_000_000, 'x');
     const content = await block('TEST', 1, [{ seq: 9, subject: 'big', body }, ...messages(10, 2)]);
     const { block: scanned } = await scan(content, { slice: 65536 });
     assert.deepEqual([scanned.messages, scanned.bytes, scanned.lastSeq], [3, content.length, 11n]);
   });
 
-  it('takes no record length for granted', async () => {
+  it('rejects invalid record, subject and header lengths', async () => {
     for (const size of [0, 29, 32 * 1024 * 1024 + 1, 0x7fffffff]) {
       const content = Buffer.from(realRecord);
       content.writeUInt32LE(size, 0);
@@ -127,11 +127,11 @@ describe('messageBlock', () => {
     await assert.rejects(scan(headers), damaged);
   });
 
-  it('refuses sequences so far apart that a server would not come to an end between them', async () => {
+  it('rejects a sequence gap so large that a server would hang on it', async () => {
     const far = 2 ** 49;
     await assert.rejects(scanRecords([...messages(1, 3), { seq: far, kind: 'erased' }]), damaged);
     await assert.rejects(scanRecords([...messages(1, 3), ...messages(far, 1)]), damaged);
-    // What a mirror skips before its first message takes no time.
+    // A gap before the first message, as a mirror can have, costs the server no time.
     const { block: scanned } = await scanRecords([
       { seq: 1, kind: 'erased' },
       { seq: far, kind: 'erased' },
@@ -140,7 +140,7 @@ describe('messageBlock', () => {
     assert.equal(scanned.messages, 3);
   });
 
-  it('tells headers that no client library sends, and those with a time to live, wherever in them that is', async () => {
+  it('counts malformed headers and subjects, and finds a TTL header at any position', async () => {
     const long = `Long: ${'x'.repeat(40)}\r\n`;
     const cases: [string, { odd: number; expiring: number }][] = [
       ['NATS/1.0\r\n\r\n', { odd: 0, expiring: 0 }],
@@ -155,7 +155,7 @@ describe('messageBlock', () => {
       ['NATS/1.0\r\nNats-TTL', { odd: 1, expiring: 0 }],
     ];
     for (const [headers, expected] of cases) {
-      // What follows would complete some of them.
+      // The body would complete some of these headers if the scanner read past their end.
       const { tally } = await scanRecords([{ seq: 1, subject: 'a.b', headers, body: ':\n\r\n' }]);
       assert.deepEqual({ odd: tally.oddMessages, expiring: tally.expiring }, expected, JSON.stringify(headers));
     }
@@ -168,7 +168,7 @@ describe('messageBlock', () => {
     }
   });
 
-  it('keeps tombstones apart, whatever sequence they name', async () => {
+  it('tracks tombstones separately from messages, for any sequence', async () => {
     const { block: scanned, tally } = await scanRecords([
       ...messages(5, 2),
       { seq: 5, kind: 'tombstone' },
@@ -181,7 +181,7 @@ describe('messageBlock', () => {
     assert.deepEqual([only.block.messages, only.block.lastSeq], [0, 12n]);
   });
 
-  it('counts erased and skipped records only as sequences', async () => {
+  it('counts erased and skipped records toward the last sequence but not as messages', async () => {
     const { block: scanned, tally } = await scanRecords([
       { seq: 1, kind: 'erased' },
       { seq: 2, subject: 'a' },
@@ -194,14 +194,14 @@ describe('messageBlock', () => {
     assert.deepEqual([tally.live.size, tally.live.has(0, 2), tally.hasTombstones], [1, true, false]);
   });
 
-  it('tells of gaps in front of a message, but not behind the last one', async () => {
+  it('reports gaps before a message but not after the last one', async () => {
     const gaps = async (...records: TestRecord[]) => (await scanRecords(records)).tally.hasGaps;
     assert.equal(await gaps({ seq: 4 }, { seq: 5, kind: 'erased' }, { seq: 6 }, { seq: 9, kind: 'erased' }), undefined);
     assert.equal(await gaps({ seq: 4 }, { seq: 6 }), true);
     assert.equal(await gaps({ seq: 4, kind: 'erased' }, { seq: 6 }), true);
   });
 
-  it('keeps the first of two records with a sequence', async () => {
+  it('keeps the first of two records with the same sequence', async () => {
     const { block: scanned } = await scanRecords([
       { seq: 5, body: 'x' },
       { seq: 5, body: 'longer' },

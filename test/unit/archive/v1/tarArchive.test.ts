@@ -19,7 +19,7 @@ import { failureOf, verify } from '../verify';
 
 const noPending = [22, 2, 0, 0, 0, 0, 0, 0];
 
-/** An archive of stream S with these files after its own. */
+/** Builds an archive of stream S with its metadata followed by the given files. */
 async function archive(files: TestFile[], config: object = {}): Promise<Buffer> {
   return s2(tar([...(await streamMeta('S', config)), ...files]));
 }
@@ -30,7 +30,10 @@ async function blocks(...contents: TestRecord[][]): Promise<TestFile[]> {
   return files;
 }
 
-/** Messages 1 to 6 in two blocks of three, each message of 42 bytes, with an index that agrees unless changed. */
+/**
+ * Builds two blocks with three 42-byte messages each (sequences 1 to 6), and an index that matches unless `change`
+ * overrides it.
+ */
 async function twoBlocks(change: Partial<TestIndex> = {}): Promise<TestFile[]> {
   const files = await blocks(messages(1, 3), messages(4, 3));
   const index: TestIndex = {
@@ -50,7 +53,7 @@ async function figures(files: TestFile[], config: object = {}) {
 }
 
 describe('tarArchive', () => {
-  it('sums up stream, messages and consumers', async () => {
+  it('summarizes the stream, its messages and its consumers', async () => {
     const pending = [22, 2, 1, 1, 3, 3, 2, 20, 1, 1, 0, 2, 2, 0, 0];
     const files = [...(await twoBlocks()), ...(await consumerFiles('S', 'NEW', pending))];
     const summary = await verify(await archive([...files, ...(await consumerFiles('S', 'a=b,c', noPending))]));
@@ -95,7 +98,7 @@ describe('tarArchive', () => {
     assert.ok(archiveBytes > uncompressedBytes);
   });
 
-  it('keeps integers of the configuration beyond 2^53', async () => {
+  it('preserves configuration integers above 2^53', async () => {
     const meta = await metaFiles('S', { name: 'S', max_bytes: 0 });
     const text = '{"name":"S","max_bytes":9223372036854775807}';
     const sum = (await hash64('S', Buffer.from(text))).toString('hex');
@@ -123,7 +126,7 @@ describe('tarArchive', () => {
     }
   });
 
-  it('follows limits that only index.db knows of', async () => {
+  it('excludes messages whose removal by limits is recorded only in index.db', async () => {
     const files = await twoBlocks({
       ...{ messages: 2, bytes: 84, first: 5 },
       blocks: [{ index: 2, bytes: 84, first: 5, last: 6 }],
@@ -131,7 +134,7 @@ describe('tarArchive', () => {
     assert.deepEqual(await figures(files), { messages: 2, bytes: 84, firstSeq: 5n, lastSeq: 6n, exact: true });
   });
 
-  it('rebuilds from the blocks where index.db is older than they are, as a server does', async () => {
+  it('rebuilds from the blocks if index.db is stale, as a server does', async () => {
     const rebuilt = { messages: 6, bytes: 252, firstSeq: 1n, lastSeq: 6n, exact: true };
     const [one, two] = await blocks(messages(1, 3), messages(4, 3));
     const stale: Partial<TestIndex>[] = [
@@ -144,10 +147,10 @@ describe('tarArchive', () => {
     for (const change of stale)
       assert.deepEqual(await figures(await twoBlocks(change)), rebuilt, JSON.stringify(change));
     assert.deepEqual(await figures([one!, two!]), rebuilt);
-    // It still knows a last sequence that no block shows any more.
+    // A stale index can still record a last sequence that is in no block.
     const later = await twoBlocks({ last: 9, lastContent: one!.content as Uint8Array });
     assert.equal((await figures(later)).lastSeq, 9n);
-    // And limits may have removed what it does not tell any more.
+    // Without a valid index, removals by limits are unknown, so the result is inexact.
     for (const config of [{ max_msgs: 5 }, { max_bytes: 9 }, { max_age: 1 }, { max_msgs_per_subject: 1 }]) {
       assert.equal((await figures([one!, two!], config)).exact, false);
       assert.equal((await figures(await twoBlocks(), config)).exact, true);
@@ -155,7 +158,7 @@ describe('tarArchive', () => {
     assert.equal((await figures([one!, two!], { max_msgs: -1, max_age: 0 })).exact, true);
   });
 
-  it('refuses an index.db that is up to date and claims messages that are not there', async () => {
+  it('rejects an up-to-date index.db that claims missing messages', async () => {
     const missing = await blocks(messages(1, 2), messages(4, 3));
     const index = (await twoBlocks({ lastContent: missing[1]!.content as Uint8Array }))[2]!;
     assert.equal(await failureOf(await archive([...missing, index])), 'archiveDamaged');
@@ -164,7 +167,7 @@ describe('tarArchive', () => {
     assert.equal(await failureOf(await archive(claims)), 'archiveDamaged');
   });
 
-  it('refuses an index.db with any bit changed, or cut', async () => {
+  it('rejects an index.db that has a flipped bit or is truncated', async () => {
     const files = await twoBlocks({
       ...{ messages: 5, bytes: 210 },
       blocks: [
@@ -188,11 +191,11 @@ describe('tarArchive', () => {
     const summary = await verify(await archive(files));
     assert.equal(summary.messages, 2);
     assert.deepEqual([summary.firstSeq, summary.lastSeq, summary.hasTombstones], [2n, 4n, true]);
-    // The sizes of the deleted records are known no more.
+    // The sizes of the deleted records are not tracked.
     assert.deepEqual([summary.exact, summary.bytes], [false, 168]);
   });
 
-  it('knows an empty stream from one that was never used', async () => {
+  it('distinguishes a purged stream from one that was never used', async () => {
     assert.deepEqual(await figures(await blocks([])), {
       messages: 0,
       bytes: 0,
@@ -207,7 +210,7 @@ describe('tarArchive', () => {
     assert.deepEqual(begun, { messages: 0, bytes: 0, firstSeq: 1000n, lastSeq: 999n, exact: true });
   });
 
-  it('reads the indexes of a 2.9 server, which alone know its deletes', async () => {
+  it('reads the block indexes of server 2.9, which are its only record of deletes', async () => {
     const content = await block('S', 1, messages(1, 5));
     const trusted = blockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [4] });
     const expected = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: true };
@@ -215,13 +218,13 @@ describe('tarArchive', () => {
     const fss = { path: 'msgs/1.fss', content: 'anything' };
     assert.deepEqual(await figures([trusted, fss, blockFile(1, content)], { max_msgs: 3 }), expected);
 
-    // The block is newer than its index: the deletes hold, and what came later is added.
+    // The block is newer than its index. The deletes still apply, and later messages are added.
     const older = blockIndexFile(1, content.subarray(0, 168), { bytes: 84, first: 2, last: 4, deleted: [3] });
     const rebuilt = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n };
     assert.deepEqual(await figures([older, blockFile(1, content)]), { ...rebuilt, exact: true });
     assert.deepEqual(await figures([older, blockFile(1, content)], { max_msgs: 3 }), { ...rebuilt, exact: false });
 
-    // It counts a delete that it does not name, which is before its first message: the server goes by the count.
+    // The index counts a delete before its first message that it does not list. The server trusts the count.
     const short = blockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [2] });
     const counted = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: false };
     assert.deepEqual(await figures([short, blockFile(1, content)]), counted);
@@ -233,7 +236,7 @@ describe('tarArchive', () => {
     });
   });
 
-  it('refuses an index of 2.9 that claims more than its block holds, or comes late, or is cut', async () => {
+  it('rejects a 2.9 block index that claims too many messages, follows its block or is truncated', async () => {
     const content = await block('S', 1, messages(1, 3));
     const claims = blockIndexFile(1, content, { bytes: 168, first: 1, last: 4 });
     assert.equal(await failureOf(await archive([claims, blockFile(1, content)])), 'archiveDamaged');
@@ -246,7 +249,7 @@ describe('tarArchive', () => {
     }
   });
 
-  it('says what the server wrote when it gave up', async () => {
+  it("reports the server's error text if the snapshot was aborted", async () => {
     const text = 'Could not read message block [3]: input/output error';
     const bytes = await archive([...(await blocks(messages(1, 3))), { path: 'errors.txt', content: text }]);
     await assert.rejects(verify(bytes, { stream: 'S' }), (error: { code: string; message: string }) => {
@@ -257,12 +260,12 @@ describe('tarArchive', () => {
     });
   });
 
-  it('refuses the archive of another stream', async () => {
+  it('rejects the archive of another stream', async () => {
     const bytes = await archive(await blocks(messages(1, 3)));
     await assert.rejects(verify(bytes, { stream: 'T' }), { code: 'archiveMismatch' });
   });
 
-  it('reads consumers of a Windows server', async () => {
+  it('reads consumers written by a Windows server', async () => {
     const files = await consumerFiles('S', 'NEW', noPending);
     const windows = files.map(({ path, content }) => ({ path: path.replaceAll('/', '\\'), content }));
     assert.deepEqual(
@@ -271,13 +274,13 @@ describe('tarArchive', () => {
     );
   });
 
-  it('takes the name of a consumer from its folder', async () => {
+  it('uses the folder name as the consumer name', async () => {
     const meta = await metaFiles('S', { Created: '2022-03-08T00:00:00Z', Name: '', durable_name: 'old' }, 'old');
     const files = [...meta, { path: 'obs/old/o.dat', content: Uint8Array.from(noPending) }];
     assert.deepEqual((await verify(await archive(files))).consumers[0]?.config, { durable_name: 'old' });
   });
 
-  it('refuses what is missing, doubled, misplaced, unknown or does not match', async () => {
+  it('rejects missing, duplicate, misplaced, unknown and mismatched files', async () => {
     const [meta, sum] = (await streamMeta('S')) as [TestFile, TestFile];
     const [one] = (await blocks(messages(1, 3))) as [TestFile];
     const [cMeta, cSum, cState] = (await consumerFiles('S', 'c', noPending)) as [TestFile, TestFile, TestFile];
@@ -319,7 +322,7 @@ describe('tarArchive', () => {
     }
   });
 
-  it('names file, record and place in what it says', async () => {
+  it('includes the file, record and offset in the error message', async () => {
     const content = await block('S', 1, messages(1, 3));
     content[42 + 30]! ^= 1;
     const bytes = await archive([blockFile(1, content)]);

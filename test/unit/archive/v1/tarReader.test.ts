@@ -3,7 +3,7 @@ import { TarReader } from '../../../../src/engine/archive/v1/tarReader';
 import { Header } from 'tar/header';
 import { tar, tarEnd, tarEntry, type TestFile } from '../makeArchive';
 
-/** What a tar holds: path and content of each file. */
+/** Returns the path and content of each file in a tar. */
 function read(bytes: Uint8Array, slice = bytes.length): [string, string][] {
   const files: [string, string][] = [];
   const reader = new TarReader((path, size) => {
@@ -63,14 +63,14 @@ describe('tarReader', () => {
     assert.deepEqual(read(Buffer.concat([plain, tarEnd])), [['meta.inf', 'abc']]);
   });
 
-  it('refuses a tar that is cut anywhere', () => {
+  it('rejects a tar that is truncated at any offset', () => {
     const two = tar(files.slice(0, 2));
     for (let size = 0; size < two.length; size++) {
       assert.throws(() => read(two.subarray(0, size)), truncated, `${size} bytes`);
     }
   });
 
-  it('refuses a single byte after the end, in the same slice or a later one', () => {
+  it('rejects trailing bytes in the same slice or a later one', () => {
     for (const slice of [512, whole.length, whole.length + 512]) {
       assert.throws(() => read(Buffer.concat([whole, Buffer.alloc(1)]), slice), damaged);
       assert.throws(() => read(Buffer.concat([whole, tarEnd]), slice), damaged);
@@ -78,16 +78,16 @@ describe('tarReader', () => {
     }
   });
 
-  it('refuses files after a block of zeros', () => {
+  it('rejects files after a zero block', () => {
     const file = tarEntry(files[0]!);
     assert.throws(() => read(Buffer.concat([file, Buffer.alloc(512), file, tarEnd])), damaged);
   });
 
-  it('refuses an end between the two headers of a file', () => {
+  it('rejects an end marker between the two headers of a file', () => {
     assert.throws(() => read(Buffer.concat([whole.subarray(0, 1024), tarEnd])), damaged);
   });
 
-  it('finds every changed bit of a header, but for the way its checksum is written', () => {
+  it('detects every flipped header bit except in the formatting of the checksum', () => {
     const one = Buffer.concat([tarEntry({ path: 'meta.inf', content: 'abc' }).subarray(1024), tarEnd]);
     const missed = new Set<number>();
     for (let at = 0; at < 512; at++) {
@@ -102,17 +102,17 @@ describe('tarReader', () => {
         }
       }
     }
-    // Leading zeros and what follows the digits of the checksum itself, bytes 148 to 155.
+    // Only the leading zeros and the terminator of the checksum field (bytes 148 to 155) can change undetected.
     for (const at of missed) assert.ok(at >= 148 && at < 156, `byte ${at}`);
   });
 
-  it('refuses other types of entry', () => {
+  it('rejects entries that are not regular files', () => {
     for (const type of ['Directory', 'SymbolicLink', 'GlobalExtendedHeader', 'NextFileHasLongPath'] as const) {
       assert.throws(() => read(Buffer.concat([headerOf(type), tarEnd])), damaged, type);
     }
   });
 
-  it('refuses extended headers that lie about their lengths', () => {
+  it('rejects extended headers with incorrect record lengths', () => {
     const start = 512;
     assert.equal(whole.toString('latin1', start, start + 9), '27 mtime=');
     for (const length of ['26', '28', '99', '00', '+7', '1e']) {
@@ -121,13 +121,13 @@ describe('tarReader', () => {
     assert.throws(() => read(Buffer.concat([whole.subarray(0, 1024), whole])), damaged, 'two in a row');
   });
 
-  it('keeps no extended header beyond its limit', () => {
+  it('rejects an extended header that exceeds the size limit', () => {
     const header = new Header({ path: 'PaxHeader/x', mode: 0o600, size: 64 * 1024 + 1, type: 'ExtendedHeader' });
     header.encode();
     assert.throws(() => read(header.block!), { code: 'limitExceeded' });
   });
 
-  it('does not unpack what looks like gzip', () => {
+  it('does not decompress input that starts like gzip', () => {
     const gzip = Buffer.alloc(2048);
     gzip.set([0x1f, 0x8b, 8, 0]);
     assert.throws(() => read(gzip), damaged);

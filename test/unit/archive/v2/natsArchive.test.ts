@@ -22,7 +22,7 @@ function archive(...entries: TestEntry[]): Buffer {
 }
 
 describe('natsArchive', () => {
-  it('sums up messages and consumers', async () => {
+  it('summarizes messages and consumers', async () => {
     const withHeaders = { name: 'a.b', seq: 9, headers: 'NATS/1.0\r\nK: V\r\n\r\n', body: 'x' };
     const entries = [
       stateEntry({ ...three, consumer_count: 2 }),
@@ -59,7 +59,7 @@ describe('natsArchive', () => {
     assert.equal(consumers[1]?.position.ackPending, 0);
   });
 
-  it('reads entries cut in chunks and slices of any size', async () => {
+  it('reads entries for any chunk and slice size', async () => {
     const plain = natsArchive([
       stateEntry({ ...three, consumer_count: 1 }),
       consumer('c'),
@@ -72,7 +72,7 @@ describe('natsArchive', () => {
     }
   });
 
-  it('refuses every archive that is cut, with or without its chunk whole', async () => {
+  it('rejects an archive that is truncated at a chunk boundary or inside a chunk', async () => {
     const plain = natsArchive([
       stateEntry({ ...three, consumer_count: 1 }),
       consumer('c'),
@@ -89,7 +89,7 @@ describe('natsArchive', () => {
     }
   });
 
-  it('refuses bytes after the end mark, but not padding', async () => {
+  it('rejects bytes after the end marker but accepts S2 padding', async () => {
     const plain = natsArchive([stateEntry({})]);
     const more = Buffer.concat([plain, Buffer.alloc(1)]);
     assert.equal(await failureOf(s2(more)), 'archiveDamaged');
@@ -98,7 +98,7 @@ describe('natsArchive', () => {
     assert.equal(await failureOf(Buffer.concat([s2(plain), Buffer.from('garbage')])), 'archiveDamaged');
   });
 
-  it('takes two S2 streams, the first padded with spaces, as the nats command line writes them', async () => {
+  it('accepts two S2 streams with a space-padded state, as the NATS CLI writes them', async () => {
     const state = stateEntry(three);
     const plain = natsArchive([
       { ...state, body: `${state.body}${' '.repeat(40)}` },
@@ -110,7 +110,7 @@ describe('natsArchive', () => {
     assert.equal((await verify(two)).messages, 3);
   });
 
-  it('says what a restore will show for an empty stream', async () => {
+  it('reports the sequence range that an empty stream has after a restore', async () => {
     const range = async (state: object) => {
       const { messages, firstSeq, lastSeq } = await verify(archive(stateEntry(state)));
       return [messages, firstSeq, lastSeq];
@@ -119,7 +119,7 @@ describe('natsArchive', () => {
     assert.deepEqual(await range({ first_seq: 1, last_seq: 0 }), [0, 0n, 0n]);
     assert.deepEqual(await range({ first_seq: 51, last_seq: 50 }), [0, 51n, 50n]);
     assert.deepEqual(await range({ first_seq: 1000, last_seq: 999 }), [0, 1000n, 999n]);
-    // All messages were removed while the snapshot ran: the sequences are skipped.
+    // All messages were removed during the snapshot, so their sequences are skipped.
     assert.deepEqual(await range({ ...three }), [0, 10n, 9n]);
   });
 
@@ -130,12 +130,12 @@ describe('natsArchive', () => {
     assert.deepEqual([summary.firstSeq, summary.lastSeq], [large, large]);
   });
 
-  it('takes fewer messages than were declared, since a live stream loses some', async () => {
+  it('accepts fewer messages than declared, because a live stream can remove messages during a snapshot', async () => {
     const summary = await verify(archive(stateEntry(three), message(6)));
     assert.deepEqual([summary.messages, summary.firstSeq, summary.lastSeq], [1, 6n, 9n]);
   });
 
-  it('refuses what a 2.15 server would refuse', async () => {
+  it('rejects archives that server 2.15 would reject', async () => {
     const pair = (consumer_seq: number, stream_seq: number) => ({ consumer_seq, stream_seq });
     const state = stateEntry({ ...three, consumer_count: 1 });
     const bad: Record<string, TestEntry[]> = {
@@ -178,7 +178,7 @@ describe('natsArchive', () => {
     }
   });
 
-  it('takes no size for granted', async () => {
+  it('rejects declared sizes that exceed the limits', async () => {
     const state = Buffer.concat([Buffer.from('NATSARC1'), entry(stateEntry(three))]);
     const numbers = (...values: (number | bigint)[]) => Buffer.from(values.flatMap((value) => uvarint(value)));
     const bad: Record<string, Buffer> = {

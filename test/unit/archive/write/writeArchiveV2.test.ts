@@ -32,7 +32,7 @@ describe('writeArchiveV2', () => {
     assert.deepEqual(await entriesOf(await buffer(writeArchiveV2(Readable.from([entries])))), entries);
   });
 
-  it('leaves an archive that the reader rejects if its last chunk is missing', async () => {
+  it('writes an archive that the reader rejects if its last chunk is missing', async () => {
     const entry = { name: 'a', time: 1n, seq: 1n, headers: Buffer.alloc(0), body: randomBytes(2_000_000) };
     const chunks = (await Readable.from(writeArchiveV2(Readable.from([[entry]]))).toArray()) as Uint8Array[];
     await assert.rejects(entriesOf(Buffer.concat(chunks.slice(0, -1))), { code: 'archiveTruncated' });

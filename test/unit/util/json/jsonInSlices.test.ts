@@ -4,7 +4,7 @@ import { jsonTexts, parseJsonInSlices, parseReplyInSlices } from '../../../../sr
 import { parseJson, parseReplyJson, stringifyJson } from '../../../../src/engine/util/json/losslessJson';
 import { neverLong } from '../../../support/vscode/threadLoad';
 
-/** Longer than what is parsed at once. */
+/** Repeats `text` until it is longer than one parser slice. */
 const long = (text: string) => text.repeat(Math.ceil(150_000 / text.length));
 const list = (element: string) => `[${long(`${element},`)}${element}]`;
 
@@ -33,7 +33,7 @@ describe('JSON in slices', () => {
     ['names that mean something', `{"__proto__":${list('1')},"constructor":${list('2')},"":${list('3')}}`],
   ];
   for (const [name, text] of texts) {
-    it(`reads ${name} as the whole parser does`, async () => {
+    it(`parses ${name} like parseJson`, async () => {
       assert.deepEqual(await parsed(text), parseJson(text));
     });
   }
@@ -56,13 +56,13 @@ describe('JSON in slices', () => {
     ['a closing bracket too many', `[${long('1,')}1]]`],
   ];
   for (const [name, text] of wrong) {
-    it(`refuses ${name}`, async () => {
+    it(`rejects ${name}`, async () => {
       assert.throws(() => parseJson(text), SyntaxError);
       await assert.rejects(parsed(text), SyntaxError);
     });
   }
 
-  it('refuses whatever is cut off, or has a byte taken out that holds it together', async () => {
+  it('rejects text that is truncated or is missing a structural character', async () => {
     const whole = `{"streams":${list('{"name":"A","state":["1","2"]}')},"files":${list('{"path":"p"}')}}`;
     for (let at = 1; at < whole.length; at += 4999) await assert.rejects(parsed(whole.slice(0, at)), SyntaxError);
     for (let at = 7; at < whole.length; at += 4993) {
@@ -73,16 +73,16 @@ describe('JSON in slices', () => {
     }
   });
 
-  it('says where the piece is that is wrong', async () => {
+  it('reports the offset of the piece that contains a syntax error', async () => {
     await assert.rejects(parsed(`[${long('1,')}x]`), /in the piece from byte \d{5,} on/);
   });
 
-  it('reads a reply as the whole parser does, also one that has a name twice', async () => {
+  it('parses a reply like parseReplyJson, including duplicate names', async () => {
     for (const text of [`{"a":${list('{"b":1,"B":2,"b":9007199254740993}')},"A":${list('1')},"A":2}`, '{"a":1,"a":2}'])
       assert.deepEqual(await parseReplyInSlices(Buffer.from(text)), parseReplyJson(text));
   });
 
-  it('lets other work have its turn while it reads a page of streams with an age of a year', async () => {
+  it('yields to the event loop while parsing a page of streams with a max_age of one year', async () => {
     const metadata = Object.fromEntries(Array.from({ length: 200 }, (_, id) => [`label${id}`, `the value of ${id}`]));
     const streams = Array.from({ length: 256 }, (_, id) => ({ config: { name: `S${id}`, max_age: 365, metadata } }));
     const page = Buffer.from(JSON.stringify({ total: 256, streams }).replaceAll(':365', ':31536000000000000'));
@@ -90,14 +90,14 @@ describe('JSON in slices', () => {
     assert.deepEqual(read, parseReplyJson(page.toString()));
   });
 
-  it('lets other work have its turn', async () => {
+  it('yields to the event loop while parsing a long array of large integers', async () => {
     const deleted = Array.from({ length: 500_000 }, (_, index) => 9_007_199_254_000_000n + BigInt(index * 1000));
     const bytes = Buffer.from(stringifyJson({ state: { deleted } }));
     const read = await neverLong('reading', () => parseJsonInSlices(bytes));
     assert.equal(stringifyJson(read), bytes.toString());
   });
 
-  it('writes what the whole writer does', async () => {
+  it('serializes like stringifyJson', async () => {
     const elements = Array.from({ length: 1001 }, (_, id) => ({ id, text: 'a\n"b', big: 2n ** 63n, list: [id, {}] }));
     const values: JsonValue[] = [{}, { a: 1, gone: undefined, c: [] }, { elements, more: { elements: [] } }];
     for (const value of values) assert.equal(await written(value as object), `${stringifyJson(value, 2)}\n`);

@@ -4,7 +4,7 @@ import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 
 const megabyte = 1024 * 1024;
 
-describe('JSON that costs many times its size', () => {
+describe('JsonWeight', () => {
   const heavy: [name: string, text: string][] = [
     ['opening brackets alone', '['.repeat(8 * megabyte)],
     ['lists nested deeper than anything', `${'['.repeat(101)}${']'.repeat(101)}`],
@@ -13,14 +13,14 @@ describe('JSON that costs many times its size', () => {
     ['nothing but digits', `[${'1,'.repeat(4 * megabyte)}1]`],
   ];
   for (const [name, text] of heavy) {
-    it(`is refused unparsed: ${name}`, async () => {
+    it(`rejects before parsing: ${name}`, async () => {
       const refused = { name: 'SyntaxError', message: /nested more than 100 deep|far more .* than anything to tell/ };
       assert.throws(() => parseJson(text), refused);
       await assert.rejects(parseJsonInSlices(Buffer.from(text)), refused);
     });
   }
 
-  it('is told from what is long because it holds much', async () => {
+  it('accepts large JSON that contains real data', async () => {
     const brackets = `"${'[{,'.repeat(megabyte)}\\"["`;
     const pending = Array.from({ length: 200_000 }, (_, id) => `"${id}":{"Sequence":${id},"Timestamp":0}`);
     for (const text of [brackets, `{${pending.join()}}`, `${'['.repeat(100)}${']'.repeat(100)}`]) {

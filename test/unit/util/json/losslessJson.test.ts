@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { parseJson, stringifyJson } from '../../../../src/engine/util/json/losslessJson';
 
 describe('losslessJson', () => {
-  it('keeps integers beyond 2^53 and writes them as they were read', () => {
+  it('round-trips integers above 2^53', () => {
     const text =
       '{"max":9223372036854775807,"min":-9223372036854775808,"small":42,"ratio":0.5,"list":[18446744073709551615]}';
     assert.equal(stringifyJson(parseJson(text)), text);
     assert.deepEqual(parseJson('{"seq":9007199254740993}'), { seq: 9007199254740993n });
   });
 
-  it('finds the long integer wherever it stands, and takes no long text for one', () => {
+  it('detects a large integer at any position but leaves numeric strings unchanged', () => {
     for (const text of ['9007199254740993', '-9007199254740993', '[9007199254740993]', '[1, 9007199254740993]']) {
       assert.equal(stringifyJson(parseJson(text)), text.replace(' ', ''));
     }
@@ -20,7 +20,7 @@ describe('losslessJson', () => {
     });
   });
 
-  it('leaves members that are undefined out', () => {
+  it('omits undefined properties', () => {
     assert.equal(stringifyJson({ a: undefined, b: 1 }), '{"b":1}');
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { redactedJson } from '../../../../src/engine';
 
 describe('redactedJson', () => {
-  it('takes secrets out and stays JSON', () => {
+  it('redacts secrets and produces valid JSON', () => {
     const result = { notes: ['token=abc'], password: 'abc', change: { field: 'metadata.secret', from: 'a', to: 'b' } };
     assert.deepEqual(JSON.parse(redactedJson(result)), {
       notes: ['token=…'],

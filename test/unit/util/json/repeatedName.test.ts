@@ -3,7 +3,7 @@ import { parseJsonc } from '../../../../src/engine/util/json/jsonc';
 import { parseJson } from '../../../../src/engine/util/json/losslessJson';
 import { foldName, RepeatedNameError } from '../../../../src/engine/util/json/repeatedName';
 
-describe('a JSON member that is there twice', () => {
+describe('duplicate JSON property names', () => {
   const refused: [name: string, text: string, message: RegExp][] = [
     ['by the same name', '{"a":1,\n"a":1}', /^line 2 has "a" a second time$/],
     ['in another case', '{"max_msgs":-1,\n\n"MAX_MSGS":1}', /^line 3 has "MAX_MSGS" beside "max_msgs"/],
@@ -15,7 +15,7 @@ describe('a JSON member that is there twice', () => {
     ['by the same name in metadata', '{"metadata":{"a":"1","a":"2"}}', /"a" a second time/],
   ];
   for (const [name, text, message] of refused) {
-    it(`is refused ${name}`, () => {
+    it(`rejects a duplicate ${name}`, () => {
       assert.throws(
         () => parseJson(text),
         (error) => error instanceof RepeatedNameError && message.test(error.message),
@@ -23,17 +23,17 @@ describe('a JSON member that is there twice', () => {
     });
   }
 
-  it('is not one where people choose the names, in another object, or in a text', () => {
+  it('allows similar names in user-defined maps, in different objects and inside strings', () => {
     const text = String.raw`{"a":{"b":1},"b":{"b":["b","B",{"B":2}]},"c":"\\","metadata":{"a":"\"","A":",\"A\":"},"d":"\",{"}`;
     assert.deepEqual(parseJson(text), JSON.parse(text));
   });
 
-  it('is found between comments, which may hold anything', () => {
+  it('ignores comments when checking for duplicates', () => {
     assert.deepEqual(parseJsonc('{ // "a": {\n "a": 1, /* "a" ] */ "b": "//", }'), { a: 1, b: '//' });
     assert.throws(() => parseJsonc('{\n// "b"\n"a": 1, /* } */ "A": 2 }'), /line 3 has "A" beside "a"/);
   });
 
-  it('has the names of fields folded as they are', () => {
+  it('does not fold dotless or dotted Turkish i to an ASCII i', () => {
     for (const name of ['straße', 'descrıption', 'DESCRİPTION']) assert.notEqual(foldName(name), 'description');
   });
 });
