@@ -4,7 +4,7 @@ import type { BackupDocuments } from '../services/documents/backupDocuments';
 import type { LiveDocuments } from '../services/documents/liveDocuments';
 import { provideDocuments } from '../ui/documents';
 
-/** Shows configurations of servers and of backups as read-only documents. */
+/** Registers the providers that show live and backed-up configurations as read-only documents. */
 export function registerConfigurationDocuments(live: LiveDocuments, backups: BackupDocuments): Disposable {
   return Disposable.from(
     provideDocuments(uriSchemes.live, {

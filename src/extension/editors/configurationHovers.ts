@@ -3,7 +3,10 @@ import { quantityAt } from '../../engine';
 import { uriSchemes } from '../ids';
 import { CleanMarkdown } from '../ui/markdown';
 
-/** Configuration files by their name, on disk and in git; and the extension's own documents, however they are named. */
+/**
+ * Selector for configuration documents. Files on disk and in Git match by name, and the extension's own documents match
+ * by scheme.
+ */
 const configurations: DocumentFilter[] = [
   ...['json', 'jsonc'].flatMap((language) => [
     { language, pattern: '**/stream_*.json' },
@@ -13,7 +16,10 @@ const configurations: DocumentFilter[] = [
   { scheme: uriSchemes.draft },
 ];
 
-/** Says in words what durations, sizes and limits of a configuration are; the schema's description stands beside it. */
+/**
+ * Registers hovers that show the durations, sizes and limits of a configuration in human-readable form, in addition to
+ * the schema's description.
+ */
 export function registerConfigurationHovers(): Disposable {
   return languages.registerHoverProvider(configurations, {
     provideHover: (document, position) => {

@@ -7,7 +7,7 @@ import { Disposables } from '../services/disposables';
 import { t } from '../ui/l10n';
 import { shown, withoutIcons } from '../ui/shown';
 
-/** A configuration file, for the commands on it. A class, so that it is told from an options object. */
+/** Command argument for a configuration file. It is a class so that it can be distinguished from an options object. */
 class FileTarget implements CommandTarget {
   readonly context?: string;
 
@@ -21,7 +21,7 @@ class FileTarget implements CommandTarget {
 
 const top = new Range(0, 0, 0, 0);
 
-/** Offers above a configuration file on disk to compare it with the server and to apply it. */
+/** Registers CodeLenses that compare a configuration file on disk with the server and apply it. */
 export function registerConfigurationLenses(contexts: FileContexts): Disposable {
   const owned = new Disposables();
   const changes = owned.add(new EventEmitter<void>());
@@ -38,14 +38,14 @@ export function registerConfigurationLenses(contexts: FileContexts): Disposable 
 }
 
 async function lensesOf(document: TextDocument, contexts: FileContexts): Promise<CodeLens[]> {
-  // The commands read the file, not the editor.
+  // The commands read the saved file, not the editor's contents.
   if (document.isDirty) {
     const title = t('Save to Compare or Apply');
     return [new CodeLens(top, { title, command: 'workbench.action.files.save' })];
   }
   const found = await contexts.of(document.fileName);
   const target = [new FileTarget(document.fileName, found)];
-  // What was saved stays as it was: it is compared and restored, but never looks like a file to work on.
+  // A file in a backup can be compared and restored, but must not be presented as a working file to edit and apply.
   const isBackup = found.isBackup ?? setTimeOf(document.fileName) !== undefined;
   return [
     new CodeLens(top, { title: compareTitle(found), command: commandId('compareWithLive'), arguments: target }),

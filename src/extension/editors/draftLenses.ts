@@ -2,12 +2,14 @@ import { CodeLens, languages, Range, type Disposable } from 'vscode';
 import { commandId, uriSchemes, type CommandTarget } from '../ids';
 import type { Drafts } from '../services/documents/drafts';
 
-/** A draft, for the command on it. A class, so that it is told from an options object. */
+/** Command argument for a draft. It is a class so that it can be distinguished from an options object. */
 class DraftTarget implements CommandTarget {
   constructor(readonly draft: string) {}
 }
 
-/** Offers the plan above a document in which somebody writes down what they want. */
+/**
+ * Registers the CodeLens that creates a plan from a draft, the document in which the user writes the requested changes.
+ */
 export function registerDraftLenses(drafts: Drafts): Disposable {
   return languages.registerCodeLensProvider(
     { scheme: uriSchemes.draft },

@@ -7,12 +7,15 @@ import { t } from '../ui/l10n';
 import { shown, withoutIcons } from '../ui/shown';
 import { messagesText } from './messagesText';
 
-/** A document with messages, for the commands on it. A class, so that it is told from an options object. */
+/** Command argument for a messages document. It is a class so that it can be distinguished from an options object. */
 class MessagesTarget implements CommandTarget {
   constructor(readonly messages: string) {}
 }
 
-/** Shows messages as read-only text, as they are: nothing in them is taken for a secret. */
+/**
+ * Registers the provider that shows messages as read-only text. Messages are shown as stored, without redacting
+ * secrets.
+ */
 export function registerMessagePages(pages: MessagePages): Disposable {
   const owned = new Disposables();
   const changes = owned.add(new EventEmitter<void>());
@@ -44,7 +47,9 @@ export function registerMessagePages(pages: MessagePages): Disposable {
   return owned;
 }
 
-/** Above the page is all that can be done with it; below its last message the way on to older ones. */
+/**
+ * Builds the CodeLenses: all actions above the first line, and the link to older messages again after the last message.
+ */
 function lensesOf(page: ShownMessages | undefined, lines: number): CodeLens[] {
   if (page === undefined) return [];
   const { query, form, page: found } = page;

@@ -5,12 +5,12 @@ import { describeTime } from '../ui/format';
 import { t } from '../ui/l10n';
 import { spreadJson } from './spreadJson';
 
-/** Bytes that are shown of a body that is no text. */
+/** Maximum number of bytes shown of a binary body. */
 const mostBytes = 1024;
 
 /**
- * The text of a document with messages, the newest first. What the page says begins at the margin, headers two spaces in and
- * bodies four, so that nothing that somebody published can pass for anything else.
+ * Renders a messages document, newest message first. The document's own text is not indented, headers are indented by
+ * two spaces and bodies by four, so that published content cannot spoof the layout.
  */
 export async function messagesText({
   of,
@@ -54,15 +54,15 @@ function bodyLines(body: Uint8Array, size: number, form: BodyForm): string[] {
   return [`    ${lines.replaceAll('\n', '\n    ')}`, ...more];
 }
 
-/** Tabs and the ends of lines stay what they are. */
+/** Escapes invisible characters but preserves tabs and line breaks. */
 function visibleInLines(text: string): string {
   return text.replaceAll('\r\n', '\n').replace(/[^\t\n]+/g, visible);
 }
 
-/** Undefined for what is no text. */
+/** Decodes a body as UTF-8. Returns undefined if the body is not text. */
 function textOf(body: Uint8Array, isCut: boolean): string | undefined {
   try {
-    // The last character of a body that was cut may be a part of one.
+    // A truncated body may end in the middle of a character.
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(body, { stream: isCut });
     return text.includes('\0') ? undefined : text;
   } catch {
@@ -70,7 +70,7 @@ function textOf(body: Uint8Array, isCut: boolean): string | undefined {
   }
 }
 
-/** `0010  48 65 6c 6c 6f …  Hello` */
+/** Formats bytes as hex dump lines: `0010 48 65 6c 6c 6f … Hello`. */
 function bytesOf(bytes: Uint8Array): string[] {
   return Array.from({ length: Math.ceil(bytes.length / 16) }, (_, row) => {
     const part = [...bytes.subarray(row * 16, row * 16 + 16)];

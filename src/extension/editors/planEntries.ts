@@ -3,25 +3,28 @@ import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 import { changeLines, shownValue } from './planValues';
 
-/** What a plan does with one stream or consumer, or what became of it. */
+/** The planned action for one stream or consumer, or its outcome. */
 export type PlanPart =
   'failed' | 'refused' | 'update' | 'updated' | 'create' | 'created' | 'notSent' | 'differs' | 'unchanged';
 
 export interface PlanEntry {
   part: PlanPart;
   change: PlannedChange;
-  /** Why it failed. */
+  /** The error, if applying the change failed. */
   error?: PlainError;
-  /** What the server stored otherwise than it was sent. */
+  /** Fields that the server stored with a different value than was sent. */
   differences: AppliedChange['differences'];
 }
 
-/** As many entries that say the same are shown as one; of those that say nothing but their names more. */
+/**
+ * Minimum number of entries with identical details that are collapsed into one group. The threshold is higher for
+ * entries that have only a name.
+ */
 const alikeFrom = { details: 3, names: 11 };
-/** Of a line of names, so that a narrow column breaks none. */
+/** Maximum width of a line of names, so that a narrow editor does not wrap within a name. */
 const nameWidth = 44;
 
-/** Entries one below the other; many that say the same are one. */
+/** Renders the entries as lines, collapsing many entries with identical details into one group. */
 export function entryLines(entries: readonly PlanEntry[]): string[] {
   const alike = new Map<string, PlanEntry[]>();
   for (const entry of entries) {
@@ -43,7 +46,7 @@ function groupTitle(group: readonly PlanEntry[], saysMore: boolean): string {
   return saysMore ? t('The same in {0}:', count) : `${count}:`;
 }
 
-/** Names of many, several on a line. */
+/** Renders the names of a group, several per line. */
 function nameLines(group: readonly PlanEntry[]): string[] {
   const lines: string[] = [];
   let line = '';
@@ -82,7 +85,7 @@ function deletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake):
 
 const verdictWords = { refused: t('refused'), probablyRefused: t('probably refused'), ignored: t('ignored') } as const;
 
-/** Columns, so that several fields of one stream can be compared at a glance. */
+/** Renders field changes in aligned columns, so that the fields of one stream are easy to compare. */
 function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]): string[] {
   const width = Math.min(24, Math.max(0, ...changes.map(({ field }) => field.length)));
   return changes.flatMap((change) => {

@@ -8,12 +8,12 @@ import { provideDocuments } from '../ui/documents';
 import { t } from '../ui/l10n';
 import { planText, summaryLine } from './planText';
 
-/** A plan's page, for the commands on it. A class, so that it is told from an options object. */
+/** Command argument for a plan document. It is a class so that it can be distinguished from an options object. */
 class PlanTarget implements CommandTarget {
   constructor(readonly plan: string) {}
 }
 
-/** Shows plans as read-only text, with what can be done with each in the first line. */
+/** Registers the provider that shows plans as read-only text, with their actions as CodeLenses above the first line. */
 export function registerPlanPages(pages: PlanPages): Disposable {
   const owned = new Disposables();
   const changes = owned.add(new EventEmitter<void>());
@@ -41,8 +41,8 @@ export function registerPlanPages(pages: PlanPages): Disposable {
 }
 
 /**
- * What decides stands above the first line, what only changes the view above the summary: a narrow page cuts nothing.
- * Without icons, as VS Code swallows the space behind one.
+ * Builds the CodeLenses of a plan. Decisions go above the first line and view options above the summary, so that none
+ * is cut off in a narrow editor. Titles have no icons, because VS Code drops the space after an icon.
  */
 function lensesOf(page: PlanPage | undefined): CodeLens[] {
   if (page === undefined) return [];

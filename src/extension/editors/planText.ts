@@ -13,13 +13,13 @@ import { lossByStream } from '../ui/lossByStream';
 import { entryLines, type PlanEntry, type PlanPart } from './planEntries';
 
 interface Words {
-  /** Of a section. */
+  /** Section title. */
   title: string;
-  /** Behind a number. */
+  /** Label that follows a count in the summary. */
   counted: string;
 }
 
-/** In the order in which a reader wants to see them. */
+/** Labels of the plan's sections, in display order. */
 const words: Readonly<Record<PlanPart, Words>> = {
   failed: { title: t('Failed'), counted: t('failed') },
   refused: { title: t('Refused by the server: not sent'), counted: t('refused') },
@@ -36,16 +36,20 @@ const words: Readonly<Record<PlanPart, Words>> = {
 };
 
 const parts = Object.keys(words) as PlanPart[];
-/** In a sentence what is done comes before what is not. */
+/** Order of the counts in the summary sentence: changes that are applied come before those that are not. */
 const inSentence: readonly PlanPart[] = [
   ...(['created', 'create', 'updated', 'update', 'failed', 'refused'] as const),
   ...(['notSent', 'differs', 'unchanged'] as const),
 ];
 
-/** The line of a page, from 0, that says what the plan would do, or did. */
+/** Zero-based number of the line that summarizes what the plan would do or did. */
 export const summaryLine = 3;
 
-/** The text of a plan's page. @param relative makes a path of the disk short, as it is known in the workspace */
+/**
+ * Renders a plan document.
+ *
+ * @param relative Converts an absolute path to a workspace-relative path.
+ */
 export function planText(shown: PlanPage, relative: (path: string) => string): string {
   const page = withoutEarlierAttempt(shown);
   const { plan, result } = page;
@@ -75,7 +79,7 @@ export function planText(shown: PlanPage, relative: (path: string) => string): s
     .join('\n');
 }
 
-/** What came of an attempt that failed says nothing of the one that was decided on since. */
+/** Drops the result of a failed attempt once the user has started another attempt, because it no longer applies. */
 function withoutEarlierAttempt({ result, ...page }: PlanPage): PlanPage {
   const isOver = result === undefined || page.state === 'decided' || page.state === 'applying';
   return isOver ? page : { ...page, result };
@@ -124,7 +128,7 @@ function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): 
   }
 }
 
-/** `2 to create, 1 to update, 5 unchanged` */
+/** Formats the counts, such as `2 to create, 1 to update, 5 unchanged`. */
 function summary(entries: readonly PlanEntry[]): string {
   const counts = inSentence.flatMap((part) => {
     const count = entries.filter((entry) => entry.part === part).length;
@@ -133,7 +137,10 @@ function summary(entries: readonly PlanEntry[]): string {
   return counts.length === 0 ? t('nothing') : counts.join(', ');
 }
 
-/** What cannot be undone, before everything else; also where an attempt has failed that can be made again. */
+/**
+ * Renders the warning about deleted messages, which comes first because deletion cannot be undone. It is also shown
+ * after a failed attempt that can be retried.
+ */
 function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
   if (state === 'cancelled') return [];
   const coming = entries.filter(
@@ -150,7 +157,7 @@ function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): stri
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
 }
 
-/** What the server has checked itself, and what it sees only when it is sent. */
+/** Reports whether the server has validated the changes, and how many it can validate only when they are sent. */
 function checkLines({ state, plan }: PlanPage): string[] {
   if (state !== 'open' && state !== 'decided') return [];
   const { questions, unasked } = plan.asked;
@@ -176,7 +183,7 @@ function checkLines({ state, plan }: PlanPage): string[] {
 function section(part: PlanPart, entries: readonly PlanEntry[]): string[] {
   const inPart = entries.filter((entry) => entry.part === part);
   if (inPart.length === 0) return [];
-  // What deletes messages is not looked for among three hundred others.
+  // List changes that delete messages first, so that they are not buried among hundreds of others.
   const sorted = [...inPart].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
   return [`${words[part].title} (${groupDigits(inPart.length)})`, ...entryLines(sorted), ''];
 }

@@ -2,18 +2,19 @@ import { describeChange, groupDigits, type ConfigurationKind, type FieldChange, 
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 
-/** Characters of one value; two of them and a field's name fit on two lines of a narrow column. */
+/** Maximum number of characters shown of one value. Two values and a field name fit on two lines of a narrow editor. */
 const longest = 60;
-/** What stands before the first difference of two long values. */
+/** Number of characters shown before the first difference between two long values. */
 const lead = 12;
 
-/** What a column of half a small window holds; VS Code would break a longer line at the commas of a number. */
+/** Width of an editor that fills half of a small window. VS Code would wrap a longer line at the commas of a number. */
 const narrow = 48;
 
 /**
- * `max_age  0 → 86400000000000  (unlimited → 24 h)`, with the words on a line of their own where both are too long.
+ * Renders a field change, such as `max_age 0 → 86400000000000 (unlimited → 24 h)`. The human-readable part moves to its
+ * own line if the combined line is too long.
  *
- * @param name of the field, padded
+ * @param name The field name, padded.
  */
 export function changeLines(name: string, kind: ConfigurationKind, change: FieldChange): string[] {
   const line = `      ${name}  ${shownValues(change)}`;
@@ -23,12 +24,15 @@ export function changeLines(name: string, kind: ConfigurationKind, change: Field
   return long.length <= narrow ? [long] : [line, `          (${meaning})`];
 }
 
-/** A value on one line. */
+/** Formats a value on one line. */
 export function shownValue(value: PlainValue): string {
   return cut(textOf(value), 0);
 }
 
-/** Of long lists what is added and removed, of other long values the part that differs. */
+/**
+ * Formats the old and new value. Shows the added and removed items of long lists, and the differing part of other long
+ * values.
+ */
 export function shownValues({ from, to }: Pick<FieldChange, 'from' | 'to'>): string {
   const [before, after] = [textOf(from), textOf(to)];
   if (before.length <= longest && after.length <= longest) return `${before} → ${after}`;

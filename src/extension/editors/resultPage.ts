@@ -5,7 +5,7 @@ import { provideDocuments } from '../ui/documents';
 import { t } from '../ui/l10n';
 import { resultPageText } from './resultText';
 
-/** Shows result pages as read-only text. */
+/** Registers the provider that shows restore results as read-only text. */
 export function registerResultPages(pages: ResultPages): Disposable {
   return provideDocuments(uriSchemes.result, {
     provideTextDocumentContent: (uri) => {

@@ -6,8 +6,8 @@ import { labelled, streamInformation, type LabelledLine } from '../ui/informatio
 import { t } from '../ui/l10n';
 
 /**
- * The text of a page, in the form of `nats stream info`: every stream with its configuration, state, consumers, and how it
- * compares with its backup.
+ * Renders a restore result in the format of `nats stream info`: each stream with its configuration, state, consumers
+ * and comparison with the backup.
  */
 export async function resultPageText(page: ResultPage): Promise<string> {
   const restored = t(
@@ -19,7 +19,10 @@ export async function resultPageText(page: ResultPage): Promise<string> {
   return [visible(restored), ...(await overview(page)), ...(await inTurns(page.streams, streamText))].join('\n\n');
 }
 
-/** What nobody would find among hundreds of streams: how many are as they should be, and which are not. */
+/**
+ * Summarizes how many streams match the backup and lists those that do not, which would be hard to find among hundreds
+ * of streams.
+ */
 async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
   const restored = streams.map(({ result }) => result);
   const all = restored.length + lacking.length;

@@ -8,7 +8,7 @@ import { t } from '../ui/l10n';
 import { shown, withoutIcons } from '../ui/shown';
 import { lensTitle, runbookText } from './runbookText';
 
-/** What a step is about, for the commands on it. A class, so that it is told from an options object. */
+/** Command argument for the target of a step. It is a class so that it can be distinguished from an options object. */
 class StepTarget implements CommandTarget {
   declare readonly context?: string;
   declare readonly stream?: string;
@@ -20,7 +20,7 @@ class StepTarget implements CommandTarget {
   }
 }
 
-/** Shows runbooks as read-only text, with the command that acts on a step above it. */
+/** Registers the provider that shows runbooks as read-only text, with each step's commands as CodeLenses above it. */
 export function registerRunbookPages(runbooks: Runbooks): Disposable {
   const owned = new Disposables();
   const changes = owned.add(new EventEmitter<void>());
@@ -51,7 +51,10 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
   return owned;
 }
 
-/** Rows that are selected together: the command takes all of them at once. */
+/**
+ * Builds the CodeLens for a command. The targets are passed like a multi-selection in a tree, so that the command
+ * handles all of them in one run.
+ */
 function lensOf(line: number, command: RunbookCommand, context: string): CodeLens {
   const targets = command.targets.map((target) => new StepTarget(target, command.elsewhere ? undefined : context));
   return new CodeLens(new Range(line, 0, line, 0), {

@@ -13,22 +13,22 @@ import { countOf, describeTime, joinNames } from '../ui/format';
 import { t } from '../ui/l10n';
 import { verdictText } from '../ui/verdicts';
 
-/** A page as lines, with the commands that stand above some of them. */
+/** The lines of a runbook document and the commands shown above some of them. */
 export interface RunbookText {
   lines: string[];
   lenses: { line: number; command: RunbookCommand }[];
 }
 
-/** So many a step names itself. */
+/** Maximum number of names that a step includes in its own text. */
 const mostNamed = 3;
-/** In a line; the Recovery view has them all. */
+/** Maximum number of names listed on one line. The Recovery view shows all of them. */
 const mostListed = 40;
 const phases: readonly RunbookPhase[] = ['first', 'ifGone', 'afterwards'];
-/** What is not there, or not whole. */
+/** Recovery statuses of streams that are missing or incomplete. */
 const lost: readonly RecoveryVerdict[] = ['noWayBack', 'behindBackup', 'restoreFromBackup', 'restoreFromMirror'];
 const goesOn = (Object.keys(verdictText) as RecoveryVerdict[]).filter((verdict) => !lost.includes(verdict));
 
-/** What is lost, what goes on, and what to do now, in order. */
+/** Renders a runbook: the lost streams, the streams that are still available, and the recovery steps in order. */
 export function runbookText(page: RunbookPage): RunbookText {
   const { context, runbook, offline } = page;
   const text: RunbookText = { lines: [t('Runbook for context {0}', context)], lenses: [] };
@@ -125,13 +125,13 @@ function stepLines(step: RunbookStep, number: number): string[] {
   ];
 }
 
-/** `A, B and C`, and how many more there are. */
+/** Formats names as `A, B and C`, followed by the number of omitted names. */
 function listed(names: readonly string[]): string {
   const more = names.length - mostListed;
   return joinNames(more > 0 ? [...names.slice(0, mostListed), t('{0} others', groupDigits(more))] : names);
 }
 
-/** What a command above a step says that it does. */
+/** Returns the CodeLens title for a step's command. */
 export function lensTitle({ id, targets }: RunbookCommand): string {
   const [{ server = '' }] = targets as [RunbookTarget];
   const streams = targets.flatMap(({ stream }) => stream ?? []);

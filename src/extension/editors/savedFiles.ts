@@ -2,8 +2,9 @@ import { commands, Disposable, TabInputText, TabInputTextDiff, window, type Uri 
 import type { FileContexts } from '../services/configuration/fileContexts';
 
 /**
- * Opens the files of backups read-only. Those in a folder that is named for a time VS Code knows by a setting; this is for the
- * others: backups of the `nats` command line, and sets that were renamed, wherever they are. Who sets such a file writeable is not asked again.
+ * Makes files in backups read-only when they are opened. A VS Code setting already covers folders with a timestamp
+ * name. This handles the rest, in any location: backups created by the NATS CLI, and renamed sets. Each file is handled
+ * once, so it stays writable if the user makes it writable.
  */
 export function keepSavedFiles(contexts: FileContexts): Disposable {
   const seen = new Set<string>();
@@ -11,18 +12,18 @@ export function keepSavedFiles(contexts: FileContexts): Disposable {
     const uri = editedUri();
     if (uri?.scheme !== 'file' || seen.has(uri.fsPath)) return;
     const isSaved = await contexts.isSaved(uri.fsPath);
-    // The command is for whatever is in front by now.
+    // The command applies to the active editor, which may have changed during the check.
     if (!isSaved || editedUri()?.toString() !== uri.toString()) return;
     seen.add(uri.fsPath);
     await commands.executeCommand('workbench.action.files.setActiveEditorReadonlyInSession');
   };
   const follow = () => void look().catch(() => undefined);
   follow();
-  // A file may be open before the backup that it is part of is found.
+  // A file may be opened before the backup that contains it is discovered.
   return Disposable.from(window.onDidChangeActiveTextEditor(follow), contexts.onDidChange(follow));
 }
 
-/** What is typed into the tab in front. */
+/** Returns the URI of the editable document in the active tab. */
 function editedUri(): Uri | undefined {
   const input = window.tabGroups.activeTabGroup.activeTab?.input;
   if (input instanceof TabInputText) return input.uri;

@@ -1,15 +1,18 @@
-/** Each level lengthens all lines within it, so deeper ones are indented no further. */
+/** Maximum indentation depth. Each level lengthens every line within it, so deeper levels are not indented further. */
 const mostLevels = 16;
 
-/** JSON with more members stays as it is: a page of it would be many megabytes. */
+/**
+ * Maximum number of members to format. Larger JSON is left unchanged, because a page of such messages would take many
+ * megabytes.
+ */
 const mostMembers = 4000;
 
-/** A string, an empty object or list, a sign, or white space. */
+/** Matches a string, an empty object or array, a punctuation character, or whitespace. */
 const parts = /"(?:[^"\\]|\\.)*"|\{\s*\}|\[\s*\]|[{}[\],:]|\s+/g;
 
 /**
- * A JSON object or list with a line for each member; any other text as it is. Only white space changes: numbers, escapes and
- * members stay as they were written.
+ * Pretty-prints a JSON object or array with one member per line, and returns any other text unchanged. Only whitespace
+ * changes: numbers, escapes and members are preserved exactly.
  */
 export function spreadJson(text: string): string {
   if (!/^\s*[[{]/.test(text) || !isJson(text)) return text;

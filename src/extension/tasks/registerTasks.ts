@@ -16,11 +16,14 @@ import { runTask, taskActions, type TaskServices } from './runTask';
 
 const type = 'jetstream';
 
-/** Offers a backup, a verification and a drift check of each context as tasks, and runs those of `tasks.json`. */
+/**
+ * Registers the task provider, which offers backup, verification and drift check tasks for each context and runs the
+ * tasks defined in `tasks.json`.
+ */
 export function registerTasks(verbs: JetStreamVerbs, services: TaskServices & { access: ContextAccess }): Disposable {
   const createTask = (definition: TaskDefinition, name: string, scope: WorkspaceFolder | TaskScope) => {
     const folder = typeof scope === 'object' ? scope : workspace.workspaceFolders?.[0];
-    // Only the definition that is passed here has its `${variables}` replaced.
+    // VS Code substitutes `${variables}` only in the definition passed to this callback.
     const execution = new CustomExecution((resolved) =>
       Promise.resolve(
         new TaskTerminal((print, token) => runTask(resolved, { ...services, verbs, folder, print, token })),
@@ -32,7 +35,7 @@ export function registerTasks(verbs: JetStreamVerbs, services: TaskServices & { 
     provideTasks: async () => {
       const contexts = await services.access.names();
       const definitions = contexts.flatMap((context) => taskActions.map((action) => ({ type, action, context })));
-      // `dependsOn` finds a task by its name, which is therefore the same in every language.
+      // Task names are not localized, because `dependsOn` refers to tasks by name.
       return (workspace.workspaceFolders ?? []).flatMap((folder) =>
         definitions.map((each) => createTask(each, `${each.action} ${shownName(each.context)}`, folder)),
       );

@@ -18,7 +18,7 @@ import type { Transfers } from '../services/runs/transfers';
 import { confirm } from '../ui/questions/ask';
 import { t } from '../ui/l10n';
 
-/** What tasks need beside the verbs. */
+/** Services that tasks need in addition to the API commands. */
 export interface TaskServices {
   contexts: Contexts;
   transfers: Transfers;
@@ -26,16 +26,20 @@ export interface TaskServices {
 
 interface TaskRun extends TaskServices {
   verbs: JetStreamVerbs;
-  /** That the task belongs to: its paths begin there. */
+  /** The workspace folder of the task, against which its paths are resolved. */
   folder: WorkspaceFolder | undefined;
   print: (line: string) => void;
   token: CancellationToken;
 }
 
-/** What a task can do, named as the commands of the program are. */
+/** The task actions, named after the commands of the command-line tool. */
 export const taskActions = ['backup', 'verify', 'drift'] as const;
 
-/** Does what the definition of a task says. @throws BackupError when that cannot start */
+/**
+ * Runs the action of a task definition.
+ *
+ * @throws BackupError if the action cannot start.
+ */
 export async function runTask(definition: RawOptions, run: TaskRun): Promise<RunReport> {
   const action = taskActions.find((each) => each === definition['action']);
   if (action !== undefined) return await { backup: backUp, verify, drift: checkDrift }[action](definition, run);
@@ -81,7 +85,10 @@ function sourceOf(definition: RawOptions, { folder }: TaskRun): string | undefin
   return folder === undefined ? absolutePath(source) : resolve(folder.uri.fsPath, source);
 }
 
-/** A task is the word of a workspace, and may start by itself when that opens. So nothing in it can answer this. */
+/**
+ * Asks the user before a task connects to a context that does not connect automatically. A task is defined by the
+ * workspace and can start when the workspace opens, so no task property can give this consent.
+ */
 async function askIfProtected(context: string, { contexts }: TaskRun): Promise<void> {
   if (await contexts.mayConnectUnasked(context)) return;
   const detail = t('This context connects only when you ask for it. The task changes nothing on the server.');

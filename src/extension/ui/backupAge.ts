@@ -2,10 +2,11 @@ import { describeAge } from './format';
 import { t } from './l10n';
 
 /**
- * `backup 3 days ago`; where the user wants to be reminded `backup overdue: 40 days ago` or `backup overdue: none verified`.
- * Empty where there is no backup and nobody waits for one.
+ * Formats the age of the last backup, such as `backup 3 days ago`. If the user has enabled reminders, it can be `backup
+ * overdue: 40 days ago` or `backup overdue: none verified`. Returns an empty string if there is no backup and none is
+ * overdue.
  *
- * @param takenAt when the last verified one was begun: RFC 3339
+ * @param takenAt Start time of the last verified backup, in RFC 3339 format.
  */
 export function backupAge(takenAt: string | undefined, overdue = false): string {
   const age = takenAt === undefined ? undefined : describeAge(Date.parse(takenAt), Date.now());

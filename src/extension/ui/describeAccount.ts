@@ -11,7 +11,7 @@ import {
 import { countOf, phrase } from './format';
 import { t } from './l10n';
 
-/** What a stream is, beyond a plain one. */
+/** The special role or storage type of a stream, or `plain` if it has none. */
 export type StreamKind = 'keyValue' | 'objects' | 'mirror' | 'sourced' | 'memory' | 'plain';
 
 export function kindOf(config: StreamConfig): StreamKind {
@@ -22,7 +22,7 @@ export function kindOf(config: StreamConfig): StreamKind {
   return config.storage === 'memory' ? 'memory' : 'plain';
 }
 
-/** The same in words, for those who do not see an icon. */
+/** Display names of the stream kinds, for users who cannot see the icon. */
 export const streamKindNames: Readonly<Record<StreamKind, string>> = {
   keyValue: t('KV bucket'),
   objects: t('object bucket'),
@@ -32,18 +32,18 @@ export const streamKindNames: Readonly<Record<StreamKind, string>> = {
   plain: t('stream'),
 };
 
-/** `12,345 messages · 1.2 GiB · R3`: what a narrow view has room for; one replica needs no word. */
+/** Summarizes a stream to fit a narrow view: `12,345 messages · 1.2 GiB · R3`. A single replica is not mentioned. */
 export function describeStream({ config, state }: StreamInfo): string {
   const { num_replicas: replicas = 1 } = config;
   return phrase(countOf(state.messages, 'message'), formatBytes(state.bytes), replicas > 1 ? `R${replicas}` : '');
 }
 
-/** `pull · 5 pending · 2 unacknowledged` */
+/** Summarizes a consumer: `pull · 5 pending · 2 unacknowledged`. */
 export function describeConsumer(consumer: ConsumerInfo): string {
   return phrase(consumer.config['deliver_subject'] ? t('push') : t('pull'), describeBacklog(consumer));
 }
 
-/** `5 pending · 2 unacknowledged · ephemeral` */
+/** Summarizes a consumer's backlog: `5 pending · 2 unacknowledged · ephemeral`. */
 export function describeBacklog({ config, position }: ConsumerInfo): string {
   return phrase(
     t('{0} pending', groupDigits(position.pending ?? 0)),
@@ -53,7 +53,10 @@ export function describeBacklog({ config, position }: ConsumerInfo): string {
   );
 }
 
-/** `file 1.2 GiB of 10 GiB · memory 5 MiB · 3 streams · 5 consumers`: what runs out first is not what a narrow view cuts. */
+/**
+ * Summarizes an account's usage: `file 1.2 GiB of 10 GiB · memory 5 MiB · 3 streams · 5 consumers`. The resources that
+ * usually run out come first, so that a narrow view does not truncate them.
+ */
 export function describeAccount(account: AccountInfo): string {
   const { limits, memory } = account;
   return phrase(
@@ -64,7 +67,7 @@ export function describeAccount(account: AccountInfo): string {
   );
 }
 
-/** The largest part of a limit that is used, 0 to 1; 0 without limits. */
+/** Returns the highest usage ratio across the account's limits, from 0 to 1. Returns 0 if there are no limits. */
 export function fullness({ memory, storage, streams, consumers, limits }: AccountInfo): number {
   const parts: [number, Integer][] = [
     [memory, limits.maxMemory],
@@ -75,7 +78,7 @@ export function fullness({ memory, storage, streams, consumers, limits }: Accoun
   return Math.max(0, ...parts.map(([used, limit]) => (limited(limit) ? used / Number(limit) : 0)));
 }
 
-/** `1.2 GiB of 10 GiB`; without a limit the use alone. */
+/** Formats usage as `1.2 GiB of 10 GiB`, or only the usage if there is no limit. */
 export function bytesOfLimit(used: number, limit: Integer): string {
   return limited(limit) ? t('{0} of {1}', formatBytes(used), formatBytes(Number(limit))) : formatBytes(used);
 }
@@ -85,18 +88,21 @@ function countOfLimit(used: number, limit: Integer, counted: (count: number) => 
   return t('{0} of {1}', groupDigits(used), counted(Number(limit)));
 }
 
-/** The server says -1 for no limit; 0 comes from servers that have none set. */
+/** Returns whether a limit is in effect. The server reports -1 for unlimited, and 0 if no limit is set. */
 function limited(limit: Integer): boolean {
   return limit > 0;
 }
 
-/** `config` in a context's folder is named for the context, any other folder for itself. */
+/**
+ * Returns the display name of a configuration folder: the context name for a context's `config` or `undo` folder, and
+ * otherwise the folder name.
+ */
 export function nameOfConfigurationFolder(path: string): string {
   const name = basename(path);
   return name === 'config' || name === 'undo' ? nameOfContextFolder(dirname(path)) : name;
 }
 
-/** `a:b` of `a%3Ab`, as the name of a context's folder is escaped. */
+/** Returns the context name for a context's folder by unescaping the folder name, so that `a%3Ab` becomes `a:b`. */
 export function nameOfContextFolder(path: string): string {
   const name = basename(path);
   try {

@@ -3,10 +3,10 @@ import type { KnownSource, PlanSource } from '../../engine';
 import { andMore, describeTime } from './format';
 import { t } from './l10n';
 
-/** Of a list in a sentence; the rest is counted. */
+/** Maximum number of names listed in a sentence. The rest are counted. */
 const mostNames = 3;
 
-/** The sources of a plan; where there are several, with what is taken from each set. */
+/** Describes the sources of a plan. If there are several, each set is followed by the streams taken from it. */
 export function describeSources(sources: readonly PlanSource[], shorten: (path: string) => string): string {
   const names = sources.map((source) => {
     const name = describeSource(source, shorten);
@@ -25,9 +25,10 @@ function firstOf(names: readonly string[], between: string): string {
 }
 
 /**
- * `the backup of prod of 2026-11-23 12:00:00`, its folder if that was renamed, and what in it; anything else by its path.
+ * Describes a source. A set is shown as `the backup of prod of 2026-11-23 12:00:00`, followed by its folder name if it
+ * was renamed and by the path within the set. Any other source is shown by its path.
  *
- * @param shorten makes a path of the disk short, as it is known in the workspace
+ * @param shorten Converts an absolute path to a workspace-relative path.
  */
 export function describeSource({ path, set }: KnownSource, shorten: (path: string) => string): string {
   if (set === undefined) return shorten(path);

@@ -1,6 +1,6 @@
-// Imported before all else: some texts are worded while their modules are read.
+// This module must be imported first, because some strings are translated while their modules load.
 import { l10n } from 'vscode';
 import { translateBy } from './l10n';
 
-// In a language that has no bundle VS Code would log a warning for each text of each row.
+// Without a bundle for the display language, VS Code would log a warning for every string of every tree item.
 if (l10n.bundle !== undefined) translateBy(l10n.t);

@@ -2,10 +2,10 @@ import { workspace, type Disposable, type TextDocumentContentProvider } from 'vs
 import { redact } from '../../engine';
 
 /**
- * Shows read-only documents. A configuration is shown as it is: it is compared with files, and people copy from it. All
- * else, such as why there is none, is a text like any other.
+ * Registers a provider of read-only documents. A configuration is shown unchanged, because it is compared with files
+ * and users copy from it. Any other text, such as an error message, has its secrets redacted.
  *
- * @param content `asStored` where a person asked for just what somebody stored: nothing is taken out of it
+ * @param content `asStored` disables redaction, for documents in which the user asked to see the stored data.
  */
 export function provideDocuments(
   scheme: string,

@@ -2,9 +2,10 @@ import { countOf as englishCountOf, groupDigits } from '../../engine';
 import { t } from './l10n';
 
 /**
- * `1 message`, `12,345 messages`.
+ * Formats a count with its noun: `1 message`, `12,345 messages`.
  *
- * @param noun English, written out where it is used: the bundle has `{0} message` and `{0} messages` for it
+ * @param noun The English noun, as a string literal at the call site. The bundle contains `{0} message` and `{0}
+ * messages` for it.
  */
 export function countOf(count: number | bigint, noun: string): string {
   const counted = englishCountOf(count, noun);
@@ -12,42 +13,42 @@ export function countOf(count: number | bigint, noun: string): string {
   return t(counted.replace(number, '{0}'), number);
 }
 
-/** `A`, `A and B`, `A, B and C`. */
+/** Joins names as `A`, `A and B` or `A, B and C`. */
 export function joinNames(names: readonly string[]): string {
   return joinWithAnd(names.length < 3 ? names : [names.slice(0, -1).join(', '), ...names.slice(-1)]);
 }
 
-/** `A and B and C`, for few names, or such with commas in them. */
+/** Joins names as `A and B and C`, for short lists or names that contain commas. */
 export function joinWithAnd([first = '', ...others]: readonly string[]): string {
   return others.reduce((joined, name) => t('{0} and {1}', joined, name), first);
 }
 
-/** `A, B and 3 more`; what is listed alone where there is no more. */
+/** Appends the number of omitted items, if any: `A, B and 3 more`. */
 export function andMore(listed: string, more: number): string {
   return more > 0 ? t('{0} and {1} more', listed, more) : listed;
 }
 
-/** So many names at most, and how many more there are. */
+/** Lists at most `most` names, followed by the number of omitted names. */
 export function firstNames(names: readonly string[], most: number): string {
   return andMore(names.slice(0, most).join(', '), names.length - most);
 }
 
-/** The only stream by its name, else how many they are: `3 streams`. */
+/** Returns the name of a single stream, or the count of several: `3 streams`. */
 export function nameOrCount(streams: readonly string[]): string {
   return streams.length === 1 ? streams.join('') : countOf(streams.length, 'stream');
 }
 
-/** `3 streams`, or of how many they are: `498 of 500 streams`. */
+/** Formats a stream count as `3 streams`, or as `498 of 500 streams` if it is not the total. */
 export function streamsOf(some: number, all: number): string {
   return some === all ? countOf(all, 'stream') : t('{0} of {1}', groupDigits(some), countOf(all, 'stream'));
 }
 
-/** Joins what there is to say: `12 messages · 3.1 KiB`. Empty parts and undefined are left out. */
+/** Joins parts with a middle dot: `12 messages · 3.1 KiB`. Empty and undefined parts are omitted. */
 export function phrase(...parts: (string | undefined)[]): string {
   return parts.filter((part) => part !== undefined && part !== '').join(' · ');
 }
 
-/** `2 h ago`; both are milliseconds since 1970. */
+/** Formats an age, such as `2 h ago`. Both arguments are in milliseconds since the epoch. */
 export function describeAge(time: number, now: number): string {
   const minutes = Math.floor((now - time) / 60_000);
   if (minutes < 1) return t('just now');
@@ -56,7 +57,7 @@ export function describeAge(time: number, now: number): string {
   return t('{0} days ago', Math.floor(minutes / (24 * 60)));
 }
 
-/** `2026-11-23 12:00:00` in this machine's time zone, of milliseconds since 1970. */
+/** Formats milliseconds since the epoch as `2026-11-23 12:00:00` in the local time zone. */
 export function describeTime(time: number): string {
   const date = new Date(time);
   const two = (number: number) => String(number).padStart(2, '0');
@@ -64,7 +65,7 @@ export function describeTime(time: number): string {
   return `${day} ${[date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':')}`;
 }
 
-/** A text of reports, in which times are as files have them, with these as {@link describeTime} shows all others. */
+/** Replaces the UTC timestamps in a report text with local times in the format of {@link describeTime}. */
 export function withLocalTimes(text: string): string {
   return text.replaceAll(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) => describeTime(Date.parse(time)));
 }

@@ -11,16 +11,16 @@ import {
 import { phrase } from './format';
 import { t } from './l10n';
 
-/** A stream as its server tells it. */
+/** A stream and its consumers as reported by the server. */
 export interface LiveStream {
   info: StreamInfo;
   consumers: ConsumerInfo[];
 }
 
-/** A line of such a text. */
+/** One label and value line of an information text. */
 export type LabelledLine = readonly [label: string, value: string];
 
-/** Lines that tell a stream's configuration, state and consumers, in the form of `nats stream info`. */
+/** Renders a stream's configuration, state and consumers in the format of `nats stream info`. */
 export function streamInformation({ info, consumers }: LiveStream): string[] {
   return [
     t('Configuration:'),
@@ -37,7 +37,7 @@ export function streamInformation({ info, consumers }: LiveStream): string[] {
   ];
 }
 
-/** The same of one consumer, in the form of `nats consumer info`. */
+/** Renders a consumer's configuration and state in the format of `nats consumer info`. */
 export function consumerInformation(consumer: ConsumerInfo): string[] {
   const { config, created, cluster, position } = consumer;
   return [
@@ -65,7 +65,7 @@ export function consumerInformation(consumer: ConsumerInfo): string[] {
   ];
 }
 
-/** Labels right-aligned, as the `nats` command line prints them. */
+/** Renders lines with right-aligned labels, as the NATS CLI does. */
 export function labelled(lines: readonly LabelledLine[]): string[] {
   const width = Math.max(22, ...lines.map(([label]) => label.length));
   return lines.map(([label, value]) => `${label.padStart(width)}: ${value}`);
@@ -112,7 +112,7 @@ function positionOf({ name, position, config }: ConsumerInfo): LabelledLine[] {
   ];
 }
 
-/** Nothing on a server without a cluster, and of a group of one. */
+/** Renders the replica status. Returns no lines for a standalone server or a group with a single member. */
 function replicaLines(cluster: ClusterInfo | undefined): string[] {
   if (cluster === undefined || cluster.replicas.length === 0) return [];
   const lines = cluster.replicas.map((replica): LabelledLine => [replica.name, describeReplica(replica)]);
@@ -145,7 +145,7 @@ function limit(value: unknown): string {
   return isPositive(value) ? groupDigits(value) : t('unlimited');
 }
 
-/** Nanoseconds in words. */
+/** Formats nanoseconds as a human-readable duration. */
 function duration(value: unknown, otherwise = t('unlimited')): string {
   return isPositive(value) ? formatDuration(value) : otherwise;
 }

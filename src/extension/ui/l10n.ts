@@ -1,25 +1,25 @@
-/** What fills `{0}`, `{1}`, … of a text. */
+/** A value for the placeholders `{0}`, `{1}`, … of a message. */
 type Value = string | number | bigint;
 
 type Translate = (message: string, ...values: string[]) => string;
 
-/** Fills in the values, and translates nothing. */
+/** Substitutes the placeholders without translating the message. */
 export const inEnglish: Translate = (message, ...values) =>
   message.replace(/\{(\d+)\}/g, (place, index: string) => values[Number(index)] ?? place);
 
 let translate = inEnglish;
 
 /**
- * A text in the language of VS Code. It stands between the texts and `vscode.l10n` so that what words a page or a row runs
- * without VS Code too.
+ * Translates a message into VS Code's display language. It wraps `vscode.l10n` so that code that builds document and
+ * tree item text also runs without VS Code.
  *
- * @param message English, written out where it is used: it is the key in `l10n/bundle.l10n.json`
+ * @param message The English text, as a string literal at the call site. It is the key in `l10n/bundle.l10n.json`.
  */
 export function t(message: string, ...values: Value[]): string {
   return translate(message, ...values.map(String));
 }
 
-/** Until this is called all texts are English. */
+/** Sets the translator. All messages are in English until this is called. */
 export function translateBy(translator: Translate): void {
   translate = translator;
 }

@@ -3,7 +3,7 @@ import { isBackupError, messageOf, redact, visible } from '../../engine';
 import { t } from './l10n';
 import { shown } from './shown';
 
-/** The log channel "JetStream". Whatever passes through here is redacted. */
+/** The "JetStream" log channel. Secrets are redacted from everything that is logged. */
 export class Log implements Disposable {
   private readonly channel: LogOutputChannel = window.createOutputChannel('JetStream', { log: true });
 
@@ -19,7 +19,7 @@ export class Log implements Disposable {
     this.channel.warn(shown(message));
   }
 
-  /** Logs a failure with its code and the chain of its causes; the stack only of a mistake of ours. */
+  /** Logs an error with its code and cause. The stack trace is included only for internal and unexpected errors. */
   error(what: string, error: unknown): void {
     this.channel.error(redact(`${visible(what)}: ${describe(error)}`));
   }
@@ -36,7 +36,7 @@ export class Log implements Disposable {
 function describe(error: unknown): string {
   if (!(error instanceof Error)) return visible(String(error));
   const known = isBackupError(error) && error.code !== 'internal';
-  // The stack begins with the message, of which no part may look like a line of the log.
+  // Remove the message from the start of the stack, so that no unescaped part of it can spoof a log line.
   const calls = error.stack?.slice(error.stack.indexOf(error.message) + error.message.length) ?? '';
   const described = `${visible(error.message)}${known ? ` (${error.code})` : calls}`;
   if (error.cause === undefined) return described;

@@ -1,13 +1,16 @@
 import type { MessagesAtStake, PlannedChange } from '../../engine';
 
-/** What changes delete of one stream. */
+/** The messages that planned changes delete from one stream. */
 export interface StreamLoss extends Pick<MessagesAtStake, 'messages' | 'exact'> {
   stream: string;
-  /** One a change. */
+  /** One reason per change. */
   reasons: string[];
 }
 
-/** A stream may lose messages by its own change and by those of its consumers; it is told of and confirmed once. */
+/**
+ * Totals the deleted messages by stream. A stream can lose messages through its own change and through changes to its
+ * consumers, but is reported and confirmed only once.
+ */
 export function lossByStream(changes: readonly PlannedChange[]): StreamLoss[] {
   const losses = new Map<string, StreamLoss>();
   for (const { stream, deletes } of changes) {

@@ -1,7 +1,10 @@
 import { MarkdownString } from 'vscode';
 import { shownLines } from './shown';
 
-/** Markdown for tooltips and hovers, whose texts hold no secret: escaped they would not be found any more. */
+/**
+ * Markdown for tooltips and hovers that redacts secrets from appended text. Redaction comes first, because secrets
+ * could no longer be detected after Markdown escaping.
+ */
 export class CleanMarkdown extends MarkdownString {
   override appendText(text: string): this {
     return super.appendText(shownLines(text)) as this;

@@ -6,25 +6,25 @@ import type { Log } from './log';
 import { shortened } from './shortened';
 import { shown } from './shown';
 
-/** A button of a message, and what it does. */
+/** A notification button and its action. */
 export interface Action {
   title: string;
-  /** What fails in it is shown: no button does nothing in silence. */
+  /** Runs the action. Any error is shown to the user, so that a button never fails silently. */
   run(): unknown;
 }
 
-/** A context as a row of a view would pass it. */
+/** Command argument for a context, equivalent to what a tree item would pass. */
 class ContextTarget implements CommandTarget {
   constructor(readonly context: string) {}
 }
 
-/** The one place that shows errors, and says them in the same way everywhere. */
+/** Shows notifications. All errors go through this class, so that they are presented consistently. */
 export class Notifier {
   constructor(private readonly log: Log) {}
 
   /**
-   * Logs an error and shows it with *Show Log* behind the given actions, and with *Edit Context* where a context is the
-   * cause, or *Add Context* where it is missing. A cancel is no error and shows nothing.
+   * Logs an error and shows it with the given actions, followed by *Edit Context* if a context caused it, *Add Context*
+   * if the context is missing, and *Show Log*. A cancellation is not an error and shows nothing.
    */
   error(what: string, error: unknown, ...actions: Action[]): void {
     if (isCancelled(error)) return;
@@ -35,7 +35,7 @@ export class Notifier {
     this.offer(window.showErrorMessage, messageOf(error), [...actions, ...edit, ...add, this.showLog()]);
   }
 
-  /** Does not wait for an answer, as a message without a choice may stay for hours. */
+  /** Logs and shows a warning. Does not wait for a response, because a notification can stay open for hours. */
   warn(message: string, ...actions: Action[]): void {
     this.log.warn(message);
     this.offer(window.showWarningMessage, message, actions);

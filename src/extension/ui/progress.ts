@@ -7,20 +7,29 @@ import type { Log } from './log';
 import { describeProgress, percentOf, quietAfter } from './progressText';
 import { shown, withoutIcons } from './shown';
 
-/** How a person wants to see running work; the setting `jetstream.progress`. */
+/** How progress is shown, as set by `jetstream.progress`. */
 export type ProgressStyle = 'notification' | 'log';
 
-/** A run that is over after so many milliseconds gets no notification: it would be gone before it is read. */
+/**
+ * Delay in milliseconds before a progress notification appears. For a shorter run, it would disappear before it could
+ * be read.
+ */
 const briefMs = 1500;
 
-/** Milliseconds between two progress lines of the log, and between two that say that nothing has come. */
+/**
+ * Interval in milliseconds between progress lines in the log. `quietLogIntervalMs` applies while there is no new
+ * progress.
+ */
 const logIntervalMs = 2000;
 const quietLogIntervalMs = 30_000;
 
-/** A run of thousands of streams has news more often than anybody can read them. */
+/**
+ * Minimum interval in milliseconds between progress updates. A run with thousands of streams reports progress faster
+ * than it can be read.
+ */
 const drawIntervalMs = 100;
 
-/** Shows how far a run is, from its begin to the end of `body`. */
+/** Shows the progress of a run until `body` completes. */
 export async function withRunProgress<T>(
   style: ProgressStyle,
   title: string,
@@ -33,10 +42,17 @@ export async function withRunProgress<T>(
     : await inLog(shownTitle, ui, body);
 }
 
-/** @param quiet seconds since `run` was news */
+/**
+ * Renders a progress report.
+ *
+ * @param quiet Seconds since `run` was reported.
+ */
 type Draw = (run: RunProgress, quiet: number) => void;
 
-/** Calls `draw` with the newest report, and each second with the last one while there is no other. */
+/**
+ * Runs `body` and calls `draw` with the latest report. While no new report arrives, the last one is rendered again
+ * every second.
+ */
 async function redrawn<T>(draw: Draw, body: (report: (progress: RunProgress) => void) => Promise<T>): Promise<T> {
   let last: { run: RunProgress; at: number } | undefined;
   const news = new RateLimiter((run: RunProgress) => draw(run, 0), drawIntervalMs);
@@ -55,7 +71,7 @@ async function redrawn<T>(draw: Draw, body: (report: (progress: RunProgress) => 
   }
 }
 
-/** Begins in the status bar. What lasts gets a notification, with its figures and a button that cancels it. */
+/** Shows progress in the status bar at first. A longer run gets a notification with statistics and a cancel button. */
 async function inNotification<T>(
   title: string,
   cancel: () => void,
@@ -79,15 +95,21 @@ async function inNotification<T>(
   });
 }
 
-/** VS Code shows only one item of a name, and remembers by it which ones a person hides. */
+/**
+ * Numbers of the status bar item IDs in use. VS Code shows only one item per ID, and uses the ID to remember which
+ * items the user has hidden.
+ */
 const placesTaken = new Set<number>();
 
-/** What a click on its status bar item cancels. */
+/** Command argument that identifies the run to cancel when its status bar item is clicked. */
 class RunningWork implements CommandTarget {
   constructor(readonly cancel: () => void) {}
 }
 
-/** Log lines, as the command line's `--no-progress`; a status bar item shows the run and cancels it. */
+/**
+ * Logs progress lines, like `--no-progress` on the command line. A status bar item shows the run and cancels it when
+ * clicked.
+ */
 async function inLog<T>(
   title: string,
   { log, cancel }: { log: Log; cancel: () => void },
@@ -119,18 +141,22 @@ async function inLog<T>(
   }
 }
 
-/** Whether something runs that the command `jetstream.cancel` would end. */
+/** Sets the context key that indicates whether there is a run for `jetstream.cancel` to cancel. */
 export async function setRunning(running: boolean): Promise<void> {
   await commands.executeCommand('setContext', contextKeys.running, running);
 }
 
-/** Shows that an answer is waited for: in the status bar, and where it takes long in a notification. */
+/** Shows that a response is pending, first in the status bar and then in a notification if it takes long. */
 export async function withWaiting<T>(title: string, work: Promise<T>): Promise<T> {
   if (await isBrief(title, work)) return await work;
   return await window.withProgress({ location: ProgressLocation.Notification, title: shown(title) }, () => work);
 }
 
-/** Shows the begin of a work in the status bar. @returns whether it has ended by then */
+/**
+ * Shows progress in the status bar for the first `briefMs` of an operation.
+ *
+ * @returns Whether the operation finished within that time.
+ */
 async function isBrief(title: string, work: Promise<unknown>): Promise<boolean> {
   const ended = work.then(
     () => true,
@@ -140,7 +166,7 @@ async function isBrief(title: string, work: Promise<unknown>): Promise<boolean> 
   return await window.withProgress(inStatusBar, () => Promise.race([ended, delay(briefMs, false)]));
 }
 
-/** Shows that a view is at work, by the line below its title. */
+/** Shows the progress bar below a view's title while `work` runs. */
 export async function withViewProgress<T>(viewId: string, work: () => Promise<T>): Promise<T> {
   return await window.withProgress({ location: { viewId } }, work);
 }

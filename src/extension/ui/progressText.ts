@@ -3,13 +3,15 @@ import { t } from './l10n';
 import { shown } from './shown';
 import { countOf } from './format';
 
-/** After so many seconds without news a rate is an old one. */
+/** Number of seconds without a progress report after which the transfer rate is considered stale. */
 export const quietAfter = 3;
 
-/** About as many are transferred in the time that a stream takes without any. */
+/**
+ * Fixed cost of a stream in bytes: roughly the amount that can be transferred in the time that an empty stream takes.
+ */
 const bytesPerStream = 256 * 1024;
 
-/** Of these nobody says how far they are. */
+/** Phases that report no progress. */
 const withoutNews: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
 
 const phaseTexts: Record<Phase, (streams: string) => string> = {
@@ -28,10 +30,10 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
 };
 
 /**
- * `45 % · 210 MiB of 466 MiB · 95 MiB/s · 3 s left · 2 of 5 streams · Backing up ORDERS`; what is not known is left out:
- * while a server recovers it does not say how far it is, and a transfer that stands still has no rate.
+ * Formats progress as `45 % · 210 MiB of 466 MiB · 95 MiB/s · 3 s left · 2 of 5 streams · Backing up ORDERS`. Unknown
+ * values are omitted: a server reports no progress while it recovers a stream, and a stalled transfer has no rate.
  *
- * @param quiet seconds since this was news
+ * @param quiet Seconds since this progress was reported.
  */
 export function describeProgress(progress: RunProgress, quiet = 0): string {
   const { phase, bytes, total, streamsDone, streamsTotal, active } = progress;
@@ -51,8 +53,8 @@ export function describeProgress(progress: RunProgress, quiet = 0): string {
 }
 
 /**
- * Of the bytes, and of the streams where these are small; never 100 before the end, because a live stream may bring more than
- * it had.
+ * Returns the percentage based on bytes and on the number of streams, which dominates if they are small. It stays below
+ * 100 until the end, because a live stream can grow during the run.
  */
 export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgress): number | undefined {
   if (streamsDone === streamsTotal && streamsTotal > 0) return 100;

@@ -3,24 +3,30 @@ import { describeTime } from './format';
 import { t } from './l10n';
 import { shown } from './shown';
 
-/** Where a schedule stands. */
+/** Current state of a backup schedule. */
 export interface ScheduleState extends BackupSchedule {
-  /** `asking`: it is due, and waits for a person's yes. `running`: in this window or another. */
+  /**
+   * Current phase. `asking` means that the backup is due and awaits the user's confirmation. `running` means that it is
+   * running in this or another window.
+   */
   phase: 'waiting' | 'asking' | 'running';
-  /** Milliseconds since 1970. */
+  /** Due time in milliseconds since the epoch. */
   due: number;
-  /** What went wrong the last time. */
+  /** Error message of the last attempt, if it failed. */
   problem: string | undefined;
 }
 
 const soonMs = 12 * 3_600_000;
 
-/** `14:30` within the next 12 hours, else with its date. Unlike `in 5 min` it stays true while nobody draws it again. */
+/**
+ * Formats a due time as `14:30` if it is within the next 12 hours, and otherwise with its date. Unlike `in 5 min`, this
+ * stays correct without being refreshed.
+ */
 export function describeDue(due: number): string {
   return describeTime(due).slice(due - Date.now() <= soonMs ? 11 : 0, 16);
 }
 
-/** What the row of a context says of its schedule. */
+/** Returns the schedule text for a context's tree item. */
 export function describeNextBackup({ phase, due, problem }: ScheduleState): string {
   if (phase === 'running') return t('backing up');
   if (phase === 'asking') return t('backup due');
@@ -28,18 +34,18 @@ export function describeNextBackup({ phase, due, problem }: ScheduleState): stri
   return problem === undefined ? t('next backup {0}', time) : t('backup failed, next {0}', time);
 }
 
-/** `Every 6 hours`. */
+/** Formats an interval, such as `Every 6 hours`. */
 export function describeHours(hours: number): string {
   return hours === 1 ? t('Every hour') : t('Every {0} hours', hours);
 }
 
-/** The warning in the tooltip of a context whose last scheduled backup went wrong. */
+/** Returns the tooltip warning for a context whose last scheduled backup failed. */
 export function scheduleNote(state: ScheduleState | undefined): { text: string } | undefined {
   if (state?.problem === undefined) return undefined;
   return { text: t('The last scheduled backup did not succeed. {0}', shown(state.problem)) };
 }
 
-/** What the tooltip of a context says of its schedule: names and values. */
+/** Returns the schedule's labels and values for a context's tooltip. */
 export function scheduleLines(state: ScheduleState | undefined): [string, string][] {
   if (state === undefined) return [];
   const { hours, data, directory, phase, due } = state;

@@ -1,11 +1,17 @@
 import { t } from './l10n';
 
-/** VS Code cuts a longer notification wherever that falls, and says nothing of the rest. */
+/**
+ * Maximum length of a notification. VS Code truncates longer text at an arbitrary point, without saying where to find
+ * the rest.
+ */
 const longest = 1000;
-/** About twelve lines of one. */
+/** Target length of a shortened message, about twelve lines of a notification. */
 const keptOfLonger = 600;
 
-/** A message as a notification can show it: of one that is too long the first sentences, so the gravest belongs in front. */
+/**
+ * Shortens a message to fit a notification. A message that is too long keeps only its first sentences, so the most
+ * important information must come first.
+ */
 export function shortened(message: string): string {
   if (message.length <= longest) return message;
   const ends = [...message.slice(0, longest - 100).matchAll(/[.!?](?= )/g)].map(({ index }) => index + 1);

@@ -6,7 +6,10 @@ import { shown } from './shown';
 const controlC = '\x03';
 const colours = { green: '\x1b[32m', red: '\x1b[31m', plain: '\x1b[0m' };
 
-/** The terminal of a task: it prints the report, and ends with its exit code. Ctrl-C and closing it cancel the run. */
+/**
+ * The terminal of a task. It prints the report and exits with the report's exit code. Pressing Ctrl+C or closing the
+ * terminal cancels the run.
+ */
 export class TaskTerminal implements Pseudoterminal {
   private readonly writes = new EventEmitter<string>();
   readonly onDidWrite = this.writes.event;

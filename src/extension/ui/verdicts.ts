@@ -1,7 +1,7 @@
 import type { RecoveryVerdict, StreamRecovery } from '../../engine';
 import { t } from './l10n';
 
-/** Verdicts in words, the worst first. */
+/** Display text of each recovery status, most severe first. */
 export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
   noWayBack: t('no way back'),
   behindBackup: t('has lost messages'),
@@ -17,18 +17,18 @@ export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
 
 const ranks = Object.keys(verdictText) as RecoveryVerdict[];
 
-/** Orders by how bad it is: what is worst stands first. */
+/** Compares by recovery status, most severe first. */
 export function worstFirst(a: { verdict: RecoveryVerdict }, b: { verdict: RecoveryVerdict }): number {
   return ranks.indexOf(a.verdict) - ranks.indexOf(b.verdict);
 }
 
 type Sorted = Pick<StreamRecovery, 'name' | 'verdict' | 'lastVerifiedBackup'>;
 
-/** Orders in which streams can stand, those alike by name. */
+/** The available sort orders for streams. Ties are sorted by name. */
 export const streamOrders = {
   verdict: worstFirst,
   name: () => 0,
-  /** First those without a verified backup, then the oldest. */
+  /** Sorts streams without a verified backup first, then by oldest backup. */
   backup: (a: Sorted, b: Sorted) => timeOf(a) - timeOf(b),
 };
 
@@ -38,7 +38,7 @@ function timeOf({ lastVerifiedBackup: backup }: Sorted): number {
   return backup === undefined ? 0 : Date.parse(backup.takenAt);
 }
 
-/** `2 no way back · 10 healthy`, the worst first. */
+/** Formats the number of streams in each recovery status, most severe first: `2 no way back · 10 healthy`. */
 export function countVerdicts(streams: readonly { verdict: RecoveryVerdict }[]): string {
   const counts = ranks.map(
     (verdict) => [verdict, streams.filter((stream) => stream.verdict === verdict).length] as const,

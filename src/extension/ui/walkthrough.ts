@@ -2,8 +2,8 @@ import { commands } from 'vscode';
 import { stepDoneKey, type WalkthroughStep } from '../ids';
 
 /**
- * Ticks a step of the walkthrough, which VS Code then remembers. It is called where the thing has succeeded: by itself VS Code
- * would tick a step at the click on its button, also when the command is then cancelled or fails.
+ * Marks a walkthrough step as complete, which VS Code remembers. Call it after the action succeeds. By default, VS Code
+ * would complete a step when its button is clicked, even if the command is then canceled or fails.
  */
 export function completeStep(step: WalkthroughStep): void {
   void commands.executeCommand('setContext', stepDoneKey(step), true);

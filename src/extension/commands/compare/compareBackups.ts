@@ -6,7 +6,7 @@ import type { ComparisonPrompts } from './comparisonPrompts';
 import { flag, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 
-/** Opens what differs between the configurations of two backups as diffs. */
+/** Creates the command that opens the configuration differences between two backups as diffs. */
 export function compareBackups(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareBackups'> {
   return {
     run: async (options) => {

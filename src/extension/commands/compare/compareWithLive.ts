@@ -7,7 +7,7 @@ import { flag, rawOptions, refuseOthers, requiredText } from '../options/readOpt
 import { absolutePath } from '../options/restoreOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
-/** Opens what differs between a backup and the server as diffs: backup left, live right. */
+/** Creates the command that opens the differences between a backup (left) and the server (right) as diffs. */
 export function compareWithLive(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareWithLive'> {
   return {
     run: async (options) => {

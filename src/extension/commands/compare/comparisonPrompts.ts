@@ -22,7 +22,7 @@ import { onlyContext, type SelectedSource, type Selection } from '../options/sel
 import { nameOfSource, tooManySources } from '../options/sourceNames';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
-/** What a person is asked before a comparison, and told after it. */
+/** Prompts the user for the inputs of a comparison and reports its result. */
 export class ComparisonPrompts {
   constructor(
     private readonly comparisons: Comparisons,
@@ -84,7 +84,10 @@ export class ComparisonPrompts {
     this.tellAbsent(compared, 'notInRight', other);
   }
 
-  /** The older first, so that what came since is shown as added. Files that are kept in git are what is worked on now. */
+  /**
+   * Sorts the sides oldest first, so that later additions are shown as added. A configuration folder kept in Git is the
+   * working copy, so it counts as the newest.
+   */
   private async byAge(sides: readonly Side[]): Promise<Side[]> {
     const listed = await this.sets.listAll();
     const timeOf = async ({ source }: Side) => {
@@ -97,7 +100,10 @@ export class ComparisonPrompts {
     return dated.toSorted((a, b) => a.time - b.time).map(({ side }) => side);
   }
 
-  /** The open file; for a context the files that are kept of it, else the backup that a person picks. */
+  /**
+   * Returns the source to compare: the configuration folder of `context`, or the open configuration file if no context
+   * is given. If there is none, prompts the user for a backup.
+   */
   private async sourceFor(context: string | undefined): Promise<string | undefined> {
     const said = context === undefined ? openFile() : await this.folderOf(context);
     return (
@@ -140,7 +146,7 @@ export class ComparisonPrompts {
     }
   }
 
-  /** They would look deleted, or new, where a backup only was not made of them. */
+  /** Reports the streams that a backup did not include, which would otherwise appear to be deleted or new. */
   private tellAbsent(
     compared: ComparedConfiguration<BackupState>[],
     state: 'notInLeft' | 'notInRight',
@@ -155,7 +161,10 @@ export class ComparisonPrompts {
 
 type Side = CompareBackupsRequest['left'];
 
-/** Two streams of one backup are compared with each other; any other number of them with those of another backup. */
+/**
+ * Returns the sides to compare. Exactly two selected streams of one backup are compared with each other. Any other
+ * number of streams is compared with the streams of another backup.
+ */
 function sidesOf({ sources }: Selection): Side[] {
   const [only, ...others] = sources;
   const [one, other, ...more] = only?.streams ?? [];
@@ -176,20 +185,23 @@ function pathsOf({ sources }: Selection): string[] {
   return sources.map(({ source }) => source);
 }
 
-/** Files that are kept beside each other are one source, of which a part is selected. */
+/** Returns whether all selected files are in the same folder, in which case they count as parts of a single source. */
 function areFilesOfOneFolder(selection: Selection): boolean {
   const folders = pathsOf(selection).map((path) => (path.endsWith('.json') ? dirname(path) : path));
   return new Set(folders).size === 1;
 }
 
-/** From the palette the open configuration file is meant. */
+/**
+ * Returns the path of the stream configuration file in the active editor, if any. It is the default source when the
+ * command runs from the Command Palette.
+ */
 function openFile(): string | undefined {
   const uri = window.activeTextEditor?.document.uri;
   if (uri?.scheme !== 'file') return undefined;
   return /^stream_.*\.json$/.test(basename(uri.fsPath)) ? uri.fsPath : undefined;
 }
 
-/** `2 streams and 1 consumer` */
+/** Formats the number of compared items, such as `2 streams and 1 consumer`. */
 function countsOf(compared: ComparedConfiguration<string>[]): string {
   const streams = compared.filter(({ kind }) => kind === 'stream').length;
   const consumers = compared.length - streams;

@@ -1,7 +1,7 @@
 import type { RowCommand } from '../options/command';
 import type { ContextConnection } from './contextConnection';
 
-/** Asks for the yes that a row says is missing, then tries again. */
+/** Creates the command that asks for consent to run the credential programs of the selected contexts, then retries. */
 export function allowProgram(connection: ContextConnection, retry: RowCommand): RowCommand {
   return async (selection) => {
     for (const { context } of selection.contexts) if (!(await connection.allowPrograms(context))) return;

@@ -6,10 +6,10 @@ import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /**
- * Contexts to choose from: the selected one first, whatever its state, since Enter takes the first; last the others that
- * cannot be used as it looks.
+ * Builds the quick pick items for choosing a context. The selected context comes first regardless of its state, because
+ * Enter picks the first item. Other contexts that appear unusable come last.
  *
- * @throws BackupError `contextNotFound` where there is none
+ * @throws BackupError `contextNotFound` if there are no contexts.
  */
 export function contextChoices(known: readonly KnownContext[]): Choice<string>[] {
   if (known.length === 0) {
@@ -36,7 +36,7 @@ export function isUsable(context: KnownContext): boolean {
   return troubleOf(context) === undefined;
 }
 
-/** Why a context cannot be used, by what was seen last. */
+/** Returns the reason why a context cannot be used, based on its last known state. */
 function troubleOf({ address, connection }: KnownContext): string | undefined {
   if (address === undefined) return t('damaged file');
   if (connection === 'failed') return t('not connected');

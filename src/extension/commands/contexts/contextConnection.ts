@@ -17,10 +17,10 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 
-/** What a server without a name calls itself: its public key, which says nothing to anybody. */
+/** Matches a server's public key. An unnamed server reports the key as its name, which is not useful to show. */
 const serverIdentity = /^N[A-Z2-7]{55}$/;
 
-/** What people are asked and told about the connections of contexts. */
+/** Prompts and notifications for connecting to a context. */
 export class ContextConnection {
   constructor(
     private readonly contexts: Contexts,
@@ -29,9 +29,9 @@ export class ContextConnection {
   ) {}
 
   /**
-   * Asks whether a context may run the programs that it names, unless it names none or was allowed before.
+   * Asks the user whether a context may run its credential programs, unless it has none or they are already allowed.
    *
-   * @returns whether it may connect
+   * @returns Whether the context may connect.
    */
   async allowPrograms(context: string): Promise<boolean> {
     return await this.mayRun(context, await this.contexts.programsToAllow(context));
@@ -50,14 +50,19 @@ export class ContextConnection {
     return true;
   }
 
-  /** Connects as far as the user allows it. @returns whether they did @throws BackupError why it cannot be */
+  /**
+   * Connects to a context if the user allows its credential programs.
+   *
+   * @returns Whether the user allowed them.
+   * @throws BackupError if the connection fails.
+   */
   async open(context: string): Promise<boolean> {
     if (!(await this.allowPrograms(context))) return false;
     await this.connections.use(context, () => Promise.resolve());
     return true;
   }
 
-  /** Connects and says what was found, or why it cannot be. */
+  /** Connects to a context and shows the server and account details, or the reason for the failure. */
   async test(context: string): Promise<void> {
     try {
       if (!(await this.allowPrograms(context))) return;
@@ -71,7 +76,7 @@ export class ContextConnection {
     }
   }
 
-  /** The same for a context that is not saved as it is. */
+  /** Tests the connection with context settings that are not saved yet, and shows the result. */
   async testUnsaved(context: string, file: ContextFile): Promise<void> {
     try {
       const programs = contextPrograms(file);
@@ -84,7 +89,7 @@ export class ContextConnection {
         .finally(() => connection.close());
       this.notifier.info(t('Context "{0}" works as it is typed: {1}.', context, found));
     } catch (error) {
-      // The form is still open, and nothing else can be edited beside it.
+      // The form is still open, so the user cannot edit anything else at this point.
       if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLog());
     }
   }

@@ -7,14 +7,16 @@ import { withWaiting } from '../../ui/progress';
 import { contextChoices, isUsable } from './contextChoices';
 import type { ContextConnection } from './contextConnection';
 
-/** Asks for what a selection in a tree does not already say. */
+/** Prompts for the contexts and streams that the tree selection does not specify. */
 export class ContextPrompts {
   constructor(
     private readonly access: ContextAccess,
     private readonly connection: Pick<ContextConnection, 'allowPrograms'>,
   ) {}
 
-  /** Like {@link context}, for one that will be connected to: asks also for the programs that this may run. */
+  /**
+   * Chooses a context to connect to, like {@link context}, and also asks for consent to run its credential programs.
+   */
   async contextToUse(...asked: Parameters<ContextPrompts['context']>): Promise<string | undefined> {
     const context = await this.context(...asked);
     if (context === undefined || !(await this.connection.allowPrograms(context))) return undefined;
@@ -22,9 +24,10 @@ export class ContextPrompts {
   }
 
   /**
-   * The context whose rows are selected, else the one a person picks.
+   * Returns the context of the selected tree items, or prompts the user for one.
    *
-   * @param likely the one that Enter takes, if there is one of that name; else it is the first, which is the selected one
+   * @param likely Name of the context to preselect. If there is no such context, the first item, which is the selected
+   * context, is preselected.
    */
   async context(
     known: string | undefined,
@@ -37,13 +40,13 @@ export class ContextPrompts {
     return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, likely);
   }
 
-  /** Another context that can be used, as it looks: the selected one if that is one. */
+  /** Returns a different context that appears usable, preferring the selected context. */
   async another(context: string): Promise<string | undefined> {
     const others = (await this.access.known()).filter((each) => each.name !== context && isUsable(each));
     return (others.find(({ isSelected }) => isSelected) ?? others[0])?.name;
   }
 
-  /** One context that a person picks, or several; undefined where they gave up. */
+  /** Prompts for one or more contexts. Returns undefined if the user cancels. */
   async oneOrSeveral(title: string): Promise<string[] | undefined> {
     const choices = contextChoices(await this.access.known());
     if (choices.length === 1) return choices.map(({ value }) => value);
@@ -53,18 +56,22 @@ export class ContextPrompts {
     return picked === undefined ? undefined : [picked];
   }
 
-  /** All streams of a context. @throws BackupError why the server cannot be reached */
+  /**
+   * Lists all streams of a context.
+   *
+   * @throws BackupError if the server is unreachable.
+   */
   async listStreams(context: string): Promise<StreamInfo[]> {
     return (await this.listAll(context)).streams;
   }
 
-  /** The same, with the names of those that no server answers for. */
+  /** Lists all streams of a context, including the names of streams for which no server responds. */
   async listAll(context: string): Promise<StreamListing> {
-    // A cluster with a stream that is lost takes seconds to answer.
+    // A cluster with a lost stream takes several seconds to respond.
     return await withWaiting(t('Reading the streams of {0}', context), this.access.listAll(context));
   }
 
-  /** One or more streams of a context; undefined if the person gave up or picked none. */
+  /** Prompts for one or more streams of a context. Returns undefined if the user cancels or picks none. */
   async streams(context: string, title: string): Promise<string[] | undefined> {
     const choices = this.access.listStreams(context).then((streams) => streams.map(choiceOf));
     return await pickMany(title, t('Which streams?'), choices);

@@ -1,10 +1,10 @@
 import { type ContextFile } from '../../../engine';
 import { secretFields, type KeptSecrets } from '../../services/contexts/secrets';
 
-/** How a context proves who it is. `other` is what the form does not ask for: an nsc lookup. */
+/** Authentication method of a context. `other` is an nsc lookup, which the form does not prompt for. */
 export type CredentialsKind = 'none' | 'user' | 'token' | 'creds' | 'nkey' | 'jwt' | 'other';
 
-/** What can be said of a context beyond its address and credentials. */
+/** Optional context settings other than the address and credentials. */
 export type Extra = 'ca' | 'clientCert' | 'tlsFirst' | 'domain' | 'apiPrefix' | 'inboxPrefix' | 'description';
 
 const fieldsOfKind: Readonly<Record<CredentialsKind, readonly string[]>> = {
@@ -27,15 +27,15 @@ const fieldsOfExtra: Readonly<Record<Extra, readonly string[]>> = {
   description: ['description'],
 };
 
-/** A context while a person fills it in. Nothing is saved before the end. */
+/** A context that the user is editing in the form. Nothing is saved until the form is complete. */
 export class ContextDraft {
   readonly file: ContextFile;
   kind: CredentialsKind;
   extras: ReadonlySet<Extra>;
-  /** Whether secrets go into the file, or are kept by VS Code. */
+  /** Whether secrets are stored in the context file instead of VS Code's secret storage. */
   keepInFile: boolean;
 
-  /** @param kept secrets that VS Code keeps; the person sees them as if they stood in the file */
+  /** @param kept Secrets from VS Code's secret storage. The form shows them as if they were in the file. */
   constructor(
     public name: string,
     file: ContextFile = {},
@@ -53,16 +53,20 @@ export class ContextDraft {
     return typeof value === 'string' ? value : '';
   }
 
-  /** Whether something was typed that is better not left lying about. */
+  /** Whether the user entered a secret that needs to be stored securely. */
   get hasSecret(): boolean {
     return secretFields.some((field) => fieldsOfKind[this.kind].includes(field) && this.text(field) !== '');
   }
 
-  /** The file to save, and the secrets to keep in VS Code. What was not chosen is cleared, what is unknown stays. */
+  /**
+   * Returns the file to save and the secrets to store in VS Code. Fields of options that were not chosen are cleared,
+   * and unknown fields are preserved.
+   */
   result(): { file: ContextFile; kept: KeptSecrets } {
     const file: ContextFile = { ...this.file };
     const wanted = new Set([...fieldsOfKind[this.kind], ...[...this.extras].flatMap((extra) => fieldsOfExtra[extra])]);
-    // A token goes with any other kind; the form neither asks for it then nor takes it away.
+    // A token can be combined with any other kind of credentials. In that case the form neither prompts for it nor
+    // removes it.
     if (this.kind !== 'none') wanted.add('token');
     const asked = [...Object.values(fieldsOfKind), ...Object.values(fieldsOfExtra)].flat();
     for (const field of asked) if (!wanted.has(field)) delete file[field];

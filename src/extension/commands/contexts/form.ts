@@ -11,11 +11,11 @@ import { t } from '../../ui/l10n';
 import type { ContextDraft, CredentialsKind, Extra } from './draft';
 
 /**
- * Asks a person for a context, step by step.
+ * Prompts the user for the settings of a context, step by step.
  *
- * @param test tries what is typed so far; never rejects
- * @param taken names that a new context cannot have; left out, the name is not asked for
- * @returns whether all was answered
+ * @param test Tests the connection with the values entered so far. Never rejects.
+ * @param taken Names that are not available for a new context. If omitted, the form does not prompt for a name.
+ * @returns Whether the user completed all steps.
  */
 export function askContext(
   title: string,
@@ -170,14 +170,21 @@ function extraSteps(draft: ContextDraft): Step[] {
   return extras.filter(({ value }) => draft.extras.has(value)).flatMap(({ value }) => steps[value]());
 }
 
-/** Errors call a field what it is called in the file: so it is named here too, where people say it otherwise. */
+/**
+ * Creates a text step for a field. Errors refer to the field by its name in the file, so the prompt includes that name
+ * if it differs from the title.
+ */
 function text(draft: ContextDraft, field: string, title: string, more: Partial<TextStep> = {}): TextStep {
   const apply = (value: string) => (draft.file[field] = value);
   const prompt = title.toLowerCase() === field ? title : `${title} ("${field}")`;
   return { kind: 'text', prompt, value: draft.text(field), apply, ...more };
 }
 
-/** A path, or a reference such as `op://`. @param partner the field without which this one is never used */
+/**
+ * Creates a step for a file path or a reference such as `op://`.
+ *
+ * @param partner The field that must also be set for this field to be used.
+ */
 function file(draft: ContextDraft, field: string, prompt: string, placeholder: string, partner?: string): TextStep {
   const validate = (path: string) =>
     needed(path) ?? usable(draft, { [field]: path, ...(partner === undefined ? {} : { [partner]: path }) });
@@ -202,7 +209,10 @@ function problemOf(draft: ContextDraft, file: ContextFile): string | undefined {
   }
 }
 
-/** Whether what a field leads to can be read and is of its kind. A program that it names is not run for that. */
+/**
+ * Checks that the credentials or files that the fields refer to are readable and of the right type, without running any
+ * credential program. Returns the error message, if any.
+ */
 async function usable(draft: ContextDraft, file: ContextFile): Promise<string | undefined> {
   try {
     await resolveContext(draft.name, file);

@@ -12,7 +12,7 @@ import { readContextOptions } from '../options/contextOptions';
 import type { ContextPrompts } from './contextPrompts';
 import { onlyContext } from '../options/selection';
 
-/** What adding and editing a context work with. */
+/** Dependencies of the commands that add and edit a context. */
 export interface ContextTools {
   contexts: Contexts;
   editor: ContextEditor;
@@ -34,7 +34,7 @@ export function addContext({ contexts, editor, connection, notifier }: ContextTo
       if (!(await askContext(t('Add Context'), draft, testOf(draft, connection), taken))) return;
       const { file, kept } = draft.result();
       await editor.save(draft.name, file, { mustBeNew: true, kept });
-      // The first context is the one that is meant.
+      // Select the new context if none is selected yet, as is the case for the first one.
       if (selected === undefined) await editor.select(draft.name);
       offerTest(notifier, connection, draft.name);
     },

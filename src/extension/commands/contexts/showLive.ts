@@ -9,7 +9,7 @@ import { optionalText, rawOptions, refuseOthers, requiredText } from '../options
 import { onlyContext, type Selection } from '../options/selection';
 import type { ContextPrompts } from './contextPrompts';
 
-/** More editors than that nobody wants to be opened at once. */
+/** Maximum number of editors that one command opens. */
 const mostAtOnce = 10;
 
 type Shown = Pick<LiveConfiguration, 'context' | 'stream' | 'consumer'>;
@@ -19,7 +19,10 @@ interface Titles {
   whichStreams(context: string): string;
 }
 
-/** The configuration of a stream or consumer as the server has it, as a document that follows the server. */
+/**
+ * Creates the command that shows the live configuration of a stream or consumer in a document that updates with the
+ * server.
+ */
 export function showConfiguration(access: ContextAccess, prompts: ContextPrompts): Command<'showConfiguration'> {
   const titles: Titles = {
     whichContext: t('Show the configuration of a stream of which context?'),
@@ -28,7 +31,7 @@ export function showConfiguration(access: ContextAccess, prompts: ContextPrompts
   return showLive(access, prompts, titles, (live) => open(liveUri(live)));
 }
 
-/** All that the server says of a stream or consumer, in words. */
+/** Creates the command that shows everything the server reports about a stream or consumer in human-readable form. */
 export function showInformation(access: ContextAccess, prompts: ContextPrompts): Command<'showInformation'> {
   const titles: Titles = {
     whichContext: t('Show information of a stream of which context?'),

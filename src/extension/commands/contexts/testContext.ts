@@ -5,7 +5,7 @@ import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import type { ContextConnection } from './contextConnection';
 import type { ContextPrompts } from './contextPrompts';
 
-/** Whether the server of a context can be reached, and which one it is. */
+/** Creates the command that checks whether the server of a context is reachable and reports its name and version. */
 export function testContext(
   connections: Connections,
   connection: ContextConnection,

@@ -3,20 +3,24 @@ import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { typedName } from '../../ui/questions/typedName';
 
-/** What a person is asked before something is written to a context. */
+/** Prompts that precede a write to a context. */
 export class WritePrompts {
   constructor(private readonly guard: ContextGuard) {}
 
-  /** Says at once, before a person answers anything else, that a context is never written to. @throws BackupError `readOnlyContext` */
+  /**
+   * Rejects a read-only context immediately, before the user answers any other prompt.
+   *
+   * @throws BackupError `readOnlyContext`
+   */
   assertWritable(context: string): void {
     if (this.guard.protectionOf(context) === 'readOnly') this.guard.permit(context);
   }
 
   /**
-   * The permit to write to a context; for a protected one its name is typed.
+   * Obtains a permit to write to a context. For a protected context, the user must type its name.
    *
-   * @param what is about to be done there: `Restore 3 streams`
-   * @returns undefined where the person gave up
+   * @param what Description of the operation, such as `Restore 3 streams`.
+   * @returns Undefined if the user cancels.
    * @throws BackupError `readOnlyContext`
    */
   async permit(context: string, what: string): Promise<WritePermit | undefined> {

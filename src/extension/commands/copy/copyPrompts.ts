@@ -8,7 +8,7 @@ import type { RestoreSource } from '../restore/chooseSources';
 import type { RestorePrompts } from '../restore/restorePrompts';
 import { nameOrCount } from '../../ui/format';
 
-/** What a person is asked before streams are copied; the plan, its questions and the result are those of a restore. */
+/** Prompts that precede copying streams. The plan, its confirmations and the result are the same as for a restore. */
 export class CopyPrompts {
   constructor(
     private readonly copies: Copies,
@@ -37,9 +37,9 @@ export class CopyPrompts {
   }
 
   /**
-   * Copies one stream where all is decided but whether: see `RestorePrompts.restoreAs`.
+   * Copies one stream with fixed options, so that the user only has to confirm. See `RestorePrompts.restoreAs`.
    *
-   * @returns whether it is there
+   * @returns Whether the stream was copied.
    */
   async copyAs(
     { from, to, stream }: { from: string; to: string; stream: string },
@@ -62,7 +62,7 @@ export class CopyPrompts {
   }
 }
 
-/** Streams of one context, and where they were dropped. */
+/** Splits the selection into the source context with its streams and the context that they were dropped on. */
 function fromAndTo([from, to, ...others]: readonly SelectedContext[]): { from?: SelectedContext; to?: string } {
   if (others.length > 0 || to?.streams !== undefined) {
     throw new BackupError('invalidOption', t('Selected are streams of several contexts. Select those of one.'));

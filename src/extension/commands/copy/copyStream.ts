@@ -31,7 +31,7 @@ const known = [
   'confirmContext',
 ];
 
-/** Copies streams of one context into another, with their consumers, without keeping a backup. */
+/** Creates the command that copies streams and their consumers from one context to another without keeping a backup. */
 export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPrompts): Command<'copyStream'> {
   return {
     run: async (options) => {

@@ -5,8 +5,9 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
 /**
- * Shows all steps in their order, runs the one that is chosen, and offers the next. What a command did may have taken
- * long: the person is asked again only once they want it, so that no list takes the keys of what they do by then.
+ * Lists all steps in order, runs the chosen step and offers the next one. A step with a command can take a long time,
+ * so a notification offers the next step. Reopening the list automatically could steal keyboard focus from whatever the
+ * user is doing by then.
  */
 export async function guide(
   title: string,
@@ -35,7 +36,10 @@ export async function guide(
   await goOn(0);
 }
 
-/** To be kept beside other notes of the day: a list to choose from has no room for the reasons. */
+/**
+ * Opens the steps in an editor, so that the user can keep them with other notes. A quick pick has no room for the
+ * explanations.
+ */
 async function openSteps(title: string, steps: readonly GuidedStep[]): Promise<void> {
   const lines = steps.flatMap(({ text, why }, index) => [
     `${index + 1}. ${text}`,

@@ -8,7 +8,7 @@ import type { PromotionPrompts } from './promotionPrompts';
 
 const known = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeLost', 'confirmContext'];
 
-/** Has work go on with the mirror of a stream that is lost, and guides back. */
+/** Creates the command that promotes the mirror of a lost stream and guides the user through failback. */
 export function promoteMirror(
   promotions: Promotions,
   guard: ContextGuard,

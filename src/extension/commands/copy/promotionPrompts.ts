@@ -27,17 +27,20 @@ import { otherSubjectsStep } from '../restore/restoreChanges';
 import type { CopyPrompts } from './copyPrompts';
 import { guide } from './guide';
 
-/** A mirror that may take the place of its origin, or one that did. */
+/** A mirror that can be promoted to replace its origin, or a past promotion. */
 type Chosen = { mirror: string } | { past: PastPromotion };
 
-/** The commands that steps lead to, as a person is asked by them. */
+/** Prompts of the commands that the guided steps run. */
 interface StepPrompts {
   backups: BackupPrompts;
   copies: CopyPrompts;
   configurations: ConfigurationPrompts;
 }
 
-/** Guides a person through the steps to work on with a mirror, and through those back. Each command asks for itself. */
+/**
+ * Guides the user through the steps of promoting a mirror and of failing back. Each step's command shows its own
+ * prompts.
+ */
 export class PromotionPrompts {
   constructor(
     private readonly promotions: Promotions,
@@ -64,7 +67,7 @@ export class PromotionPrompts {
     await guide(t('Work on with {0} of {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
   }
 
-  /** Of a stream that is lost its mirrors count. */
+  /** Prompts for a mirror or a past promotion. If the selected stream is a lost origin, its mirrors are offered. */
   private async choose(context: string, selected: readonly string[] = []): Promise<Chosen | undefined> {
     const [only, ...more] = selected;
     if (more.length > 0) throw new BackupError('invalidOption', t('Several streams are selected. Select one.'));
@@ -105,7 +108,11 @@ export class PromotionPrompts {
     await guide(t('Go back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
   }
 
-  /** @returns whether it was done */
+  /**
+   * Runs one guided step.
+   *
+   * @returns Whether the step was completed.
+   */
   private async run(
     { command, between }: GuidedStep,
     context: string,
@@ -140,9 +147,10 @@ export class PromotionPrompts {
     const { name, origin, originIs } = seen;
     let { subjects } = seen;
     const title = t('{0} in the place of {1}', name, origin);
-    // What is asked for below: an origin that is lost only later is not given up by it.
+    // The names that the user confirms below. If the origin becomes lost only later, this confirmation does not allow
+    // deleting it.
     const confirmed = originIs === 'lost' ? [name, origin] : [name];
-    // Says what is against it before anything is asked.
+    // Throws if the promotion is not possible, before the user is prompted for anything.
     const { way } = decidePromotion(seen, { as, confirmed, subjects: [origin] });
     const asked: Step[] = [otherSubjectsStep(subjects, (chosen) => (subjects = chosen), askForSubjects(seen))];
     if (way === 'update') {
@@ -176,7 +184,10 @@ export class PromotionPrompts {
     return true;
   }
 
-  /** Promotes a mirror, and asks first if the cluster does not report its origin as lost. Returns whether it was promoted. */
+  /**
+   * Promotes a mirror, after asking for confirmation if the cluster does not report its origin as lost. Returns whether
+   * it was promoted.
+   */
   private async promoteInPlace(permit: WritePermit, seen: SeenMirror, wanted: WantedPromotion): Promise<boolean> {
     try {
       await this.promotions.promote(permit, seen, wanted);
@@ -193,14 +204,14 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
   return result !== undefined && result.failed.length === 0;
 }
 
-/** Nobody who answers may know the subjects of a stream that is lost. */
+/** Returns the prompt for the subjects. It is possible that no reachable server knows the subjects of a lost stream. */
 function askForSubjects({ origin, subjectsAreKnown }: SeenMirror): string {
   return subjectsAreKnown
     ? t('The subjects of {0}, as it is configured. Commas between them.', origin)
     : t('The subjects of {0}, as its messages have them: look whether these are all. Commas between them.', origin);
 }
 
-/** Under which name work goes on; the first choice is what costs others the least. */
+/** Prompts for the name of the promoted stream. The first choice is the least disruptive for clients. */
 async function askName(seen: SeenMirror): Promise<string | undefined> {
   const { name, origin, originIs } = seen;
   const names = originIs === 'there' ? [origin] : namesToGoOn(seen);

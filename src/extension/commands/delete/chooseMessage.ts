@@ -5,7 +5,7 @@ import { pickOne } from '../../ui/questions/ask';
 import { describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** One of the messages that a document shows; the one that its cursor is in is offered. */
+/** Prompts for one of the messages in a document, preselecting the message at the cursor. */
 export async function chooseMessage(shown: ShownMessages): Promise<StoredMessage | undefined> {
   const messages = shown.page.messages.toReversed();
   if (messages.length === 0) throw new BackupError('invalidOption', t('No message is shown that could be deleted.'));
@@ -19,7 +19,10 @@ export async function chooseMessage(shown: ShownMessages): Promise<StoredMessage
   return messages.find(({ seq }) => String(seq) === chosen);
 }
 
-/** The active editor may show another document than the one whose menu was clicked. */
+/**
+ * Returns the sequence of the message at the cursor. Searches all visible editors, because the active editor may not be
+ * the one whose menu was clicked.
+ */
 function sequenceAtCursor({ uri }: ShownMessages): string | undefined {
   const editors = [window.activeTextEditor, ...window.visibleTextEditors];
   const editor = editors.find((each) => each?.document.uri.toString() === uri.toString());

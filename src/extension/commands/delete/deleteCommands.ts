@@ -21,7 +21,10 @@ interface Prompts {
   deletes: DeletePrompts;
 }
 
-/** What deletes something on a server that a person chose. By default a verified backup is made first. */
+/**
+ * Creates the commands that delete streams, consumers and messages from a server. By default, they create a verified
+ * backup first.
+ */
 export function deleteCommands(
   removals: Removals,
   guard: ContextGuard,
@@ -94,7 +97,7 @@ async function promptForMessage({ messages }: Selection, pages: MessagePages, ui
   if (await ui.deletes.remove({ context, streams: [stream], removal })) await pages.readAgain(shown);
 }
 
-/** @throws BackupError `confirmationRequired` unless `confirm` repeats all that goes */
+/** @throws BackupError `confirmationRequired` unless `confirm` names everything that will be deleted. */
 function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<Wanted, 'context'>): void {
   const confirmed = optionalTexts(raw, 'confirm') ?? [];
   const names = removal.kind === 'consumer' ? [removal.consumer] : streams;

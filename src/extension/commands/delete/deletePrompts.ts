@@ -7,14 +7,14 @@ import { typedNames } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { planWarnings, titleOfRemoval, whatGoes, whatWent } from './removalTexts';
 
-/** What a person wants to be deleted. */
+/** A deletion that the user requested. */
 export interface Wanted {
   context: string;
   streams: string[];
   removal: Removal;
 }
 
-/** What a person is asked before something is deleted on a server, and told after it. */
+/** Asks the user to confirm a deletion on a server and reports its result. */
 export class DeletePrompts {
   constructor(
     private readonly removals: Removals,
@@ -22,7 +22,11 @@ export class DeletePrompts {
     private readonly notifier: Notifier,
   ) {}
 
-  /** @returns whether anything was deleted */
+  /**
+   * Prompts for a backup and for confirmation, then performs the deletion.
+   *
+   * @returns Whether anything was deleted.
+   */
   async remove(wanted: Wanted): Promise<boolean> {
     const { context, streams, removal } = wanted;
     this.writes.assertWritable(context);

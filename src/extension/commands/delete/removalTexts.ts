@@ -2,7 +2,7 @@ import type { Removal, RemovalPlan, RemoveResult } from '../../../engine';
 import { countOf, firstNames, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** The title of the questions before something is deleted. */
+/** Returns the title of the prompts that precede a deletion. */
 export function titleOfRemoval({ kind }: Removal): string {
   switch (kind) {
     case 'stream':
@@ -16,7 +16,7 @@ export function titleOfRemoval({ kind }: Removal): string {
   }
 }
 
-/** What a person agrees to. */
+/** Describes what will be deleted, for the user to confirm. */
 export function whatGoes(removal: Removal, streams: readonly string[], context: string): string {
   const names = namesOf(streams);
   switch (removal.kind) {
@@ -41,7 +41,7 @@ export function whatGoes(removal: Removal, streams: readonly string[], context: 
 /** Maximum number of warnings in a prompt. */
 const maxWarnings = 5;
 
-/** Returns the plan's warnings for some of its streams, each text once. */
+/** Returns the plan's warnings for the given streams, without duplicates. */
 export function planWarnings({ warnings }: RemovalPlan, streams: readonly string[]): string[] {
   const all = [...new Set(streams.flatMap((stream) => warnings.get(stream) ?? []))];
   return all.length <= maxWarnings
@@ -49,7 +49,10 @@ export function planWarnings({ warnings }: RemovalPlan, streams: readonly string
     : [...all.slice(0, maxWarnings), t('… and {0} more', all.length - maxWarnings)];
 }
 
-/** What was deleted, why the rest was not, and where the backups are of all that is gone or may be. */
+/**
+ * Summarizes what was deleted, why the rest was not, and where to find the backups of everything that was or may have
+ * been deleted.
+ */
 export function whatWent(removal: Removal, { streams }: RemoveResult): string {
   const removed = streams.filter(({ outcome }) => outcome === 'removed');
   const messages = removed.reduce((sum, each) => sum + (each.messages ?? 0), 0);
@@ -64,7 +67,10 @@ export function whatWent(removal: Removal, { streams }: RemoveResult): string {
   ].join(' ');
 }
 
-/** Never says "all messages": those that came after the backup stay. */
+/**
+ * Describes a completed deletion. Never reports "all messages", because messages that arrived after the backup are
+ * kept.
+ */
 function deleted(removal: Removal, streams: readonly string[], messages: number): string {
   const names = namesOf(streams);
   switch (removal.kind) {

@@ -7,7 +7,9 @@ import { chooseBackup } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { Selection } from '../options/selection';
 
-/** The stream whose row was clicked, else the one that a person picks; undefined where they gave up. */
+/**
+ * Returns the stream whose tree item was clicked, or prompts the user for one. Returns undefined if the user cancels.
+ */
 export async function chooseOrigin(
   { sources: [backup], contexts: [live] }: Selection,
   prompts: ContextPrompts,
@@ -43,7 +45,7 @@ async function inBackup(source: string, stream?: string): Promise<MessageOrigin 
   return stream === undefined ? undefined : { source, stream };
 }
 
-/** @param none what is said where there is nothing to pick */
+/** @param none Error message to use if there are no streams to pick from. */
 async function pickStream(names: readonly string[], none: string): Promise<string | undefined> {
   if (names.length === 0) throw new BackupError('streamNotFound', none);
   const choices = names.map((name) => ({ label: visible(name), value: name }));

@@ -6,7 +6,7 @@ import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import { typedPlace } from './typedPlace';
 
-/** What is done on a document with messages. */
+/** Creates the commands that navigate, filter and format a messages document. */
 export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesVerb, RowCommand>> {
   const turn = async (shown: ShownMessages, place: Omit<MessageQuery, 'limit' | 'subject'>) => {
     const { subject, limit } = shown.query;

@@ -18,11 +18,14 @@ import {
 import { chooseOrigin } from './chooseOrigin';
 import { isTime } from './typedPlace';
 
-/** Messages of a page unless told. */
+/** Default number of messages per page. */
 const usualPage = 20;
 const mostOfPage = 1000;
 
-/** The last messages of a stream, live or in a backup, as a document that leads to all others. */
+/**
+ * Creates the command that opens the latest messages of a live or backed-up stream in a document, from which the user
+ * can page to the others.
+ */
 export function showMessages(pages: MessagePages, prompts: ContextPrompts, sets: BackupSets): Command<'showMessages'> {
   return {
     run: async (options) => {

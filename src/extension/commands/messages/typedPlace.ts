@@ -3,7 +3,7 @@ import { isSequence } from '../options/messageOptions';
 
 const typedTime = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?$/;
 
-/** The sequence or time that a person typed. Times are of this machine's time zone unless they say another one. */
+/** Parses a sequence or time that the user typed. A time without an offset is in the local time zone. */
 export function typedPlace(text: string): Pick<MessageQuery, 'from' | 'since'> | undefined {
   if (isSequence(text)) return { from: BigInt(text) };
   const [, day = '', minute = '00:00', second = ':00', zone] = typedTime.exec(text) ?? [];
@@ -12,7 +12,7 @@ export function typedPlace(text: string): Pick<MessageQuery, 'from' | 'since'> |
   return { since: zone === undefined ? new Date(time).toISOString() : `${time}${zone}` };
 }
 
-/** Whether a text is a time in RFC 3339, with a possible offset from UTC. */
+/** Returns whether the text is an RFC 3339 timestamp, which may have an offset from UTC. */
 export function isTime(text: string): boolean {
   return isServerTime(text) && !Number.isNaN(Date.parse(text));
 }

@@ -52,7 +52,7 @@ export class OperationPrompts {
     return subscription;
   }
 
-  /** Asks which operation to resolve, unless a row is selected, and how. */
+  /** Prompts for the operation to resolve, unless one is selected, and for how to resolve it. */
   async choose({ paths }: Selection): Promise<void> {
     await this.operations.reload();
     const all = this.operations.interrupted.filter(({ folder }) => paths.length === 0 || paths.includes(folder));

@@ -14,7 +14,7 @@ import type { ContextRequest } from '../../services/runs/contextRequest';
 
 const bytes = { min: 1, max: 1024 * 1024 * 1024 };
 
-/** Reads the options of both backup commands; what only one of them knows, the other refuses before. */
+/** Reads the options of both backup commands. Options that only the other command supports are rejected first. */
 export function readBackupOptions(
   options: object,
   known: readonly string[],
@@ -38,19 +38,27 @@ export function readBackupOptions(
   };
 }
 
-/** The option `streams`: names that a stream can have. @throws BackupError `invalidOption` */
+/**
+ * Reads the `streams` option and validates the stream names.
+ *
+ * @throws BackupError `invalidOption`
+ */
 export function checkedStreams(raw: RawOptions): string[] | undefined {
   return checkedNames(raw, 'streams');
 }
 
-/** The same of another option. @throws BackupError `invalidOption` */
+/**
+ * Reads an option that contains stream names and validates them.
+ *
+ * @throws BackupError `invalidOption`
+ */
 export function checkedNames(raw: RawOptions, option: string): string[] | undefined {
   const streams = optionalTexts(raw, option);
   checkStreamNames(streams, option);
   return streams;
 }
 
-/** The token of an options object, if it has one. */
+/** Returns the cancellation token of an options object, if it has one. */
 export function readToken(options: object): CancellationToken | undefined {
   const { token } = options as { token?: CancellationToken };
   return token;

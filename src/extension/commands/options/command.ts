@@ -1,24 +1,26 @@
 import type { OptionsOf, ResultOf, Verb } from '../../ids';
 import type { Selection } from './selection';
 
-/** One verb of the extension, with its two ways in. */
+/** A command of the extension, with a programmatic and an interactive entry point. */
 export interface Command<V extends Verb> {
   /**
-   * Does it as the options say. Asks nothing and shows no dialog.
+   * Runs the command with the given options, without any prompts or dialogs.
    *
-   * @param options an object whose members are not checked yet: see `readOptions.ts`
-   * @throws BackupError `invalidOption`, `confirmationRequired`, `notSupported`; what else depends on the verb
+   * @param options An object whose members are not validated yet. See `readOptions.ts`.
+   * @throws BackupError `invalidOption`, `confirmationRequired` or `notSupported`, and other codes depending on the
+   * command.
    */
   run(options: OptionsOf<V>): Promise<ResultOf<V>>;
   /**
-   * Does it for a person, asks for what the selection does not say, and tells the result. Nobody uses what it resolves
-   * to. It begins anew when the person goes back to an earlier question: see `withWayBack`.
+   * Runs the command interactively: prompts for whatever the selection does not specify and reports the result. The
+   * resolved value is ignored. The method is called again from the start when the user returns to an earlier prompt.
+   * See `withWayBack`.
    */
   prompt(selection: Selection): Promise<unknown>;
 }
 
-/** All verbs; a verb of the API without a command does not compile. */
+/** All commands by name. An API method without a command is a compile error. */
 export type CommandTable = { readonly [V in Verb]: Command<V> };
 
-/** A command on a row, without an options form. */
+/** A command that acts on a tree item and has no programmatic form with options. */
 export type RowCommand = (selection: Selection) => Promise<void>;

@@ -2,17 +2,18 @@ import { emptyContextFile, type ContextFile, type JsonValue } from '../../../eng
 import { t } from '../../ui/l10n';
 import { invalidOption, rawOptions, refuseOthers, requiredText } from './readOptions';
 
-/** Fields of a context file that may be given; `name` is the context's. */
+/** Fields of a context file that are accepted as options. The additional option `name` is the context name. */
 const fields = Object.keys(emptyContextFile);
 
 /**
- * A context's name and the fields that an options object gives. Whether they go together is checked when they are saved.
+ * Reads the context name and the context fields from an options object. The combination of fields is validated when the
+ * context is saved.
  *
  * @throws BackupError `invalidOption`
  */
 export function readContextOptions(options: object): { name: string; given: ContextFile } {
   const raw = rawOptions(options);
-  // "token" is a field here. A cancellation token is not needed, and is refused by its type.
+  // Here, "token" is a context field. A cancellation token is not needed and fails the type check.
   refuseOthers(options, ['name', ...fields]);
   const name = requiredText(raw, 'name');
   const given: ContextFile = {};

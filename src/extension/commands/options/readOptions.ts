@@ -1,18 +1,18 @@
 import { BackupError } from '../../../engine';
 import { t } from '../../ui/l10n';
 
-/** An options object as it came from outside: nothing about it is known yet. */
+/** An options object from an external caller that has not been validated. */
 export type RawOptions = Readonly<Record<string, unknown>>;
 
-/** Sees an options object as what it is: nothing in it has been checked. */
+/** Casts an options object to a type whose members must be validated before use. */
 export function rawOptions(options: object): RawOptions {
   return options as RawOptions;
 }
 
 /**
- * Refuses options that the command does not know, so that a misspelt one is not overlooked.
+ * Rejects options that the command does not support, so that a misspelled option is not silently ignored.
  *
- * @param known the command's options; `token` always is
+ * @param known The command's options. `token` is always accepted.
  * @throws BackupError `invalidOption`
  */
 export function refuseOthers(options: object, known: readonly string[]): void {
@@ -22,14 +22,14 @@ export function refuseOthers(options: object, known: readonly string[]): void {
   }
 }
 
-/** @throws BackupError `invalidOption` unless it is a text that is not empty */
+/** @throws BackupError `invalidOption` unless the option is a non-empty string. */
 export function requiredText(options: RawOptions, option: string): string {
   const value = optionalText(options, option);
   if (value === undefined) throw invalidOption(option, t('is missing'));
   return value;
 }
 
-/** @throws BackupError `invalidOption` for anything but a text that is not empty, or nothing */
+/** @throws BackupError `invalidOption` unless the option is a non-empty string or undefined. */
 export function optionalText(options: RawOptions, option: string): string | undefined {
   const value = options[option];
   if (value === undefined) return undefined;
@@ -37,14 +37,14 @@ export function optionalText(options: RawOptions, option: string): string | unde
   return value;
 }
 
-/** @throws BackupError `invalidOption` for anything but true, false or nothing */
+/** @throws BackupError `invalidOption` unless the option is a Boolean, null or undefined. */
 export function flag(options: RawOptions, option: string, otherwise: boolean): boolean {
   const value = options[option] ?? otherwise;
   if (typeof value !== 'boolean') throw invalidOption(option, t('must be true or false'));
   return value;
 }
 
-/** @throws BackupError `invalidOption` for anything but an integer within the bounds, or nothing */
+/** @throws BackupError `invalidOption` unless the option is an integer within the bounds or undefined. */
 export function optionalInteger(
   options: RawOptions,
   option: string,
@@ -56,14 +56,18 @@ export function optionalInteger(
   throw invalidOption(option, t('must be an integer from {0} to {1}', bounds.min, bounds.max));
 }
 
-/** @throws BackupError `invalidOption` unless it is an integer within the bounds */
+/** @throws BackupError `invalidOption` unless the option is an integer within the bounds. */
 export function requiredInteger(options: RawOptions, option: string, bounds: { min: number; max: number }): number {
   const value = optionalInteger(options, option, bounds);
   if (value === undefined) throw invalidOption(option, t('is missing'));
   return value;
 }
 
-/** A list of texts; one text is a list of one. @throws BackupError `invalidOption` */
+/**
+ * Reads a list of strings. A single string counts as a list with one element.
+ *
+ * @throws BackupError `invalidOption`
+ */
 export function optionalTexts(options: RawOptions, option: string): string[] | undefined {
   const value = options[option];
   if (value === undefined) return undefined;
@@ -75,7 +79,7 @@ export function optionalTexts(options: RawOptions, option: string): string[] | u
   return texts as string[];
 }
 
-/** An error that names the option: `The option "streams" must be …`. */
+/** Creates an error that names the option: `The option "streams" must be …`. */
 export function invalidOption(option: string, problem: string): BackupError {
   return new BackupError('invalidOption', t('The option "{0}" {1}.', option, problem), { option });
 }

@@ -50,7 +50,7 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
   };
 }
 
-/** What a stream can be called is judged where the backup is read. */
+/** Reads the `renameTo` option. The new stream names are validated later, when the backup is read. */
 export function readNames(value: unknown): RestoreRequest['renameTo'] {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value;
   const isNames = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
@@ -58,7 +58,7 @@ export function readNames(value: unknown): RestoreRequest['renameTo'] {
   throw invalidOption('renameTo', t('must be a name, or an object with the new name of each stream by its old one'));
 }
 
-/** Relative paths are of the first workspace folder. */
+/** Resolves a relative path against the first workspace folder. */
 export function absolutePath(path: string, option = 'source'): string {
   if (isAbsolute(path)) return path;
   const root = workspace.workspaceFolders?.[0];
@@ -72,7 +72,7 @@ function readExisting(raw: RawOptions): ContextRequest<RestoreRequest>['existing
   throw invalidOption('existing', t('must be "fail", "skip", "update" or "replace"'));
 }
 
-/** What a stream gets instead of its own configuration: placement, and any other fields. */
+/** Reads the options that override a stream's configuration: placement and any other fields. */
 export function readOverrides(raw: RawOptions): RestoreOverrides {
   const config = readConfig(raw['config']);
   const replicas = optionalInteger(raw, 'replicas', { min: 1, max: 5 });
@@ -86,7 +86,10 @@ export function readOverrides(raw: RawOptions): RestoreOverrides {
   };
 }
 
-/** Fields of a stream's configuration that replace the backup's. A restore under another name is another option. */
+/**
+ * Reads the stream configuration fields that override those in the backup. Rejects `name`, because renaming has its own
+ * option.
+ */
 export function readConfig(value: unknown): JsonObject | undefined {
   if (value === undefined) return undefined;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {

@@ -2,62 +2,69 @@ import { BackupError } from '../../../engine';
 import { uriSchemes, type CommandTarget } from '../../ids';
 import { t } from '../../ui/l10n';
 
-/** A stream of a backup. */
+/** A selected stream in a backup. */
 export interface SelectedStream {
   name: string;
-  /** Absolute path of what holds it alone, where something does. */
+  /** Absolute path of the file or folder that contains only this stream, if there is one. */
   path?: string;
 }
 
-/** What is selected of one backup: a set, a folder, or a file. */
+/** The selected part of one backup, which can be a set, a folder or a file. */
 export interface SelectedSource {
   /** Absolute path. */
   source: string;
-  /** Each once, also where rows of its consumers are selected with it; all of the source when absent. */
+  /**
+   * Selected streams without duplicates, even if their consumers are also selected. Undefined means the entire source.
+   */
   streams?: SelectedStream[];
 }
 
-/** What is selected of one context. */
+/** The selected part of one context. */
 export interface SelectedContext {
   context: string;
-  /** Each once; all of the context when absent. */
+  /** Selected streams without duplicates. Undefined means the entire context. */
   streams?: string[];
 }
 
 /**
- * What a command is to work on. Commands see nothing else of rows and files: here they are grouped, so that no
- * command can take a stream from a backup, or from a context, that it was not selected in.
+ * The items that a command acts on. This is the only form in which commands receive tree items and files. Streams are
+ * grouped by backup and context, so that a command cannot use a stream from a backup or context in which it was not
+ * selected.
  */
 export interface Selection {
-  /** Backups; the clicked one first, as in all lists here. */
+  /** Selected backups. As in all lists of a selection, the clicked item comes first. */
   readonly sources: readonly SelectedSource[];
   readonly contexts: readonly SelectedContext[];
-  /** The only consumer that is selected, where nothing else is. */
+  /** Name of the selected consumer, if it is the only selected item. */
   readonly consumer?: string;
-  /** Rows of consumers are among them: their streams are listed above, although nobody selected these. */
+  /**
+   * Set if the selection includes consumers. Their streams are listed in `sources` or `contexts` even though the user
+   * did not select them.
+   */
   readonly hasConsumers?: true;
-  /** The server of the clicked row. */
+  /** Server of the clicked tree item. */
   readonly server?: string;
-  /** What the rows stand for on this machine's disk: absolute paths, each once. */
+  /** Absolute local paths of the selected items, without duplicates. */
   readonly paths: readonly string[];
-  /** The address of a plan's page. */
+  /** URI of a plan document. */
   readonly plan?: string;
-  /** The address of a document in which somebody writes down what they want. */
+  /** URI of a draft document, in which the user writes the requested changes. */
   readonly draft?: string;
-  /** The address of a document with messages. */
+  /** URI of a messages document. */
   readonly messages?: string;
-  /** Ends the work whose status bar item was clicked. */
+  /** Callback that cancels the operation whose status bar item was clicked. */
   readonly cancel?: () => void;
 }
 
-/** Of the palette, and of a key without arguments. */
+/** The selection for a command run from the Command Palette or from a key binding without arguments. */
 export const nothingSelected: Selection = { sources: [], contexts: [], paths: [] };
 
 /**
- * Reads what VS Code passes to a command: the row or file that was clicked, and then all that are selected. A click
- * beside the selection means the clicked one alone.
+ * Parses the arguments that VS Code passes to a command: the clicked tree item or file, followed by all selected ones.
+ * If the clicked item is outside the selection, only that item is used.
  *
- * @throws BackupError `changedMeanwhile` where VS Code no longer knows a row: it passes nothing for those that it reads again
+ * @throws BackupError `changedMeanwhile` if an item is missing. VS Code passes no value for items that it is
+ * refreshing.
  */
 export function selectionOf(args: readonly unknown[]): Selection {
   const [clicked] = args;
@@ -90,9 +97,9 @@ export function selectionOf(args: readonly unknown[]): Selection {
 }
 
 /**
- * The selected context, for a command that works on one.
+ * Returns the selected context, for a command that acts on a single context.
  *
- * @throws BackupError `invalidOption` that names them where rows of several are selected
+ * @throws BackupError `invalidOption`, listing the contexts, if items of several contexts are selected.
  */
 export function onlyContext({ contexts }: Selection): string | undefined {
   const names = contexts.map(({ context }) => context);
@@ -100,7 +107,7 @@ export function onlyContext({ contexts }: Selection): string | undefined {
   throw new BackupError('invalidOption', t('Selected are rows of {0}. Select rows of one context.', names.join(', ')));
 }
 
-/** A row of the whole counts for all of its streams. */
+/** Groups the targets by backup. Selecting a backup's own item selects all of its streams. */
 function sourcesOf(targets: readonly CommandTarget[]): SelectedSource[] {
   const groups = groupsOf(targets, ({ source }) => source);
   return [...groups].map(([source, rows]) => {
@@ -136,7 +143,7 @@ function groupsOf(
   return groups;
 }
 
-/** An address of VS Code, told by what it has: this file runs in tests without VS Code too. */
+/** A VS Code `Uri`, detected by its shape because this file also runs in tests without VS Code. */
 interface Address {
   scheme: string;
   fsPath: string;

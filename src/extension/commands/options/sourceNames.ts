@@ -4,12 +4,16 @@ import { describeSource } from '../../ui/describeSource';
 import { andMore } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** What a question or a title calls something that is restored from: a set by its context, date and time. */
+/** Returns the name of a restore source for prompts and titles. A backup set is named by its context, date and time. */
 export async function nameOfSource(path: string): Promise<string> {
   return describeSource(await knownSource(path), (each) => workspace.asRelativePath(each));
 }
 
-/** Says which backups were selected, where a command cannot take several. @param next what to do instead */
+/**
+ * Creates the error that lists the selected backups, for a command that cannot accept that many.
+ *
+ * @param next What the user should do instead.
+ */
 export async function tooManySources(paths: readonly string[], next: string): Promise<BackupError> {
   const names = await Promise.all(paths.slice(0, 5).map(nameOfSource));
   const listed = andMore(names.join('; '), paths.length - names.length);

@@ -14,10 +14,13 @@ import { beginningOfChange } from './changeText';
 import type { PlanDraft } from './planChange';
 import type { ConfigurationPrompts } from './configurationPrompts';
 
-/** What is to be changed by a draft. */
+/** The streams that a draft changes. */
 type ChangeOfStreams = { context: string; streams: string[] };
 
-/** The same change to several streams: by one document with the fields to change, and a plan. */
+/**
+ * Creates the command that applies one change to several streams, using a document with the fields to change and then a
+ * plan.
+ */
 export function changeStreams(
   configurations: Configurations,
   guard: ContextGuard,
@@ -57,7 +60,7 @@ export function changeStreams(
   };
 }
 
-/** Plans what a draft of such a change says. */
+/** Returns the callback that plans the stream change described in a draft. */
 export function planChangeOfStreams(prompts: ConfigurationPrompts): PlanDraft {
   return async (request, change, isLatest) => {
     const result = await prompts.reviewChange({ ...(request as ChangeOfStreams), change }, isLatest);

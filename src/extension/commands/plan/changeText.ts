@@ -2,10 +2,10 @@ import { stringifyJson, visible, type JsonValue, type StreamConfig } from '../..
 import { countOf, firstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** What is most often changed in many streams; others may be written too. */
+/** Fields that are most often changed across many streams. The user can add others. */
 const offered = ['num_replicas', 'placement', 'max_age', 'max_bytes', 'max_msgs', 'max_msgs_per_subject'] as const;
 
-/** The document in which a change of several streams is written, with their present values as a beginning. */
+/** Builds the initial text of the draft for changing several streams, prefilled with current values. */
 export function beginningOfChange(context: string, configs: readonly StreamConfig[]): string {
   const names = configs.map(({ name }) => visible(name));
   const listed = firstNames(names, 8);
@@ -24,7 +24,10 @@ export function beginningOfChange(context: string, configs: readonly StreamConfi
   ].join('\n');
 }
 
-/** The value that all of them have, else an example of one. */
+/**
+ * Returns the field's value in the first stream, or its default, as JSON. If the streams differ, the value is only an
+ * example.
+ */
 function presentValue(configs: readonly StreamConfig[], field: (typeof offered)[number]): string {
   const values = configs.map((config) => stringifyJson((config[field] as JsonValue) ?? defaults[field]));
   const [first = ''] = values;

@@ -23,7 +23,7 @@ import type { DeletionPrompts } from './deletionPrompts';
 import { onlyContext, type SelectedSource, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
-/** What a person is asked on the way from configuration files to a server, and told at the end. */
+/** Prompts the user while configuration files are applied to a server, and reports the result. */
 export class ConfigurationPrompts {
   constructor(
     private readonly configurations: Configurations,
@@ -35,7 +35,10 @@ export class ConfigurationPrompts {
     private readonly notifier: Notifier,
   ) {}
 
-  /** What is selected, of however many backups, is one plan that names each. */
+  /**
+   * Restores the selected configuration. Selections from several backups are combined into one plan that names each
+   * backup.
+   */
   async restore(selection: Selection): Promise<void> {
     const title = t('Restore configuration to which context?');
     const context = await this.contexts.contextToUse(onlyContext(selection), title);
@@ -48,7 +51,7 @@ export class ConfigurationPrompts {
     await this.review(also.length === 0 ? request : { ...request, also });
   }
 
-  /** Brings some streams, and their consumers, to what a source has of them that a person chooses. */
+  /** Restores the configuration of the given streams and their consumers from a source that the user chooses. */
   async restoreOnly(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
     const source = await this.sources.choose(
       context,
@@ -58,14 +61,21 @@ export class ConfigurationPrompts {
     return await this.review({ context, source, streams, updateStreams: true, confirmed: [] });
   }
 
-  /** Makes the plan, shows it, waits for the decision, and carries it out. Undefined where nothing was sent. */
+  /**
+   * Creates a plan, shows it, waits for the user's decision and applies it. Returns undefined if nothing was sent to
+   * the server.
+   */
   async review(
     request: ContextRequest<ConfigurationRequest & ApplyRequest>,
   ): Promise<RestoreConfigurationResult | undefined> {
     return await this.decide(await this.configurations.plan(request));
   }
 
-  /** The same for a change of several streams. @param isWanted whether the plan is still to be shown once it is made */
+  /**
+   * Creates, shows and applies a plan that changes several streams.
+   *
+   * @param isWanted Returns whether the plan should still be shown after it has been created.
+   */
   async reviewChange(
     request: ContextRequest<StreamChangeRequest>,
     isWanted = () => true,
@@ -74,7 +84,7 @@ export class ConfigurationPrompts {
     return isWanted() ? await this.decide(plan) : undefined;
   }
 
-  /** Plans the way back from an applied plan; nothing is sent before that plan is decided on too. */
+  /** Creates a plan that undoes an applied plan. Nothing is sent until the user approves the new plan too. */
   async undo(page: PlanPage): Promise<void> {
     const saved = page.result?.saved;
     if (saved === undefined) throw new BackupError('internal', t('Nothing was saved before this plan.'));
@@ -103,7 +113,10 @@ export class ConfigurationPrompts {
     return undefined;
   }
 
-  /** All that a person has to agree to before a plan is applied; undefined where they gave up, or may not. */
+  /**
+   * Obtains all confirmations required to apply a plan. Returns undefined if the user cancels or the write is not
+   * allowed.
+   */
   private async allow(
     plan: ConfigurationPlan,
     source: string,
@@ -120,7 +133,10 @@ export class ConfigurationPrompts {
     }
   }
 
-  /** Asks for a folder only where there is none to save in what will change; undefined where the person gave up. */
+  /**
+   * Prompts for a folder in which to save the current configuration, but only if none is available. Returns undefined
+   * if the user cancels.
+   */
   private async undoPlace(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
     if (!(await this.configurations.lacksUndoPlace(plan))) return {};
     const title = t('Save the configuration of {0} as it is now in which folder?', plan.context);
@@ -129,7 +145,10 @@ export class ConfigurationPrompts {
     return backupFolder === undefined ? undefined : { backupFolder };
   }
 
-  /** Undefined where it could not begin: nothing was sent, and the page waits for another decision. */
+  /**
+   * Applies a plan. Returns undefined if applying could not start, in which case nothing was sent and the plan document
+   * waits for another decision.
+   */
   private async apply(
     permit: WritePermit,
     request: Parameters<Configurations['apply']>[1],
@@ -176,24 +195,24 @@ function sourceOf({ sources, changed }: ConfigurationPlan): string {
   return describeSources(sources, (path) => workspace.asRelativePath(path));
 }
 
-/** What was created stays: nothing is ever deleted. */
+/** Returns the title of the undo action. Undo never deletes anything, so created streams and consumers are kept. */
 function undoTitle({ applied }: RestoreConfigurationResult): string {
   return applied.some(({ action }) => action === 'create') ? t('Undo Updates') : t('Undo');
 }
 
-/** Where all of it exists, updating is what was asked for: the switch is on then. */
+/** Enables updates if the plan creates nothing, because updating is then the only thing the user can have intended. */
 function withSomethingToApply(plan: ConfigurationPlan): ConfigurationPlan {
   const creates = plan.items.some(({ change }) => change.action === 'create');
   return creates ? plan : withUpdates(plan, true);
 }
 
-/** Only what does not exist yet, and what can be created while all else stays as it is. */
+/** Reduces a plan to the items that do not exist yet and can be created without changing anything else. */
 function creationsOf(plan: ConfigurationPlan): ConfigurationPlan {
   const creating = withUpdates(plan, false);
   return { ...creating, items: creating.items.filter(({ change }) => change.action === 'create') };
 }
 
-/** What was created and updated, what the server stored otherwise, and each failure by its cause. */
+/** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
 export function summarizeApplied(context: string, { applied, failed }: RestoreConfigurationResult): string {
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;

@@ -7,14 +7,14 @@ import { showOpenDialog } from '../../ui/questions/dialogs';
 import { countOf, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** Where configuration can be taken from: the folder kept in git, backup sets, and whatever a person points at. */
+/** Sources of configuration: the folder kept in Git, backup sets, and any file or folder that the user picks. */
 export class ConfigurationSources {
   constructor(
     private readonly configurations: Configurations,
     private readonly sets: BackupSets,
   ) {}
 
-  /** Lets choose a source for a context; undefined where the person gave up. */
+  /** Prompts for a source for a context. Returns undefined if the user cancels. */
   async choose(context: string, question: string): Promise<string | undefined> {
     const kept = await this.keptFolder(context);
     const listed = await this.sets.listAll();
@@ -25,7 +25,10 @@ export class ConfigurationSources {
     return chosen === '' ? await chooseAny(question) : chosen;
   }
 
-  /** The context's folder beside its dated sets, if there is one. */
+  /**
+   * Returns the choice for the context's configuration folder, which is next to its dated backup sets, if the folder
+   * exists.
+   */
   private async keptFolder(context: string): Promise<Choice<string>[]> {
     if (workspace.workspaceFolders === undefined) return [];
     const path = this.configurations.folderOf(context);
@@ -42,7 +45,10 @@ export class ConfigurationSources {
   }
 }
 
-/** A set, by its time; one of another context names that. */
+/**
+ * Returns the choice for a backup set, labeled with its time. A set from another context also shows that context's
+ * name.
+ */
 function choiceOf(backup: ListedBackup, context: string): Choice<string>[] {
   if (backup.kind !== 'set') return [];
   const { outcomes, context: from } = backup.summary;

@@ -7,16 +7,20 @@ import { lossByStream, type StreamLoss } from '../../ui/lossByStream';
 import { typedNames } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 
-/** Streams that a dialog has room for; the plan beside it shows each. */
+/** Maximum number of streams listed in the dialog. The plan document shows all of them. */
 const mostListed = 10;
 
-/** What a person is asked before a change that deletes messages: the names of its streams, or their number, typed. */
+/**
+ * Asks the user to confirm a change that deletes messages, by typing the names of the affected streams or their number.
+ */
 export class DeletionPrompts {
   constructor(private readonly backups: BackupPrompts) {}
 
   /**
-   * @param source what people call the plan's source
-   * @returns the streams that were confirmed; none where nothing is at stake; undefined where the person gave up
+   * Asks the user to confirm the message deletions in a plan.
+   *
+   * @param source Display name of the plan's source.
+   * @returns The confirmed streams, an empty array if no messages are at risk, or undefined if the user cancels.
    */
   async confirm(plan: ConfigurationPlan, source: string): Promise<string[] | undefined> {
     const updates = plan.items.map(({ change }) => change).filter(({ action }) => action === 'update');
@@ -58,7 +62,7 @@ export class DeletionPrompts {
   }
 }
 
-/** What is to be typed. */
+/** Builds the steps in which the user types the confirmation. */
 function confirmationsOf(atStake: readonly StreamLoss[]): Step[] {
   const losses = new Map(atStake.map((loss) => [loss.stream, describe(loss)]));
   const promptOf = (stream: string) =>
@@ -72,7 +76,10 @@ function sumOf(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'ex
   return { messages, exact: losses.every(({ exact }) => exact) };
 }
 
-/** A dialog has no room for those of a thousand consumers; the plan beside it shows each. */
+/**
+ * Lists the first three reasons, because a dialog cannot fit those of a thousand consumers. The plan document shows all
+ * of them.
+ */
 function reasonsOf({ reasons }: StreamLoss): string {
   const more = reasons.length > 3 ? [t('and {0}', countOf(reasons.length - 3, 'more change'))] : [];
   return [...reasons.slice(0, 3), ...more].join('; ');

@@ -13,14 +13,18 @@ import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 
 /**
- * Plans what a draft says, and lets decide on it.
+ * Creates a plan from a draft and lets the user decide on it.
  *
- * @param isLatest asked when the plan is there: where the draft was planned again meanwhile, nobody is to decide on this one
- * @returns whether it was carried out: the draft has done its work then
+ * @param isLatest Called when the plan is ready. Returns false if the draft has been planned again since, in which case
+ * this plan must not be offered.
+ * @returns Whether the plan was applied, in which case the draft is no longer needed.
  */
 export type PlanDraft = (request: JsonObject, content: JsonObject, isLatest: () => boolean) => Promise<boolean>;
 
-/** The way from every kind of draft to its plan: by *Save*, by the command above it, or by the button in its title. */
+/**
+ * Creates the command that turns any kind of draft into a plan. It runs on *Save*, from the CodeLens above the draft,
+ * and from the editor title button.
+ */
 export function planChange(
   drafts: Pick<Drafts, 'find' | 'close'>,
   planners: Readonly<Record<DraftKind, PlanDraft>>,
@@ -38,7 +42,12 @@ export function planChange(
   };
 }
 
-/** What a draft says. @throws BackupError `invalidOption` that names the place where it is no JSON object */
+/**
+ * Parses the content of a draft.
+ *
+ * @throws BackupError `invalidOption` if the content is not a JSON object. For a syntax error, the message includes the
+ * position.
+ */
 async function readDraft(uri: Uri): Promise<JsonObject> {
   const document = await workspace.openTextDocument(uri);
   let content: JsonValue;

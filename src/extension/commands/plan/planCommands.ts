@@ -7,7 +7,7 @@ import type { RowCommand } from '../options/command';
 import type { ConfigurationPrompts } from './configurationPrompts';
 import type { Selection } from '../options/selection';
 
-/** What is done on the page of a plan. */
+/** Creates the commands that act on a plan document. */
 export function planCommands(pages: PlanPages, prompts: ConfigurationPrompts): Readonly<Record<PlanVerb, RowCommand>> {
   const onPage =
     (act: (page: PlanPage) => unknown): RowCommand =>

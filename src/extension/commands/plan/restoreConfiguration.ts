@@ -6,7 +6,9 @@ import { readConfigurationRequest } from '../options/configurationOptions';
 import { readPermit } from '../options/readPermit';
 import type { ConfigurationPrompts } from './configurationPrompts';
 
-/** Creates the streams and consumers that are missing and, with update-streams, updates those that differ. */
+/**
+ * Creates the command that creates missing streams and consumers and, with update-streams, updates those that differ.
+ */
 export function restoreConfiguration(
   configurations: Configurations,
   guard: ContextGuard,

@@ -24,7 +24,7 @@ import type { Runner } from '../runs/runner';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
 
-/** Compares configuration, shown while it runs, and opens what differs as diffs. */
+/** Compares configurations while showing progress, and opens the differences as diffs. */
 export class Comparisons {
   constructor(
     private readonly runner: Runner,
@@ -34,7 +34,11 @@ export class Comparisons {
     private readonly workerFile: string,
   ) {}
 
-  /** @throws BackupError when nothing can be compared */
+  /**
+   * Compares a backup with the server.
+   *
+   * @throws BackupError if nothing can be compared.
+   */
   async withLive(
     { context, ...rest }: ContextRequest<CompareConfigurationRequest>,
     token?: CancellationToken,
@@ -47,7 +51,11 @@ export class Comparisons {
     return comparison;
   }
 
-  /** @throws BackupError when nothing can be compared */
+  /**
+   * Compares two backups.
+   *
+   * @throws BackupError if nothing can be compared.
+   */
   async ofBackups(
     sides: Omit<CompareBackupsRequest, 'workerFile'>,
     token?: CancellationToken,
@@ -80,7 +88,10 @@ export class Comparisons {
     await openDiffs(diffs, { ...(left === undefined ? {} : { left }), right: t('live in {0}', context) });
   }
 
-  /** The older backup's form is that of both, so that only real differences show. */
+  /**
+   * Opens the diffs between two backups. Both sides use the layout of the older backup, so that only real differences
+   * appear.
+   */
   private async openBackups({ left, right, pairs }: BackupComparison): Promise<void> {
     const inSameMinute = (await sideName(left.path)) === (await sideName(right.path));
     const ofOneContext = left.context === right.context;
@@ -101,7 +112,10 @@ export class Comparisons {
     await openDiffs(diffs, sides, title);
   }
 
-  /** A file that is the configuration itself stands for itself, and can be edited in the diff. */
+  /**
+   * Returns the URI for one side of a diff. A plain configuration file is opened directly, so that it can be edited in
+   * the diff.
+   */
   private documentOf(configuration: SourceConfiguration, source: string, side: string, form?: Uri): Uri {
     if (configuration.form === 'plain' && form === undefined) return Uri.file(configuration.file);
     const { stream } = configuration;
@@ -113,14 +127,16 @@ export class Comparisons {
   }
 }
 
-/** Whether there is nothing to show: it is the same, or one of the backups says nothing of it. */
+/**
+ * Returns whether there is no difference to show, because both sides are equal or one backup does not include the item.
+ */
 export function isAlike({ state }: ComparedConfiguration<string>): boolean {
   return state === 'same' || state === 'notInLeft' || state === 'notInRight';
 }
 
 /**
- * `backup 2026-11-23 12:00` of a set and what is in it, or `backup before-migration` where somebody gave it that name; else the
- * path as a person of this workspace reads it.
+ * Returns the name of one side of a comparison: `backup 2026-11-23 12:00` for a set or its contents, `backup
+ * before-migration` for a renamed set, and otherwise the workspace-relative path.
  */
 export async function sideName(path: string, withSeconds = false): Promise<string> {
   const { set } = await knownSource(path);
@@ -131,8 +147,9 @@ export async function sideName(path: string, withSeconds = false): Promise<strin
 }
 
 /**
- * The time that a folder is named for which a path is, or is in: milliseconds since 1970. What was saved before a change has no
- * other; of a set its manifest tells, whatever its name.
+ * Returns the time, in milliseconds since the epoch, from the timestamp name of the folder that is or contains `path`.
+ * This is the only time recorded for a configuration saved before a change. For a backup set, the manifest has the time
+ * regardless of the folder name.
  */
 export function setTimeOf(path: string): number | undefined {
   for (let each = path; dirname(each) !== each; each = dirname(each)) {
@@ -142,7 +159,7 @@ export function setTimeOf(path: string): number | undefined {
   return undefined;
 }
 
-/** The name of a single file says all. */
+/** Returns the title of the left side, or undefined for a single file outside a backup, whose name is sufficient. */
 async function titleOf(path: string, isFile: boolean): Promise<string | undefined> {
   const isSaved = setTimeOf(path) !== undefined || (await knownSource(path)).set !== undefined;
   return isFile && !isSaved ? undefined : await sideName(path);

@@ -23,9 +23,15 @@ import type { UndoPlaces } from '../runs/undoPlaces';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
 
-/** Configuration as files: written, compared in a plan, applied. Shown while it runs. */
+/**
+ * Writes configuration files, compares them with a server in a plan, and applies them, showing progress for each
+ * operation.
+ */
 export class Configurations {
-  /** @param backupFolder absolute; of the first workspace folder unless told */
+  /**
+   * @param backupFolder Returns the absolute path of the backup folder, which is in the first workspace folder by
+   * default.
+   */
   constructor(
     private readonly runner: Runner,
     private readonly requests: RefreshRequests,
@@ -36,12 +42,16 @@ export class Configurations {
     private readonly settings: Settings,
   ) {}
 
-  /** Where a context's configuration is kept beside its dated sets. @throws BackupError `invalidOption` */
+  /**
+   * Returns the folder for a context's configuration files, which is next to its dated backup sets.
+   *
+   * @throws BackupError `invalidOption`
+   */
   folderOf(context: string, backupFolder = this.backupFolder()): string {
     return configurationFolderOf(backupFolder, context);
   }
 
-  /** @throws BackupError when the run cannot start */
+  /** @throws BackupError if the backup cannot start. */
   async backUp(
     { context, ...rest }: ContextRequest<BackupConfigurationRequest>,
     token?: CancellationToken,
@@ -53,7 +63,11 @@ export class Configurations {
     return result;
   }
 
-  /** Nothing is sent. @throws BackupError when no plan can be made */
+  /**
+   * Creates a plan without changing anything on the server.
+   *
+   * @throws BackupError if the plan cannot be created.
+   */
   async plan(
     { context, ...rest }: ContextRequest<ConfigurationRequest & ApplyRequest>,
     token?: CancellationToken,
@@ -65,7 +79,11 @@ export class Configurations {
     return await this.runner.run(title, (signal) => planConfiguration(request, signal), token);
   }
 
-  /** The same change to several streams. Nothing is sent. @throws BackupError when no plan can be made */
+  /**
+   * Creates a plan that applies one change to several streams, without changing anything on the server.
+   *
+   * @throws BackupError if the plan cannot be created.
+   */
   async planChange(
     { context, ...rest }: ContextRequest<StreamChangeRequest>,
     token?: CancellationToken,
@@ -75,18 +93,22 @@ export class Configurations {
     return await this.runner.run(title, (signal) => planStreamChange(request, signal), token);
   }
 
-  /** Whether a person has to say where what a plan changes is saved before: there is no workspace, or no right to write. */
+  /**
+   * Returns whether the user must choose a folder for saving the current configuration before the plan is applied. This
+   * happens if there is no workspace or no write permission.
+   */
   async lacksUndoPlace({ context, items, sources }: ConfigurationPlan): Promise<boolean> {
     if (!items.some(({ change }) => change.action === 'update')) return false;
     return (await this.undoPlaces.find(context, pathsOf(sources))) === undefined;
   }
 
   /**
-   * Carries a plan out.
+   * Applies a plan.
    *
-   * @param request.confirmed streams of which the plan may delete messages
-   * @param request.backupFolder where the configuration as it was is saved, if a person chose that: absolute
-   * @throws BackupError when the run cannot start
+   * @param request.confirmed Streams from which the plan may delete messages.
+   * @param request.backupFolder Absolute path of the folder in which to save the previous configuration, if the user
+   * chose one.
+   * @throws BackupError if the operation cannot start.
    */
   async apply(
     { context }: WritePermit,

@@ -16,45 +16,45 @@ import {
   type StreamConfig,
 } from '../../../engine';
 
-/** How what a server has stands to the files of its context. */
+/** How a live stream or consumer compares with the configuration files of its context. */
 export type DriftState =
   | { kind: 'same'; file: string }
-  /** `from` of a change is the file's. */
+  /** The configuration differs from the file. In each change, `from` is the file's value. */
   | { kind: 'differs'; file: string; changes: FieldChange[] }
-  /** No file is of it. */
+  /** There is no configuration file for it. */
   | { kind: 'withoutFile' }
-  /** The file that is named for it cannot be used. */
+  /** A file with the expected name exists but cannot be used. */
   | { kind: 'unreadable'; file: string };
 
-/** A stream, or a consumer of it. */
+/** Identifies a stream or one of its consumers. */
 export interface DriftName {
   stream: string;
   consumer?: string;
 }
 
-/** What the tree has listed of a context. */
+/** The live streams and consumers of a context, as last listed by the tree. */
 export interface ListedLive {
-  /** Whose defaults count. */
+  /** The server whose default values apply. */
   server: ServerOfDefaults;
   streams: ReadonlyMap<string, StreamConfig>;
-  /** Those that no server answered for: nothing is known of them. */
+  /** Streams for which no server responded, so their state is unknown. */
   missing: ReadonlySet<string>;
-  /** Durable ones by name, of the streams whose consumers were listed. */
+  /** Durable consumers by stream and name, for the streams whose consumers have been listed. */
   consumers: ReadonlyMap<string, ReadonlyMap<string, ConsumerConfig>>;
 }
 
-/** The comparison of one context's files with what the tree has listed of it. */
+/** The result of comparing a context's configuration files with its listed streams and consumers. */
 export interface DriftReport {
-  /** Of what was listed, by {@link keyOf}. */
+  /** States of the listed streams and consumers, keyed by {@link keyOf}. */
   states: ReadonlyMap<string, DriftState>;
-  /** Files of what is not on the server, streams before their consumers. */
+  /** Files whose stream or consumer does not exist on the server. Streams come before their consumers. */
   onlyInFiles: readonly SourceConfiguration[];
   problems: readonly ConfigurationProblem[];
-  /** Absolute paths of the folders that the files are in; at least one. */
+  /** Absolute paths of the folders that contain the files. Never empty. */
   folders: readonly string[];
 }
 
-/** Comparisons that were made are kept as long as the file was not read again, and what is live has not changed. */
+/** Cached comparison results. An entry is valid until the file is read again or the live configuration changes. */
 export type ComparisonCache = WeakMap<
   JsonObject,
   { live: JsonObject; version: string; related?: StreamConfig | undefined; changes: FieldChange[] }
@@ -69,7 +69,10 @@ export function nameOfKey(key: string): DriftName {
   return { stream, ...(consumer === undefined ? {} : { consumer }) };
 }
 
-/** Compares, a few milliseconds at a time. Where two folders hold a file of the same, one that differs counts. */
+/**
+ * Compares live configurations with their files, yielding to the event loop every few milliseconds. If two folders have
+ * a file for the same item, a file that differs takes precedence.
+ */
 export async function compareDrift(
   live: ListedLive,
   folders: readonly FolderContent[],
@@ -117,13 +120,16 @@ function stateOf(name: DriftName, config: JsonObject, files: SourceConfiguration
   return { kind: 'same', file: first.file };
 }
 
-/** What is the same word for word, as after an export, needs no rules of a server. */
+/**
+ * Returns the differences between a file and the live configuration. Server rules are skipped if both are identical, as
+ * they are after an export.
+ */
 function changesOf(file: SourceConfiguration, live: JsonObject, { live: listed, cache }: Sides): FieldChange[] {
   const { server, streams } = listed;
   const related = streams.get(relatedStreamName(file) ?? '');
   const known = cache.get(file.config);
   if (known !== undefined && known.version === server.version) {
-    // What is live is listed again and again.
+    // Compare by value, because each listing returns new objects.
     if (isDeepStrictEqual([known.live, known.related], [live, related])) return known.changes;
   }
   const equal = differencesOf(file.config, live).length === 0;
@@ -132,7 +138,7 @@ function changesOf(file: SourceConfiguration, live: JsonObject, { live: listed, 
   return changes;
 }
 
-/** What applying the file would change: what a plan calls unchanged is no drift. */
+/** Returns what applying the file would change. Anything that a plan considers unchanged is not drift. */
 function plannedChanges(
   { kind, config }: SourceConfiguration,
   live: JsonObject,
@@ -149,7 +155,10 @@ function withoutUsableFile({ stream, consumer }: DriftName, folders: readonly Fo
   return unusable ? { kind: 'unreadable', file: name } : { kind: 'withoutFile' };
 }
 
-/** Of a consumer that is known only where its stream's consumers were listed. */
+/**
+ * Returns whether the file's stream or consumer is known not to exist on the server. For a consumer of an existing
+ * stream, this is known only if the stream's consumers have been listed.
+ */
 function isGone(file: SourceConfiguration, { streams, missing, consumers }: ListedLive): boolean {
   const { stream } = file;
   if (missing.has(stream)) return false;

@@ -29,21 +29,21 @@ import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
 import type { RefreshRequests } from '../refreshRequests';
 
-/** What is to be drawn anew. */
+/** Describes what must be refreshed after the drift of a context has changed. */
 export interface DriftChange {
   context: string;
-  /** Streams and consumers that stand otherwise to their files than before. */
+  /** Streams and consumers whose drift state has changed. */
   names: readonly DriftName[];
-  /** The context has a folder of configuration files now, or no longer has one. */
+  /** Whether the context's configuration folder has appeared or disappeared. */
   folder: boolean;
 }
 
 interface Watched {
   live: Mutable<ListedLive>;
-  /** By the folder. */
+  /** Readers by folder path. */
   readers: Map<string, ConfigurationReader>;
   contents: FolderContent[];
-  /** The files may be other ones than were read. */
+  /** Whether the files may have changed since they were read. */
   stale: boolean;
   cache: ComparisonCache;
   report?: DriftReport;
@@ -55,9 +55,9 @@ type Mutable<T> = {
 };
 
 /**
- * How the streams and consumers of the contexts that are open stand to their files in the workspace,
- * `<backupFolder>/<context>/config`. It asks no server: those that list something say so here. Files are read once and
- * watched. Of a context without such a folder nothing is said.
+ * Tracks how the streams and consumers of open contexts differ from their files in the workspace, in
+ * `<backupFolder>/<context>/config`. It sends no requests; callers pass in the listings that they receive. Files are
+ * read once and then watched. No drift is reported for a context without such a folder.
  */
 export class Drift implements Disposable {
   private readonly owned = new Disposables();
@@ -85,10 +85,11 @@ export class Drift implements Disposable {
   }
 
   /**
-   * All streams of a context were listed. Of consumers that were listed before it still knows.
+   * Records a listing of all streams of a context. Previously listed consumers of these streams are kept.
    *
-   * @param server the one that answers
-   * @param account whose limits are defaults of consumers; absent where the user may not see it
+   * @param server The server that responded.
+   * @param account The account, whose limits provide consumer defaults. Undefined if the user is not permitted to read
+   * it.
    */
   streamsListed(
     context: string,
@@ -113,7 +114,7 @@ export class Drift implements Disposable {
     void this.update(context);
   }
 
-  /** One stream was read, and its consumers were listed. Ephemeral ones have no files. */
+  /** Records one stream and its consumers. Ephemeral consumers are ignored because they have no files. */
   streamListed(context: string, { config }: StreamInfo, consumers: readonly ConsumerInfo[]): void {
     const known = this.contexts.get(context);
     if (known === undefined) return;
@@ -123,44 +124,47 @@ export class Drift implements Disposable {
     void this.update(context);
   }
 
-  /** The context was removed, or is another one now. */
+  /** Discards the state of a context that was removed or changed. */
   forget(context: string): void {
     const folder = this.reportOf(context) !== undefined;
     this.contexts.delete(context);
     if (folder) this.emitter.fire({ context, names: [], folder });
   }
 
-  /** While nobody sees the tree, files that change are not read. */
+  /** Sets whether the tree is visible. Changed files are not read while it is hidden. */
   show(visible: boolean): void {
     if (this.visible === visible) return;
     this.visible = visible;
     if (visible) this.readAgain();
   }
 
-  /** Undefined where there are no files, and as long as nothing was compared. */
+  /**
+   * Returns the drift state of a stream or consumer, or undefined if the context has no files or has not been compared
+   * yet.
+   */
   of(context: string, name: DriftName): DriftState | undefined {
     return this.contexts.get(context)?.report?.states.get(keyOf(name));
   }
 
-  /** Undefined where the context has no folder of configuration files. */
+  /** Returns the drift report of a context, or undefined if it has no configuration folder. */
   reportOf(context: string): DriftReport | undefined {
     return this.contexts.get(context)?.report;
   }
 
-  /** By the context, how many of its streams and consumers differ from their files. */
+  /** Returns the number of streams and consumers that differ from their files, by context. */
   counts(): ReadonlyMap<string, number> {
     const differing = ({ report }: Watched) =>
       [...(report?.states.values() ?? [])].filter(({ kind }) => kind === 'differs').length;
     return new Map([...this.contexts].map(([context, watched]) => [context, differing(watched)]));
   }
 
-  /** Absolute paths of the folders that the context's files are in. */
+  /** Returns the absolute paths of the context's configuration folders. */
   foldersOf(context: string): string[] {
     const roots = this.sets.folders().filter(({ opened }) => !opened);
     return [...new Set(roots.map(({ path }) => configurationFolderOf(path, context)))];
   }
 
-  /** Files of consumers that a stream on the server does not have. */
+  /** Returns the files of consumers that an existing stream does not have on the server. */
   consumersOnlyInFiles(context: string, stream: string): SourceConfiguration[] {
     const live = this.contexts.get(context)?.live.streams.has(stream);
     if (live !== true) return [];
@@ -242,7 +246,10 @@ async function changedNames(before: DriftReport | undefined, after: DriftReport 
   return await inTurns(keys, nameOfKey);
 }
 
-/** By what a row would say: a comparison that was made anew mostly finds what the last one did. */
+/**
+ * Compares two states by what the tree would show, because a new comparison usually has the same result as the previous
+ * one.
+ */
 function isSameState(a: DriftState | undefined, b: DriftState | undefined): boolean {
   return a?.kind === b?.kind && (a?.kind === 'same' || isDeepStrictEqual(a, b));
 }

@@ -5,31 +5,34 @@ import type { BackupSets, ListedBackup } from '../backups/backupSets';
 import type { Contexts } from '../contexts/contexts';
 import { Disposables } from '../disposables';
 
-/** Which context a configuration file is meant for. */
+/** The context that a configuration file belongs to. */
 export interface ContextOfFile {
-  /** Left out where none can be told: a person is to be asked. */
+  /** The context name. Undefined if it cannot be determined, in which case the user must be prompted. */
   context?: string;
-  /** What the file's place names, where there is no such context (any more). */
+  /** The context name implied by the file's location, if no such context exists. */
   missing?: string;
-  /** It is part of a backup, and no file to work on. */
+  /** Set if the file is part of a backup and is not meant to be edited. */
   isBackup?: true;
 }
 
-/** Backups with data: what is in them stays as it was saved. */
+/** Kinds of backups that contain data. Their files must not be modified. */
 const savedKinds: ReadonlySet<ListedBackup['kind']> = new Set(['set', 'streamFolder', 'accountFolder', 'flatFolder']);
 
-/** What follows a context's folder: the files kept in git, or a dated set. */
+/**
+ * Matches the folders directly inside a context's folder: the configuration files kept in Git, or a dated backup set.
+ */
 const belowContext = /^(config|\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ)$/;
 
 /**
- * Tells the context that a configuration file is of: in a backup set the one that the set was made from, elsewhere in a
- * backup folder the one whose folder it is in, anywhere else the selected one. In a workspace that is not trusted none: what
- * its folders are called, and what its manifests say, was chosen by others.
+ * Determines the context that a configuration file belongs to. For a file in a backup set, it is the context that was
+ * backed up. Elsewhere in a backup folder, it is the context whose folder contains the file. Anywhere else, it is the
+ * selected context. In an untrusted workspace there is none, because folder names and manifests may have been written
+ * by anyone.
  */
 export class FileContexts implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<void>());
-  /** Files may be of other contexts now. */
+  /** Fires when the context of any file may have changed. */
   readonly onDidChange: Event<void> = this.changes.event;
 
   constructor(
@@ -41,7 +44,12 @@ export class FileContexts implements Disposable {
     this.owned.add(workspace.onDidGrantWorkspaceTrust(() => this.changes.fire()));
   }
 
-  /** @param path absolute, of a file @throws BackupError `fileAccess` if the contexts cannot be read */
+  /**
+   * Determines the context of a file.
+   *
+   * @param path Absolute path of the file.
+   * @throws BackupError `fileAccess` if the contexts cannot be read.
+   */
   async of(path: string): Promise<ContextOfFile> {
     const { set } = await knownSource(path);
     const isBackup = set !== undefined || (await this.backupOf(path)) !== undefined;
@@ -62,7 +70,7 @@ export class FileContexts implements Disposable {
     return selected === undefined ? {} : { context: selected };
   }
 
-  /** The context in whose folder of backups a path is; the selected one does not stand in for it. */
+  /** Returns the context whose backup folder contains the path, without falling back to the selected context. */
   async byFolder(path: string): Promise<string | undefined> {
     if (!workspace.isTrusted) return undefined;
     const { entries } = await this.contexts.list();
@@ -70,16 +78,22 @@ export class FileContexts implements Disposable {
     return names.find((name) => this.sets.folders().some((folder) => isOfContext(path, folder.path, name)));
   }
 
-  /** Whether a file is part of a backup: of a set anywhere, whatever its name, or of another one that the Backups view shows. */
+  /**
+   * Returns whether a file is part of a backup: either a set with any name in any location, or another backup shown in
+   * the Backups view.
+   */
   async isSaved(path: string): Promise<boolean> {
     return (await knownSource(path)).set !== undefined || (await this.backupOf(path)) !== undefined;
   }
 
-  /** The backup that a file is part of, among those that the Backups view shows. Files that are kept in git are of none. */
+  /**
+   * Returns the backup in the Backups view that contains a file. Configuration files kept in Git are not part of any
+   * backup.
+   */
   private async backupOf(path: string): Promise<ListedBackup | undefined> {
     for (const folder of this.sets.folders()) {
       const parts = partsInside(folder.path, path);
-      // The files kept in git are in no set, and no set need be looked for.
+      // Files kept in Git are never in a set, so listing the sets is unnecessary.
       if (parts.length === 0 || (parts.length === 3 && parts[1] === 'config')) continue;
       const listed = await this.sets.list(folder.path);
       const backup = listed.find((each) => savedKinds.has(each.kind) && partsInside(each.path, path).length > 0);
@@ -93,12 +107,12 @@ export class FileContexts implements Disposable {
   }
 }
 
-/** Whether a path is a context's folder of backups, or in it. */
+/** Returns whether a path is a context's backup folder or is inside it. */
 function isOfContext(path: string, backupFolder: string, context: string): boolean {
   return partsInside(backupFolder, path)[0] === contextFolderName(context);
 }
 
-/** The names from a folder down to a path in it; none if it is not in it. */
+/** Returns the path segments from `folder` to `path`, or an empty array if the path is not inside the folder. */
 function partsInside(folder: string, path: string): string[] {
   const below = relative(folder, path);
   return below === '' || below.startsWith('..') || isAbsolute(below) ? [] : below.split(sep);

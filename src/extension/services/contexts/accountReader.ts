@@ -7,30 +7,33 @@ import {
 } from '../../../engine';
 import { Pace } from './pace';
 
-/** What was read of an account. One part may be refused without the other. */
+/** The result of reading an account. The server may deny one part and allow the other. */
 export interface AccountReading {
   account: PromiseSettledResult<AccountInfo>;
   /**
-   * Absent where it was not asked for again, because nothing seems to have changed or because it takes long. One that failed
-   * stays the last until there is another.
+   * The stream listing. Undefined if it was not requested again, because nothing appears to have changed or because
+   * listing is slow. A failed listing is returned again until a new listing replaces it.
    */
   listing?: PromiseSettledResult<StreamListing>;
 }
 
-/** Reads an account and its streams, and again: then the streams only where the small answer of the account has changed. */
+/**
+ * Reads an account and its streams. On a refresh, the streams are listed again mainly if the small account info
+ * response has changed.
+ */
 export class AccountReader {
   private readonly pace = new Pace();
   private readonly account = unlessRefused<AccountInfo>();
   private readonly listing = unlessRefused<StreamListing>();
   private lastUse: string | undefined;
-  /** Something changed that was not listed yet. */
+  /** Whether there is a change that no listing reflects yet. */
   private isBehind = false;
   private failed: PromiseRejectedResult | undefined;
 
   /**
-   * Everything; both are asked for side by side.
+   * Requests the account info and the stream listing concurrently.
    *
-   * @param onFirst is told of the beginning of a long listing
+   * @param onFirst Receives the first streams of a long listing.
    */
   async read(api: JetStreamApi, onFirst?: (first: FirstStreams) => void): Promise<Required<AccountReading>> {
     const [account, listing] = await Promise.all([this.account(() => api.accountInfo()), this.list(api, onFirst)]);
@@ -38,7 +41,11 @@ export class AccountReader {
     return { account, listing };
   }
 
-  /** @param told whether the servers said that streams changed */
+  /**
+   * Refreshes the account info, and the stream listing if it is due.
+   *
+   * @param told Whether the servers sent an advisory that streams changed.
+   */
   async readAgain(api: JetStreamApi, told: boolean): Promise<AccountReading> {
     const account = await this.account(() => api.accountInfo());
     const use = useOf(account);
@@ -56,7 +63,10 @@ export class AccountReader {
   }
 }
 
-/** Asks again each time, but not for what the user may not see: the server would note each attempt. */
+/**
+ * Returns a function that sends a request on every call until permission is denied. From then on it returns that
+ * failure, because the server would log each attempt.
+ */
 function unlessRefused<T>(): (ask: () => Promise<T>) => Promise<PromiseSettledResult<T>> {
   let refused: PromiseRejectedResult | undefined;
   return async (ask) => {
@@ -68,7 +78,10 @@ function unlessRefused<T>(): (ask: () => Promise<T>) => Promise<PromiseSettledRe
   };
 }
 
-/** What changes with the streams and their messages; undefined where the user may not see it. */
+/**
+ * Returns a fingerprint of the account's usage, which changes with its streams and messages. Undefined if the account
+ * info could not be read.
+ */
 function useOf(account: PromiseSettledResult<AccountInfo>): string | undefined {
   if (account.status === 'rejected') return undefined;
   const { memory, storage, streams, consumers } = account.value;

@@ -13,17 +13,20 @@ export interface ConnectionChange {
   before: ConnectionState;
 }
 
-/** How long an unused connection stays open, in ms. */
+/** Time in milliseconds that an unused connection stays open. */
 const idleMs = 5 * 60_000;
 
-/** One shared connection a context. Opened by the first use; closed when idle, when its context changes, and at the end. */
+/**
+ * Manages one shared connection per context. A connection opens on first use and closes when it is idle, when its
+ * context changes, or on disposal.
+ */
 export class Connections implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<ConnectionChange>());
   readonly onDidChangeState: Event<ConnectionChange> = this.changes.event;
   private isDisposed = false;
   private readonly shared = new Map<string, SharedConnection>();
-  /** By context, why it cannot be reached: the log says it once, however often it is tried. */
+  /** Last connection error by context, so that the same error is logged only once across retries. */
   private readonly problems = new Map<string, string>();
 
   constructor(
@@ -40,41 +43,43 @@ export class Connections implements Disposable {
   }
 
   /**
-   * Asks something of a context's server, and asks it again where the context becomes another one meanwhile: `ask` changes
-   * nothing there.
+   * Runs a request against a context's server, and repeats it if the context changes while it is in progress. `ask`
+   * must therefore not modify anything on the server.
    *
-   * @throws BackupError why the server cannot be reached, and whatever `ask` throws
+   * @throws BackupError if the server is unreachable, and anything that `ask` throws.
    */
   async use<T>(context: string, ask: (api: JetStreamApi) => Promise<T>): Promise<T> {
     return await this.askAsItIs(context, ask, () => undefined);
   }
 
   /**
-   * The same for what no person asked for, such as a row that VS Code opens again: a protected context is asked only over
-   * a connection that is there.
+   * Like {@link use}, for requests that the user did not initiate, such as when VS Code restores an expanded tree item.
+   * A protected context is queried only over an existing connection.
    *
-   * @throws BackupError as {@link use}, and `protectedContext`
+   * @throws BackupError as for {@link use}, and `protectedContext`.
    */
   async useUnasked<T>(context: string, ask: (api: JetStreamApi) => Promise<T>): Promise<T> {
     return await this.askAsItIs(context, ask, () => this.assertUnasked(context));
   }
 
   /**
-   * The same for what is read again by itself, and nobody waits for. Where a connection is opened for it, that is told only
-   * when it is there.
+   * Like {@link useUnasked}, for background refreshes that the user is not waiting for. If a connection has to be
+   * opened, the `connecting` state is not reported.
    *
-   * @throws BackupError as {@link useUnasked}
+   * @throws BackupError as for {@link useUnasked}.
    */
   async useQuietly<T>(context: string, ask: (api: JetStreamApi) => Promise<T>): Promise<T> {
     return await this.askAsItIs(context, ask, () => this.assertUnasked(context), true);
   }
 
-  /** Keeps a context's connection from being closed as idle until the result is disposed. Opens none. */
+  /**
+   * Prevents a context's connection from being closed as idle until the result is disposed. Does not open a connection.
+   */
   hold(context: string): Disposable {
     return { dispose: this.sharedFor(context).hold() };
   }
 
-  /** Ends a context's connection; the next use opens it again, with the context as it is then. */
+  /** Closes a context's connection. The next use reopens it with the context's current settings. */
   async close(context: string): Promise<void> {
     await this.shared.get(context)?.close();
   }
@@ -95,7 +100,11 @@ export class Connections implements Disposable {
     throw new BackupError('protectedContext', text);
   }
 
-  /** @param check throws where no connection may be opened now */
+  /**
+   * Runs a request, and repeats it if the connection is closed because the context changed.
+   *
+   * @param check Throws if opening a connection is not currently allowed.
+   */
   private async askAsItIs<T>(
     context: string,
     ask: (api: JetStreamApi) => Promise<T>,

@@ -2,28 +2,35 @@ import type { ContextFile } from '../../../engine';
 import type { Contexts } from './contexts';
 import type { KeptSecrets } from './secrets';
 
-/** What to do with a context's secrets that its file does not hold. */
+/** Options for saving a context, including the secrets that are not stored in its file. */
 export interface SaveContextOptions {
   mustBeNew?: boolean;
-  /** Kept in this VS Code from now on, instead of those that are; what is kept stays where this is left out. */
+  /** Secrets that replace those in VS Code's secret storage. If omitted, the stored secrets are unchanged. */
   kept?: KeptSecrets;
 }
 
-/** Changes contexts on disk, with what VS Code keeps beside them. When a change resolves, everybody has heard of it. */
+/**
+ * Changes contexts on disk, along with the data that VS Code stores for them. All listeners have been notified by the
+ * time a change resolves.
+ */
 export class ContextEditor {
   constructor(private readonly contexts: Contexts) {}
 
-  /** @throws BackupError as {@link ContextStore.read} */
+  /** @throws BackupError as for {@link ContextStore.read}. */
   read(name: string): Promise<ContextFile> {
     return this.contexts.store.read(name);
   }
 
-  /** @param file the context's, as it is edited */
+  /**
+   * Returns the secrets that VS Code stores for a context.
+   *
+   * @param file The context file that is being edited.
+   */
   keptSecrets(name: string, file: ContextFile): Promise<KeptSecrets> {
     return this.contexts.secrets.of(this.contexts.store.path(name), file);
   }
 
-  /** @throws BackupError as {@link ContextStore.save} */
+  /** @throws BackupError as for {@link ContextStore.save}. */
   async save(name: string, file: ContextFile, { mustBeNew = false, kept }: SaveContextOptions = {}): Promise<void> {
     const { store, secrets } = this.contexts;
     await store.save(name, file, { mustBeNew });

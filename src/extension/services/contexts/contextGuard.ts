@@ -4,22 +4,27 @@ import { t } from '../../ui/l10n';
 import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
 
-/** What the user wants of a context: that it connects only when asked and is named for every write, or is never written to. */
+/**
+ * Protection level of a context. A protected context connects only on request and must be confirmed by name for every
+ * write. A read-only context is never written to.
+ */
 export type Protection = 'none' | 'protected' | 'readOnly';
 
 declare const granted: unique symbol;
 
-/** The proof that a context may be written to. Only a {@link ContextGuard} gives it; whatever writes wants it. */
+/**
+ * Proof that a context may be written to. Only a {@link ContextGuard} issues it, and every write operation requires it.
+ */
 export interface WritePermit {
   readonly context: string;
   readonly [granted]: true;
 }
 
-/** Knows which contexts the user protects, and lets nobody write there without their word. */
+/** Tracks which contexts the user has protected, and blocks writes to them without confirmation. */
 export class ContextGuard implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<void>());
-  /** Other contexts are protected now. */
+  /** Fires when the set of protected or read-only contexts changes. */
   readonly onDidChange: Event<void> = this.changes.event;
 
   constructor(private readonly settings: Settings) {
@@ -36,16 +41,17 @@ export class ContextGuard implements Disposable {
     return matchesOne(this.settings.protectedContexts(), context) ? 'protected' : 'none';
   }
 
-  /** Whether a connection may be opened that no person asked for. */
+  /** Returns whether a connection may be opened without the user requesting it. */
   mayConnectUnasked(context: string): boolean {
     return this.protectionOf(context) === 'none';
   }
 
   /**
-   * Lets write to a context.
+   * Issues a permit to write to a context.
    *
-   * @param confirmed the context's name, as a person typed it or an options object repeats it
-   * @throws BackupError `readOnlyContext`; `confirmationRequired` where the context is protected and not named
+   * @param confirmed The context name that the user typed or that an options object provides as confirmation.
+   * @throws BackupError `readOnlyContext`, or `confirmationRequired` if the context is protected and `confirmed` is not
+   * its name.
    */
   permit(context: string, confirmed?: string): WritePermit {
     const protection = this.protectionOf(context);
@@ -65,7 +71,10 @@ export class ContextGuard implements Disposable {
   }
 }
 
-/** `*` stands for any text. Upper and lower case are one, as they are to some file systems that contexts are read from. */
+/**
+ * Returns whether any pattern matches the context name, where `*` matches any text. Matching ignores case, as do some
+ * of the file systems that contexts are read from.
+ */
 function matchesOne(patterns: readonly string[], context: string): boolean {
   return patterns.some((pattern) => {
     const parts = pattern.split('*').map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));

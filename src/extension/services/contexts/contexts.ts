@@ -19,21 +19,21 @@ import { FolderWatch } from '../folderWatch';
 import { mayConcern } from '../isWithin';
 import type { ProgramConsent } from './programConsent';
 
-/** All contexts as they were read last, and which is selected. */
+/** All contexts as last read, and the name of the selected one. */
 export interface ContextList {
   entries: readonly ContextEntry[];
   selected?: string;
 }
 
-/** Which contexts are new, different or gone; with none of them only the selection changed. */
+/** The contexts that were added, changed or removed. If there are none, only the selection changed. */
 export interface ContextsChange {
   names: ReadonlySet<string>;
-  /** Those of them that are gone. */
+  /** The subset of `names` that was removed. */
   gone: readonly string[];
 }
 
 /**
- * The contexts on disk, kept up to date by watching their folder, which the `nats` command line changes too. Nothing is
+ * The contexts on disk. They are kept up to date by watching their folder, which the NATS CLI also modifies. Nothing is
  * read before the first call.
  */
 export class Contexts implements Disposable {
@@ -66,30 +66,38 @@ export class Contexts implements Disposable {
     );
   }
 
-  /** The contexts as they were read last; reads them if they never were. @throws BackupError `fileAccess` */
+  /**
+   * Returns the cached contexts, reading them on first use.
+   *
+   * @throws BackupError `fileAccess`
+   */
   list(): Promise<ContextList> {
     if (this.known !== undefined) return Promise.resolve(this.known);
     return this.reload();
   }
 
-  /** Reads the contexts again and tells what changed. @throws BackupError `fileAccess` */
+  /**
+   * Reads the contexts again and notifies listeners of changes.
+   *
+   * @throws BackupError `fileAccess`
+   */
   async reload(): Promise<ContextList> {
-    // A reading that has begun may miss what was written since; the next one begins when it has ended.
+    // A read in progress may miss recent writes, so wait for it to finish and then start another.
     await this.reading?.catch(() => undefined);
     this.reading ??= this.read().finally(() => (this.reading = undefined));
     return this.reading;
   }
 
-  /** Tells that something about a context changed that its file does not show. */
+  /** Notifies listeners of a change to a context that is not reflected in its file. */
   announce(name: string): void {
     this.changes.fire({ names: new Set([name]), gone: [] });
   }
 
   /**
-   * Everything that a connection needs. The file is read anew, so that it counts as it is now.
+   * Returns the connection settings of a context. The file is read again, so that its current contents apply.
    *
-   * @throws BackupError `contextNotFound`, `invalidContext`, `notSupported` (with `option` "allowPrograms" where the user
-   * has not allowed the programs that it names)
+   * @throws BackupError `contextNotFound`, `invalidContext` or `notSupported`. `option` is "allowPrograms" if the user
+   * has not allowed the context's credential programs.
    */
   async settingsOf(name: string, signal?: AbortSignal): Promise<ConnectionSettings> {
     const path = this.store.path(name);
@@ -101,8 +109,9 @@ export class Contexts implements Disposable {
   }
 
   /**
-   * Whether it may be connected to without a person's asking: it is not protected, and runs no programs of others, which may ask
-   * the user something. One that cannot be read may: connecting tells why it fails.
+   * Returns whether a context may be connected without the user requesting it. The context must not be protected and
+   * must not run external programs, which might prompt the user. An unreadable context qualifies, so that connecting
+   * reports the error.
    */
   async mayConnectUnasked(name: string): Promise<boolean> {
     if (!this.guard.mayConnectUnasked(name)) return false;
@@ -110,7 +119,11 @@ export class Contexts implements Disposable {
     return programs.length === 0;
   }
 
-  /** The command lines that connecting may run and that the user has not allowed yet. @throws BackupError as above */
+  /**
+   * Returns the command lines that connecting may run, unless the user has already allowed all of them.
+   *
+   * @throws BackupError `contextNotFound` or `invalidContext`.
+   */
   async programsToAllow(name: string): Promise<string[]> {
     const programs = contextPrograms(await this.completeFile(name));
     return this.consent.isAllowed(this.store.path(name), programs) ? [] : programs;
@@ -128,7 +141,7 @@ export class Contexts implements Disposable {
   private async read(): Promise<ContextList> {
     this.renewWatch();
     const before = this.known;
-    // Where reading fails, what was known before is not true any more.
+    // Clear the cache first, because it is no longer valid if the read fails.
     this.known = undefined;
     const [entries, selected] = await Promise.all([this.store.list(), this.store.selected()]);
     this.known = { entries, ...(selected === undefined ? {} : { selected }) };
@@ -141,7 +154,10 @@ export class Contexts implements Disposable {
     return this.known;
   }
 
-  /** VS Code starts its watchers asynchronously. The visits catch changes that happen right after the read. */
+  /**
+   * Restarts watching the context folder. VS Code starts its watchers asynchronously, so the visits catch changes that
+   * happen right after the read.
+   */
   private renewWatch(): void {
     if (this.isDisposed) return;
     this.watch.watch([this.store.root]);

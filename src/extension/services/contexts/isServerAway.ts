@@ -1,6 +1,8 @@
 import type { BackupError } from '../../../engine';
 
-/** Whether nobody answered: that may be otherwise a moment later, without anybody changing the context. */
+/**
+ * Returns whether an error means that the server is unreachable, which can resolve without any change to the context.
+ */
 export function isServerAway({ code }: BackupError): boolean {
   return code === 'connectionRefused' || code === 'connectionLost' || code === 'timeout';
 }

@@ -17,24 +17,28 @@ import { isServerAway } from './isServerAway';
 import { largestShare } from './pace';
 import type { ConnectionState } from './sharedConnection';
 
-/** Without focus for so long, in ms, VS Code is taken for left alone. */
+/** Time in milliseconds without focus after which the window is considered idle. */
 const awayMs = 2 * 60_000;
-/** Long enough for the burst of advisories that one change makes, in ms. */
+/** Debounce delay in milliseconds, long enough to cover the burst of advisories that one change causes. */
 const settleMs = 250;
 
-/** Where it fails it is tried ever more seldom, but as often as this, in ms. */
+/** Maximum backoff delay in milliseconds after failed refreshes. */
 const longestWaitMs = 15_000;
 
-/** Reads what is shown of a context again. @param told whether the servers said that streams changed */
+/**
+ * Refreshes the displayed data of a context.
+ *
+ * @param told Whether the servers sent an advisory that streams changed.
+ */
 export type Update = (api: JetStreamApi, told: boolean) => Promise<void>;
 
-/** Hears why a context could not be read again. */
+/** Receives the error when a context could not be refreshed. */
 export type Missed = (error: BackupError) => void;
 
 /**
- * Has what is open in a view read again: each few seconds, and when the servers tell of a change. It rests while the view is
- * hidden or VS Code is left alone. It opens a connection again that was there or was wanted, but none of a protected
- * context, none that runs a program, and none that was refused.
+ * Refreshes the open items of a view every few seconds and whenever the servers send a change advisory. Pauses while
+ * the view is hidden or the window is idle. Reopens a connection that existed or was requested, unless the context is
+ * protected, runs a credential program, or was rejected by the server.
  */
 export class LiveUpdates implements Disposable {
   private readonly owned = new Disposables();
@@ -50,7 +54,7 @@ export class LiveUpdates implements Disposable {
     private readonly log: Log,
   ) {
     this.owned.add(window.onDidChangeWindowState(({ focused }) => this.focusChanged(focused)));
-    // Of several windows that open together one has the focus.
+    // If several windows open together, only one of them has focus.
     this.focusChanged(window.state.focused);
     this.owned.add(
       workspace.onDidChangeConfiguration((event) => {
@@ -59,7 +63,7 @@ export class LiveUpdates implements Disposable {
     );
   }
 
-  /** Begins after the first interval, and ends when the result is disposed. */
+  /** Starts refreshing a context after the first interval, until the result is disposed. */
   follow(context: string, update: Update, missed: Missed = () => undefined): Disposable {
     const followed = new Followed(this.connections, {
       context,
@@ -79,7 +83,7 @@ export class LiveUpdates implements Disposable {
     };
   }
 
-  /** Whether somebody can see what is followed. */
+  /** Sets whether the view that shows the refreshed contexts is visible. */
   show(visible: boolean): void {
     if (this.visible === visible) return;
     this.visible = visible;
@@ -116,21 +120,21 @@ export class LiveUpdates implements Disposable {
 interface FollowedOptions {
   context: string;
   update: Update;
-  /** 0 while nothing is to be read. */
+  /** Returns the refresh interval in milliseconds, or 0 while refreshing is paused. */
   intervalMs: () => number;
   mayConnect: (state: ConnectionState) => Promise<boolean>;
   missed: Missed;
   onError: (error: unknown) => void;
 }
 
-/** One context that is read again and again, never twice at once. */
+/** Refreshes one context repeatedly, never concurrently. */
 class Followed implements Disposable {
   private timer: NodeJS.Timeout | undefined;
   private running = false;
   private ended = false;
-  /** Advisories came since it was read. */
+  /** Whether advisories have arrived since the last refresh. */
   private told = false;
-  /** How long the last reading took, in ms, and how many have failed since one that did not. */
+  /** Duration of the last refresh in milliseconds. `failures` counts the failures since the last success. */
   private took = 0;
   private failures = 0;
   private heard: { connection: ServerConnection; end: () => void } | undefined;
@@ -140,7 +144,11 @@ class Followed implements Disposable {
     private readonly options: FollowedOptions,
   ) {}
 
-  /** @param soon because there may be something new */
+  /**
+   * Schedules the next refresh.
+   *
+   * @param soon Whether to refresh early because something may have changed.
+   */
   schedule(soon = false): void {
     clearTimeout(this.timer);
     const interval = this.options.intervalMs();
@@ -177,7 +185,7 @@ class Followed implements Disposable {
     } finally {
       this.running = false;
       this.took = performance.now() - began;
-      // What was told before the server went has to wait until it is back.
+      // Advisories received before the server became unreachable wait until it is back.
       this.schedule(this.told && wasRead);
     }
   }

@@ -1,15 +1,19 @@
-/** Of the time, what is spent on it at most where something is known to have changed. */
+/** Maximum fraction of time spent on the work when something is known to have changed. */
 export const largestShare = 1 / 25;
-/** The same where nothing is known to have, but in the end it is done all the same. */
+/** Target fraction of time spent on the work when nothing is known to have changed. The work still runs eventually. */
 const idleShare = 1 / 250;
 const longestIdleMs = 60_000;
 
-/** Keeps what is done again and again, and may be large, from taking more than a small part of the time. */
+/** Throttles repeated, potentially expensive work so that it takes only a small fraction of the time. */
 export class Pace {
   private ended = -Infinity;
   private took = 0;
 
-  /** @param changed whether there is something new to be found */
+  /**
+   * Returns whether enough time has passed to run the work again.
+   *
+   * @param changed Whether something is known to have changed.
+   */
   isDue(changed: boolean): boolean {
     const least = this.took / largestShare;
     const wait = changed ? least : Math.max(least, Math.min(this.took / idleShare, longestIdleMs));

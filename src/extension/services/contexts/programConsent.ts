@@ -3,8 +3,8 @@ import type { Memento } from 'vscode';
 const key = 'allowedPrograms';
 
 /**
- * Remembers which programs the user lets a context run to get at its secrets. The answer belongs to the context's file
- * and to the exact command lines: when the file asks for another one, it counts no more.
+ * Stores which programs the user allows a context to run to obtain its credentials. Consent is tied to the context file
+ * and the exact command lines, so it no longer applies if the file specifies a different command.
  */
 export class ProgramConsent {
   constructor(private readonly memento: Memento) {}
@@ -19,7 +19,7 @@ export class ProgramConsent {
     await this.memento.update(key, [...new Set([...this.memento.get<string[]>(key, []), ...entries])]);
   }
 
-  /** Takes back everything that was allowed to a context. */
+  /** Revokes all consent given for a context. */
   async forget(contextPath: string): Promise<void> {
     const others = this.memento.get<string[]>(key, []).filter((each) => !each.startsWith(entry(contextPath, '')));
     await this.memento.update(key, others);

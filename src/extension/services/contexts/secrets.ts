@@ -2,34 +2,34 @@ import type { Disposable, SecretStorage } from 'vscode';
 import { BackupError, parseJson, type ContextFile, rememberSecrets } from '../../../engine';
 import { t } from '../../ui/l10n';
 
-/** The fields of a context that may be kept here instead of in its file. */
+/** Context fields that can be stored in VS Code's secret storage instead of the context file. */
 export const secretFields = ['password', 'token', 'user_seed'] as const;
 
 export type KeptSecrets = Partial<Record<(typeof secretFields)[number], string>>;
 
 const keyPrefix = 'context:';
 
-/** What is stored: the secrets, and what the file said when they were given. */
+/** The stored record: the secrets, and the identity of the context file at the time they were entered. */
 interface Kept {
   of: string;
   secrets: KeptSecrets;
 }
 
 /**
- * Secrets of contexts that are kept in this VS Code only (its SecretStorage) and not in the context's file. They belong
- * to the addresses and the user that they were typed for: a file that was changed since does not get them.
+ * Context secrets that are stored only in VS Code's SecretStorage and not in the context file. They are bound to the
+ * addresses and user for which they were entered, and are not used if the file has changed since.
  */
 export class ContextSecrets {
-  /** What is stored, as this window read or wrote it last. */
+  /** Stored values as this window last read or wrote them. */
   private readonly seen = new Map<string, string | undefined>();
 
   constructor(private readonly storage: Pick<SecretStorage, 'get' | 'store' | 'delete' | 'onDidChange'>) {}
 
-  /** Tells the path of each context for which another window keeps something else from now on. */
+  /** Calls the listener with the path of each context whose secrets another window changes. */
   onDidChangeElsewhere(listener: (path: string) => void): Disposable {
     return this.storage.onDidChange(async ({ key }) => {
       if (!key.startsWith(keyPrefix)) return;
-      // Why it cannot be read is told to who needs it.
+      // Ignore read errors here. They are reported to the caller that needs the secret.
       const kept = await this.storage.get(key).then(undefined, () => undefined);
       if (kept === this.seen.get(key)) return;
       listener(key.slice(keyPrefix.length));
@@ -49,8 +49,9 @@ export class ContextSecrets {
   }
 
   /**
-   * What is kept here for a context that is edited, and that its file lacks. Where the file is no longer the one that a
-   * secret was typed for, that is empty: else whoever saves the form as it is would give it to another server.
+   * Returns the stored secrets that are missing from the file of a context being edited. If the file no longer matches
+   * the one that a secret was entered for, the secret is empty. Otherwise, saving the form unchanged would send it to a
+   * different server.
    */
   async of(path: string, file: ContextFile): Promise<KeptSecrets> {
     const kept = await this.read(path);
@@ -60,9 +61,9 @@ export class ContextSecrets {
   }
 
   /**
-   * The context's file with the secrets that are kept here filled in. What the file itself holds comes first.
+   * Returns the context file with the stored secrets filled in. Values in the file take precedence.
    *
-   * @throws BackupError `invalidContext` where the file is no longer the one that they were typed for
+   * @throws BackupError `invalidContext` if the file no longer matches the one that the secrets were entered for.
    */
   async complete(name: string, path: string, file: ContextFile): Promise<ContextFile> {
     const kept = await this.read(path);
@@ -90,7 +91,7 @@ export class ContextSecrets {
   }
 }
 
-/** What the file itself holds comes first. */
+/** Returns the stored secret fields that the file does not set. Values in the file take precedence. */
 function lackedBy(file: ContextFile, { secrets }: Kept): (keyof KeptSecrets)[] {
   return secretFields.filter((field) => secrets[field] !== undefined && !file[field]);
 }
@@ -99,7 +100,7 @@ function keyOf(path: string): string {
   return `${keyPrefix}${path}`;
 }
 
-/** Who the secrets are for: the servers, the way to them, and the user. */
+/** Returns a string that identifies what the secrets are valid for: the servers, the TLS settings and the user. */
 function identityOf(file: ContextFile): string {
   const { url, user, user_jwt, creds, nkey, nsc, ca, tls_first } = file;
   return JSON.stringify([url, user, user_jwt, creds, nkey, nsc, ca, tls_first].map((each) => each || ''));

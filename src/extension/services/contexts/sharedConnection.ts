@@ -9,34 +9,37 @@ import {
   type ServerConnection,
 } from '../../../engine';
 
-/** How a context's connection stands. */
+/** State of a context's connection. */
 export type ConnectionState =
-  /** Not opened, or closed because nobody used it. */
+  /** Never opened, or closed because it was idle. */
   | { kind: 'closed' }
   | { kind: 'connecting' }
   | { kind: 'connected' }
-  /** It was cut, and is coming back by itself. */
+  /** The connection was lost and is reconnecting automatically. */
   | { kind: 'disconnected'; error: BackupError }
-  /** It could not be opened, or ended for good; the next use tries again. */
+  /** The connection could not be opened or was closed permanently. The next use retries. */
   | { kind: 'failed'; error: BackupError };
 
-/** What a shared connection asks of its owner. */
+/** Settings and callbacks that the owner of a shared connection provides. */
 export interface SharedConnectionOptions {
   settings(signal: AbortSignal): Promise<ConnectionSettings>;
-  /** How long it stays open without a use, in ms. */
+  /** Time in milliseconds that the connection stays open without being used. */
   idleMs: number;
   onState(state: ConnectionState, before: ConnectionState): void;
-  /** A subject that the user may not use; no request of its own tells. */
+  /** Called when the server denies permission for a subject and no request reports the error itself. */
   onRefused(error: BackupError): void;
 }
 
-/** One connection that many share: opened by the first use, closed some time after the last one has ended. */
+/** A connection shared by many callers. It opens on first use and closes some time after the last use ends. */
 export class SharedConnection {
   state: ConnectionState = { kind: 'closed' };
-  /** How often {@link close} was called: a use that it ended tells by this that it did not fail by itself. */
+  /**
+   * Number of calls to {@link close}. A caller uses it to distinguish a request that was interrupted by closing from
+   * one that failed.
+   */
   timesClosed = 0;
   private opening: Promise<ServerConnection> | undefined;
-  /** Of the link as it is: after another one another server may answer. */
+  /** API client for the current connection. It is reset on reconnect, because a different server may respond. */
   private asked: Promise<JetStreamApi> | undefined;
   private life = new AbortController();
   private uses = 0;
@@ -44,7 +47,7 @@ export class SharedConnection {
 
   constructor(private readonly options: SharedConnectionOptions) {}
 
-  /** Keeps an open connection open until the returned function is called. Opens none. */
+  /** Keeps an open connection open until the returned function is called. Does not open a connection. */
   hold(): () => void {
     this.uses += 1;
     clearTimeout(this.idle);
@@ -58,10 +61,10 @@ export class SharedConnection {
   }
 
   /**
-   * The connection, opened if it is not. Call it between {@link hold} and its end.
+   * Returns the connection, opening it if necessary. Call this only while a {@link hold} is active.
    *
-   * @param quietly tells nobody that it is being opened, only what came of it
-   * @throws BackupError why it cannot be opened, or why it is cut at the moment
+   * @param quietly Whether to report only the outcome and skip the `connecting` state.
+   * @throws BackupError if the connection cannot be opened or is currently disconnected.
    */
   connect(quietly = false): Promise<ServerConnection> {
     if (this.state.kind === 'disconnected') return Promise.reject(this.state.error);
@@ -70,9 +73,10 @@ export class SharedConnection {
   }
 
   /**
-   * The API of the connection; see {@link connect}. Who answers it is asked once a link.
+   * Returns the JetStream API of the connection. See {@link connect}. The server behind the API is queried once per
+   * connect or reconnect.
    *
-   * @throws BackupError also where nobody answers
+   * @throws BackupError as for {@link connect}, and if no server responds.
    */
   async api(quietly = false): Promise<JetStreamApi> {
     const connection = await this.connect(quietly);
@@ -85,7 +89,7 @@ export class SharedConnection {
     }
   }
 
-  /** Ends the connection, or the attempt to open one. The next use opens it again. */
+  /** Closes the connection or aborts the attempt to open it. The next use reopens it. */
   async close(): Promise<void> {
     clearTimeout(this.idle);
     this.timesClosed += 1;
@@ -102,7 +106,7 @@ export class SharedConnection {
 
   private async open(life: AbortController, quietly: boolean): Promise<ServerConnection> {
     if (!quietly) this.become({ kind: 'connecting' });
-    // What a connection tells that was closed meanwhile is no longer the state of this one.
+    // Events from a connection that has since been closed must not change the current state.
     const current = () => this.life === life;
     try {
       const settings = await this.options.settings(life.signal);
@@ -143,7 +147,7 @@ export class SharedConnection {
   }
 }
 
-/** One that failed again for the same reason is no news. */
+/** Compares two states. Failing again with the same message does not count as a change. */
 function isSame(a: ConnectionState, b: ConnectionState): boolean {
   if (a.kind !== 'failed' || b.kind !== 'failed') return a.kind === b.kind;
   return a.error.message === b.error.message;

@@ -14,26 +14,29 @@ import {
 import { t } from '../../ui/l10n';
 import { readBackupUri, type BackupConfiguration } from './uris';
 
-/** How long a source that was read stays known: the documents of one comparison are asked for together. In ms. */
+/** Time in milliseconds that a source stays cached, because the documents of one comparison are requested together. */
 const keptMs = 10_000;
 
-/** Configurations kept of comparisons in this window. */
+/** Maximum number of configurations cached from comparisons in this window. */
 const mostKept = 2000;
 
-/** The texts of documents that show what is inside of backups (scheme `jetstream-backup`). */
+/** Provides the text of documents that show the contents of backups (scheme `jetstream-backup`). */
 export class BackupDocuments {
-  /** By the part of the address that says what a document shows. */
+  /** Cached configurations, keyed by the URI query that identifies the document's content. */
   private readonly kept = new Map<string, SourceConfiguration>();
   private readonly sources = new Map<string, Promise<ConfigurationSource>>();
 
-  /** Keeps what was read of a backup, so that its document need not read it again: of an archive that takes long. */
+  /**
+   * Caches a configuration read from a backup, so that its document does not read it again, which is slow for an
+   * archive.
+   */
   keep(uri: Uri, configuration: SourceConfiguration): void {
     this.kept.set(uri.query, configuration);
     const [oldest] = this.kept.keys();
     if (this.kept.size > mostKept && oldest !== undefined) this.kept.delete(oldest);
   }
 
-  /** The text of such a document; of an address that names nothing it is empty. */
+  /** Returns the text of a backup document. The text is empty if the URI does not identify a configuration. */
   async textOf(uri: Uri): Promise<string> {
     const of = readBackupUri(uri);
     if (of === undefined) return '';

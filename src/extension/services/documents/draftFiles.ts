@@ -16,7 +16,7 @@ interface DraftFile {
   mtime: number;
 }
 
-/** The texts of drafts, as files of one folder that is nowhere but in memory. */
+/** An in-memory file system with a single folder that holds the texts of drafts. */
 export class DraftFiles implements FileSystemProvider, Disposable {
   private readonly files = new Map<string, DraftFile>();
   private readonly changes = new EventEmitter<FileChangeEvent[]>();
@@ -25,8 +25,8 @@ export class DraftFiles implements FileSystemProvider, Disposable {
   readonly onDidWrite: Event<void> = this.writes.event;
 
   /**
-   * @param folder the path of the only folder
-   * @param texts by the address of each
+   * @param folder Path of the only folder.
+   * @param texts Initial texts, each paired with its URI.
    */
   constructor(
     private readonly folder: string,
@@ -58,7 +58,7 @@ export class DraftFiles implements FileSystemProvider, Disposable {
     return this.find(uri).bytes;
   }
 
-  /** *Save As* may make a file, beside the others. */
+  /** Writes a file. *Save As* can create new files, but only in the drafts folder. */
   writeFile(uri: Uri, bytes: Uint8Array): void {
     if (posix.dirname(uri.path) !== this.folder) throw FileSystemError.NoPermissions(uri);
     this.files.set(uri.toString(), fileOf(bytes));

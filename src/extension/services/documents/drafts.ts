@@ -16,28 +16,29 @@ import { DraftFiles } from './draftFiles';
 import type { KeptText } from './keptText';
 import { tabsOf } from './tabs';
 
-/** What becomes of a draft: a change of streams, or the configuration that a stream is restored with. */
+/** Purpose of a draft: a change to streams, or the configuration with which a stream is restored. */
 export type DraftKind = 'change' | 'restore';
 
-/** A document in which somebody writes down what they want. Nothing of it is sent before its plan is decided on. */
+/** A document in which the user writes the requested changes. Nothing is sent until the user approves its plan. */
 export interface Draft {
   kind: DraftKind;
-  /** Of its tab: `Change 3 streams of prod`. */
+  /** Tab name, such as `Change 3 streams of prod`. */
   name: string;
-  /** What the way to the plan is called: `Plan the Change of 3 Streams of prod`. */
+  /** Title of the action that creates the plan, such as `Plan the Change of 3 Streams of prod`. */
   title: string;
-  /** What its plan is made of, besides the text. */
+  /** Inputs of the plan other than the draft's text. */
   request: JsonObject;
 }
 
-/** Drafts that are kept, so that one that was closed can be opened again. */
+/** Maximum number of drafts kept, so that closed drafts can be reopened. */
 const draftsKept = 20;
-// Not translated: documents in this folder have the language of drafts, by `contributes.languages` of the manifest.
+// Not translated: `contributes.languages` in the extension manifest assigns the draft language to documents in this
+// folder.
 const folder = '/JetStream drafts';
 
 /**
- * The drafts of this workspace. Each is a file of its own kind in memory, so that saving it can mean to plan it, and closing
- * it asks nothing. They outlive the window.
+ * The drafts of this workspace. Each is a file in an in-memory file system, so that saving it can create a plan and
+ * closing it does not prompt. Drafts persist after the window closes.
  */
 export class Drafts implements Disposable {
   private readonly drafts: Map<string, Draft>;
@@ -79,9 +80,9 @@ export class Drafts implements Disposable {
   }
 
   /**
-   * Makes a document, and lets it be planned from then on.
+   * Creates a draft document and makes it available for planning.
    *
-   * @param show opens it in an editor; by itself unless told
+   * @param show Opens the document in an editor. Default: a regular text editor.
    */
   async begin(
     text: string,
@@ -97,12 +98,12 @@ export class Drafts implements Disposable {
     await show(uri);
   }
 
-  /** Resolves when all of them would be there again in a window that is loaded anew. */
+  /** Resolves when all drafts are persisted and would survive a window reload. */
   async kept(): Promise<void> {
     await this.memory.written();
   }
 
-  /** What it was written for is done. It can be opened again like any closed editor. */
+  /** Closes the tabs of a draft that is no longer needed. It can be reopened like any closed editor. */
   async close(uri: Uri): Promise<void> {
     await window.tabGroups.close(tabsOf(uri));
   }
@@ -111,14 +112,14 @@ export class Drafts implements Disposable {
     this.owned.dispose();
   }
 
-  /** *Save As* puts another document in the place of a draft: it is for the same. */
+  /** Registers a document created with *Save As* as a draft with the same request as the original. */
   private learnCopy(copy: TextDocument): void {
     const uri = copy.uri.toString();
     if (copy.uri.scheme !== uriSchemes.draft || this.drafts.has(uri)) return;
     const texts = new Map(workspace.textDocuments.map((document) => [document.uri.toString(), document.getText()]));
     const isCopied = (each: string) => [texts.get(each), this.files.textOf(each)].includes(copy.getText());
     const copied = [...this.drafts].filter(([each]) => isCopied(each));
-    // Two restores of one stream into different contexts begin with the same text.
+    // Prefer the last active draft, because two restores of one stream to different contexts start with the same text.
     const original = copied.find(([each]) => each === this.lastActive) ?? copied.at(-1);
     if (original === undefined) return;
     this.drafts.set(uri, original[1]);
@@ -126,7 +127,9 @@ export class Drafts implements Disposable {
     this.tell();
   }
 
-  /** Never one that somebody has open, nor the newest, which is about to be. */
+  /**
+   * Discards the oldest drafts over the limit. Open drafts are kept, and so is the newest, which is about to be opened.
+   */
   private dropOldest(): void {
     const closed = [...this.drafts.keys()].slice(0, -1).filter((uri) => tabsOf(Uri.parse(uri, true)).length === 0);
     for (const uri of closed.slice(0, Math.max(0, this.drafts.size - draftsKept))) {
@@ -161,7 +164,9 @@ interface Kept {
   text: string;
 }
 
-/** What cannot be read any more is given up: it must not keep the extension from starting. */
+/**
+ * Reads the persisted drafts. Unreadable data is discarded, because it must not prevent the extension from starting.
+ */
 function readKept(memory: KeptText): Kept[] {
   try {
     return parseJson(memory.read() ?? '[]') as unknown as Kept[];

@@ -3,20 +3,23 @@ import { dirname } from 'node:path';
 import { makePrivateFolder, replaceFile } from '../../../engine';
 
 /**
- * A text that outlives the window. What VS Code itself keeps for an extension is written some time later, and a page that is
- * loaded anew in a browser has lost the last of it; this is on its way to the disk as soon as it is changed.
+ * Text that persists after the window closes. VS Code writes an extension's state after a delay, so reloading a browser
+ * tab loses the latest changes. This class starts writing to disk as soon as the text changes.
  */
 export class KeptText {
   private wanted: string | undefined;
   private writing = Promise.resolve();
 
-  /** @param whenLost called where the disk takes no more; the text is still known to this window */
+  /** @param whenLost Called if writing to disk fails. The text remains available in this window. */
   constructor(
     private readonly path: string,
     private readonly whenLost: (error: unknown) => void,
   ) {}
 
-  /** Undefined where nothing was kept, or it cannot be read: nothing may keep the extension from starting. */
+  /**
+   * Returns the stored text, or undefined if there is none or it cannot be read. Never throws, so that it cannot
+   * prevent the extension from starting.
+   */
   read(): string | undefined {
     try {
       return readFileSync(this.path, 'utf8');
@@ -30,12 +33,12 @@ export class KeptText {
     this.writing = this.writing.then(() => this.writeWanted()).catch(this.whenLost);
   }
 
-  /** Resolves when the last text is on the disk, or cannot be. */
+  /** Resolves when the latest text has been written or writing has failed. */
   async written(): Promise<void> {
     await this.writing;
   }
 
-  /** Of several texts that came while one was written only the last is. */
+  /** Writes the pending text. If several texts arrived during a write, only the last one is written. */
   private async writeWanted(): Promise<void> {
     const text = this.wanted;
     if (text === undefined) return;

@@ -3,7 +3,7 @@ import { consumerInformation, streamInformation } from '../../ui/informationText
 import { t } from '../../ui/l10n';
 import type { LiveConfiguration } from './uris';
 
-/** Undefined where the server has no such stream or consumer. */
+/** Reads the live configuration of a stream or consumer. Returns undefined if it does not exist. */
 export async function liveOf(
   api: JetStreamApi,
   { stream, consumer }: LiveConfiguration,
@@ -21,7 +21,7 @@ export async function liveOf(
   }
 }
 
-/** All that the server says of it, in words. */
+/** Returns everything the server reports about a stream or consumer as human-readable text. */
 export async function informationOf(api: JetStreamApi, { stream, consumer }: LiveConfiguration): Promise<string> {
   if (consumer === undefined) {
     const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
@@ -36,12 +36,15 @@ export async function informationOf(api: JetStreamApi, { stream, consumer }: Liv
   );
 }
 
-/** Lines may have names in them that look like several lines. */
+/** Joins lines after escaping them, because a name in a line can contain line breaks. */
 function textOfLines(lines: readonly string[]): string {
   return [...lines.map(visible), ''].join('\n');
 }
 
-/** The text of a document whose server did not answer: a comment where it would be JSON. */
+/**
+ * Returns the error text for a document whose configuration could not be read. In a JSON document, the text is a
+ * comment.
+ */
 export function cannotBeRead({ context, stream, consumer, inWords }: LiveConfiguration, problem: string): string {
   const what = consumer === undefined ? t('stream {0}', stream) : t('consumer {0} of stream {1}', consumer, stream);
   const lines = [

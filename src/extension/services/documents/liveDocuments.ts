@@ -22,22 +22,22 @@ import { readLiveUri, type LiveConfiguration } from './uris';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
 
-/** How long after a look at the documents in sight the next one begins, in ms. */
+/** Delay in milliseconds between the end of one poll of the visible documents and the start of the next. */
 const pollMs = 4000;
 
-/** The same for a server that could not be reached, in ms. */
+/** Delay in milliseconds between polls while the server is unreachable. */
 const retryMs = 10_000;
 
-/** What was read within this time counts as new, in ms. */
+/** Time in milliseconds for which a response is considered fresh. */
 const freshMs = 1000;
 
-/** How long after a comparison its documents may open, in ms. */
+/** Time in milliseconds after a comparison during which its documents can open with the prefetched response. */
 const expectedMs = 10_000;
 
-/** Requests under way at once. */
+/** Maximum number of concurrent requests. */
 const requestsAtOnce = 4;
 
-/** What the server said. Without `config` it has no such stream or consumer. */
+/** The server's response. A `LiveAnswer` without `config` means that the stream or consumer does not exist. */
 type Answer = LiveAnswer | { words: string } | { problem: string; unasked?: true };
 type LiveAnswer = ServerOfDefaults & { config?: StreamConfig | ConsumerConfig };
 
@@ -46,27 +46,28 @@ interface LiveDocument {
   of: LiveConfiguration;
   answer: Answer;
   text: string;
-  /** Of the document that it follows, when that was a configuration last. */
+  /** Last valid JSON text of the document whose layout this document follows. */
   form: string;
   asking?: Promise<void>;
-  /** When the server answered last. */
+  /** Time at which the last request completed. */
   askedAt: number;
 }
 
 /**
- * The texts of documents that show a configuration as the server has it now (scheme `jetstream-live`). Each is read again
- * when one of our commands changed something, on `jetstream.refresh`, when the document that it follows changes, when the
- * connection comes back, and every few seconds while it is in sight, unless only a change of its context can help.
+ * Provides the text of documents that show a live configuration (scheme `jetstream-live`). A document is refreshed when
+ * a command of this extension changes something, on `jetstream.refresh`, when the document whose layout it follows
+ * changes, and on reconnect. It is also polled every few seconds while visible, unless the error can only be fixed by
+ * changing its context.
  */
 export class LiveDocuments implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<Uri>());
-  /** The text is another one now. */
+  /** Fires when the text of a document has changed. */
   readonly onDidChange: Event<Uri> = this.changes.event;
   private readonly open = new Map<string, LiveDocument>();
-  /** Addresses whose new text is known already when VS Code asks for it. */
+  /** URIs whose new text is already cached when VS Code requests it. */
   private readonly announced = new Set<string>();
-  /** By the part of the address that says what a document shows. */
+  /** Prefetched responses, keyed by the URI query that identifies the document's content. */
   private readonly expected = new Map<string, Answer>();
   private seen: ReadonlySet<LiveDocument> = new Set();
   private readonly watchers = new Map<string, Disposable>();
@@ -83,13 +84,16 @@ export class LiveDocuments implements Disposable {
     this.owned.add(window.onDidChangeVisibleTextEditors(() => void this.sightChanged()));
   }
 
-  /** Tells what was read just now of a document that is about to be opened, so that it is not read again. */
+  /** Stores a response that was just read for a document that is about to open, so that it is not requested again. */
   expect(uri: Uri, answer: LiveAnswer): void {
     this.expected.set(uri.query, answer);
     setTimeout(() => this.expected.delete(uri.query), expectedMs).unref();
   }
 
-  /** The text of a live document, as it is now: asks the server unless it was asked just before {@link onDidChange}. */
+  /**
+   * Returns the current text of a live document. Queries the server, unless the text was just refreshed before
+   * {@link onDidChange} fired.
+   */
   async textOf(uri: Uri): Promise<string> {
     const known = this.open.get(uri.toString());
     if (known !== undefined && this.announced.delete(uri.toString())) return known.text;
@@ -134,7 +138,7 @@ export class LiveDocuments implements Disposable {
     });
   }
 
-  /** Writes the document anew from what the server said last. */
+  /** Renders the document again from the server's last response. */
   private async update(document: LiveDocument): Promise<void> {
     const text = await this.write(document);
     if (text === document.text || !this.open.has(document.uri.toString())) return;
@@ -143,10 +147,10 @@ export class LiveDocuments implements Disposable {
     this.changes.fire(document.uri);
   }
 
-  /** Asks the server; a document that is being asked for is not asked for twice. */
+  /** Queries the server for a document. Concurrent calls for the same document share one request. */
   private ask(document: LiveDocument): Promise<void> {
     document.asking ??= this.answerFor(document.of).then((answer) => {
-      // Nobody connects a protected context for a document: what was read of it stays.
+      // A document never causes a protected context to connect, so keep what was read earlier.
       const keep = 'unasked' in answer && document.askedAt > 0;
       if (!keep) document.answer = answer;
       document.askedAt = Date.now();
@@ -174,7 +178,7 @@ export class LiveDocuments implements Disposable {
     if ('words' in answer) return answer.words;
     if (answer.config === undefined) return '';
     const form = of.form === undefined ? '' : await textOfDocument(of.form);
-    // While a person types, the file is no JSON now and then: what it was before gives the form.
+    // While the user types, the file is sometimes invalid JSON. Use the last valid text for the layout.
     if (isJson(form)) document.form = form;
     return inFormOf(of.consumer === undefined ? 'stream' : 'consumer', answer.config, document.form, answer);
   }
@@ -191,17 +195,17 @@ export class LiveDocuments implements Disposable {
       const back = before.kind === 'disconnected';
       await this.readAgain(documents.filter(({ answer }) => back || 'problem' in answer));
     } else if (state.kind === 'disconnected' || state.kind === 'failed') {
-      // What was read before may be old now, and must not be taken for live.
+      // Earlier responses may be stale and must not be presented as live.
       for (const document of documents) document.answer = { problem: state.error.message };
       await Promise.all(documents.map((document) => this.update(document)));
     } else if (state.kind === 'closed') {
-      // The context is another one now, or is gone.
+      // The context was changed or removed.
       await this.readAgain(documents.filter((document) => visible.includes(document)));
     }
     this.pollSoon();
   }
 
-  /** What comes into sight is read at once; nobody looked after it while it was hidden. */
+  /** Immediately refreshes documents that became visible, because they were not polled while hidden. */
   private async sightChanged(): Promise<void> {
     const before = this.seen;
     const visible = this.inSight();
@@ -218,7 +222,7 @@ export class LiveDocuments implements Disposable {
     this.follow();
   }
 
-  /** Watches the folders of the files that documents follow, also where no editor shows them. */
+  /** Watches the folders of the files whose layout the documents follow, even if no editor shows those files. */
   private follow(): void {
     const forms = [...this.open.values()].flatMap(({ of }) => (of.form?.scheme === 'file' ? [of.form] : []));
     const folders = new Map(forms.map((form) => [posix.dirname(form.path), form]));
@@ -261,15 +265,15 @@ export class LiveDocuments implements Disposable {
 }
 
 /**
- * Whether it is worth asking. A connection that was cut comes back by itself and tells so; one that could not be opened
- * is opened only by the next use. Credentials that were refused are not offered again and again.
+ * Returns whether polling is useful in this connection state. A lost connection reconnects automatically and reports
+ * it, whereas a connection that failed to open is retried only by the next use. Rejected credentials are not retried.
  */
 function mayAnswer(state: ConnectionState): boolean {
   if (state.kind !== 'failed') return state.kind === 'closed' || state.kind === 'connected';
   return isServerAway(state.error);
 }
 
-/** With what is not saved yet; empty where it cannot be read. */
+/** Returns the text of a document including unsaved changes, or an empty string if it cannot be read. */
 async function textOfDocument(uri: Uri): Promise<string> {
   try {
     return (await workspace.openTextDocument(uri)).getText();

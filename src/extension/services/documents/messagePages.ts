@@ -14,31 +14,31 @@ import { BackupError, visible, type BackedUpStream, type MessagePage, type Messa
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 
-/** Whose messages: those of a stream on a server, or in a backup. */
+/** The stream that messages are read from, either on a server or in a backup. */
 export type MessageOrigin = { context: string; stream: string } | BackedUpStream;
 
-/** How bodies are shown: as JSON or text where they are, or all byte by byte. */
+/** How message bodies are shown: as JSON or text if possible, or always as a hex dump. */
 export type BodyForm = 'readable' | 'bytes';
 
-/** A document that shows some messages, and leads to those before and after them. */
+/** A document that shows one page of messages and links to the adjacent pages. */
 export interface ShownMessages {
   uri: Uri;
   of: MessageOrigin;
   query: MessageQuery;
   form: BodyForm;
   page: MessagePage;
-  /** The number of the request that it answers. */
+  /** Sequence number of the request that produced this page. */
   request: number;
 }
 
 type ReadMessages = (of: MessageOrigin, query: MessageQuery, token?: CancellationToken) => Promise<MessagePage>;
 
-/** Documents kept for this window, so that an editor that is opened again still shows its own. */
+/** Maximum number of documents kept in this window, so that a reopened editor still shows its content. */
 const documentsKept = 20;
 
 const top = new Selection(0, 0, 0, 0);
 
-/** The documents with messages of this window. */
+/** Manages the messages documents of this window. */
 export class MessagePages implements Disposable {
   private readonly pages = new Map<string, ShownMessages>();
   private requests = 0;
@@ -52,9 +52,9 @@ export class MessagePages implements Disposable {
   }
 
   /**
-   * That of an address, else the one that is being read.
+   * Returns the messages document with the given URI, or the one in the active editor by default.
    *
-   * @throws BackupError `invalidOption` where there is none
+   * @throws BackupError `invalidOption` if there is no such document.
    */
   shown(uri = window.activeTextEditor?.document.uri.toString()): ShownMessages {
     const shown = uri === undefined ? undefined : this.find(uri);
@@ -62,7 +62,7 @@ export class MessagePages implements Disposable {
     throw new BackupError('invalidOption', t('Open the messages of a stream first, by JetStream: Show Messages.'));
   }
 
-  /** Reads messages and shows them, in the editor that is open for their stream if there is one. */
+  /** Reads messages and shows them, reusing the stream's editor if one is open. */
   async open(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
     const uri = uriOf(of);
     await this.load(of, query, token);
@@ -71,7 +71,7 @@ export class MessagePages implements Disposable {
     await window.showTextDocument(document, { preview: false, selection: top });
   }
 
-  /** Shows others in its place, from their first line. */
+  /** Loads a different page into the document and scrolls to the top. */
   async turn({ of, uri }: ShownMessages, query: MessageQuery): Promise<void> {
     await this.load(of, query);
     for (const editor of window.visibleTextEditors) {
@@ -81,7 +81,7 @@ export class MessagePages implements Disposable {
     }
   }
 
-  /** Shows what is at its place now. */
+  /** Reloads the document's current page. */
   async readAgain({ of, query }: ShownMessages): Promise<void> {
     await this.load(of, query);
   }
@@ -94,7 +94,7 @@ export class MessagePages implements Disposable {
     this.emitter.dispose();
   }
 
-  /** A slow answer does not replace one that was asked for after it. */
+  /** Loads a page. A slow response does not overwrite the response to a later request. */
   private async load(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
     const [uri, request] = [uriOf(of), ++this.requests];
     const page = await this.read(of, query, token);
@@ -113,12 +113,12 @@ export class MessagePages implements Disposable {
 }
 
 function uriOf(of: MessageOrigin): Uri {
-  // The manifest tells by the folder where messages can be deleted.
+  // The extension manifest uses the folder to determine whether messages can be deleted.
   const [folder, name] =
     'context' in of
       ? ['live', t('Messages of {0} in {1}', of.stream, of.context)]
       : ['backup', t('Messages of {0} in backup {1}', of.stream, basename(of.source))];
-  // A slash in a name would be a folder.
+  // A slash in a name would be interpreted as a folder separator.
   const path = `/${folder}/${visible(name).replaceAll('/', '∕')}`;
   return Uri.from({ scheme: uriSchemes.messages, path, query: JSON.stringify(of) });
 }

@@ -2,38 +2,45 @@ import { commands, type Uri } from 'vscode';
 import { t } from '../../ui/l10n';
 import { nothingUri, withPathOf } from './uris';
 
-/** Diffs that one editor opens; VS Code loads both sides of all of them. */
+/** Maximum number of diffs in one editor, because VS Code loads both sides of every diff. */
 const mostDiffs = 100;
 
-/** One stream's or consumer's configuration on two sides. A side that is left out has none: it is added or removed. */
+/**
+ * The two sides of one stream or consumer configuration. If a side is omitted, the configuration was added or removed.
+ */
 export interface ConfigurationDiff {
-  /** Of its file: `stream_ORDERS.json`. */
+  /** File name, such as `stream_ORDERS.json`. */
   name: string;
   left?: Uri;
   right?: Uri;
-  /** The right document is empty at the moment. Among several it is shown as removed; alone it shows when it fills. */
+  /**
+   * Whether the right document is currently empty. A multi-diff editor shows it as removed. A single diff shows its
+   * content once it has any.
+   */
   rightIsEmpty?: boolean;
 }
 
-/** What the two sides are called in titles: `backup 2026-11-23 12:00`, `live in prod`. */
+/** Names of the two sides in titles, such as `backup 2026-11-23 12:00` or `live in prod`. */
 export interface DiffSides {
-  /** Left out where the file's name says all. */
+  /** Name of the left side. Omitted if the file name is sufficient. */
   left?: string;
   right: string;
 }
 
 /**
- * Opens diffs of configurations: one in the diff editor, several in one multi-diff editor, which then says how many of them
- * it shows where they are too many.
+ * Opens configuration diffs: a single one in the diff editor, or several in one multi-diff editor. If there are too
+ * many, the title states how many are shown.
  *
- * Sides are files, or documents made by `liveUri` (what the server has now; give it the other side as `form`, so that only
- * real differences show) and `backupUri` (what is inside of a set or an archive):
+ * Each side is a file or a document from `liveUri` (the live configuration) or `backupUri` (a configuration inside a
+ * set or an archive). Pass the other side to `liveUri` as `form`, so that only real differences appear:
  *
- *     const file = Uri.file(path);
- *     const live = liveUri({ context, stream, form: file });
- *     await openDiffs([{ name: basename(path), left: live, right: file }], { left: `live in ${context}`, right: 'file' });
+ * ```ts
+ * const file = Uri.file(path);
+ * const live = liveUri({ context, stream, form: file });
+ * await openDiffs([{ name: basename(path), left: live, right: file }], { left: `live in ${context}`, right: 'file' });
+ * ```
  *
- * @param title of a multi-diff editor; made of the sides where it is left out
+ * @param title Title of a multi-diff editor. Default: built from the names of the sides.
  */
 export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: DiffSides, title?: string): Promise<void> {
   const [first] = diffs;
@@ -51,7 +58,7 @@ export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: Diff
     const original = left && shown?.scheme === 'file' ? withPathOf(shown, left) : left;
     return [shown ?? left, original, shown && withPathOf(original, shown)];
   });
-  // VS Code itself adds how many files these are.
+  // VS Code appends the number of files to the title.
   const more = diffs.length > mostDiffs ? `, ${t('the first {0} of {1}', mostDiffs, diffs.length)}` : '';
   const between = `${sides.left ?? t('files')} ↔ ${sides.right}`;
   await commands.executeCommand('vscode.changes', `${title ?? between}${more}`, resources);

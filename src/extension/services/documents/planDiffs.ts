@@ -12,13 +12,16 @@ import { t } from '../../ui/l10n';
 import { openDiffs, type ConfigurationDiff } from './openDiffs';
 import { liveUri } from './uris';
 
-/** A plan and the address of the page that shows it. */
+/** A plan and the URI of the document that shows it. */
 export interface ShownPlan {
   readonly uri: Uri;
   plan: ConfigurationPlan;
 }
 
-/** What the server has now on the left, what the plan would make of it on the right: green is what Apply adds. */
+/**
+ * Opens the diffs of a plan, with the live configuration on the left and the planned one on the right, so that green
+ * marks what Apply adds.
+ */
 export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
   const changed = plan.items.filter(({ change }) => change.action !== 'unchanged' && change.error === undefined);
   const diffs = changed.map((item) => diffOf(item, uri, plan));
@@ -32,7 +35,7 @@ export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
   );
 }
 
-/** The same beside the plan's page, which keeps the focus. */
+/** Opens the diffs of a plan next to the plan document, which keeps the focus. */
 export async function openPlanDiffsBeside(page: ShownPlan, show: () => Promise<void>): Promise<void> {
   const { activeTabGroup, all } = window.tabGroups;
   const isBeside = all.some(({ viewColumn }) => viewColumn > activeTabGroup.viewColumn);
@@ -41,7 +44,7 @@ export async function openPlanDiffsBeside(page: ShownPlan, show: () => Promise<v
   await show();
 }
 
-/** Whether there is anything to show. */
+/** Returns whether the plan has any diffs to show. */
 export function hasDiffs({ plan }: ShownPlan): boolean {
   return plan.items.some(({ change }) => change.action !== 'unchanged' && change.error === undefined);
 }
@@ -61,7 +64,9 @@ function diffOf(
   return { name, right, ...(live === undefined ? {} : { left: liveUri({ context, ...of, form: right }) }) };
 }
 
-/** The text of a document that {@link openPlanDiffs} made for a configuration that is no file of its own. */
+/**
+ * Returns the text of a document that {@link openPlanDiffs} created for a configuration that has no file of its own.
+ */
 export function plannedText(page: ShownPlan, { scheme, fragment }: Uri): string | undefined {
   if (scheme !== uriSchemes.plan || fragment === '') return undefined;
   const source = page.plan.items[Number(fragment)]?.source;

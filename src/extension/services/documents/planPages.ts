@@ -17,28 +17,33 @@ import { hasDiffs, openPlanDiffsBeside, type ShownPlan } from './planDiffs';
 import { tabsOf } from './tabs';
 import { completeStep } from '../../ui/walkthrough';
 
-/** What a person decided on a plan. */
+/** The user's decision on a plan. */
 export type PlanDecision = 'apply' | 'applyCreations' | 'cancel';
 
-/** A plan on its page: open to be decided on, then with what became of it. */
+/** A plan document, which first awaits a decision and then shows the outcome. */
 export interface PlanPage extends ShownPlan {
-  /** `decided`: to be applied, and not confirmed yet; nothing has been sent. */
+  /**
+   * Current state. `decided` means that the user chose to apply the plan but has not confirmed yet, so nothing has been
+   * sent.
+   */
   state: 'open' | 'decided' | 'applying' | 'applied' | 'cancelled';
-  /** Of a page that is open it is that of an attempt that changed nothing. */
+  /** Result of applying the plan. In the `open` state, it is the result of an attempt that changed nothing. */
   result?: RestoreConfigurationResult;
 }
 
-/** Pages kept for this window, so that a page that is opened again still shows its own. */
+/** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
 const pagesKept = 20;
 
-/** The plans of this window. Nothing of a plan is sent before somebody decided so on its page. */
+/** Manages the plan documents of this window. Nothing in a plan is sent until the user approves it in its document. */
 export class PlanPages implements Disposable {
   private readonly pages = new Map<string, PlanPage>();
   private readonly waiting = new Map<string, (decision: PlanDecision) => void>();
   private readonly emitter = new EventEmitter<Uri>();
   readonly onDidChange: Event<Uri> = this.emitter.event;
   private count = 0;
-  /** A page of which the last tab is closed without a decision is cancelled: nothing waits for what nobody sees. */
+  /**
+   * Cancels an undecided plan when its last tab is closed, so that no command waits on a plan that the user cannot see.
+   */
   private readonly closing = window.tabGroups.onDidChangeTabs(({ closed }) => {
     for (const { input } of closed) {
       if (!(input instanceof TabInputText) || input.uri.scheme !== uriSchemes.plan) continue;
@@ -47,18 +52,18 @@ export class PlanPages implements Disposable {
     }
   });
 
-  /** @param kept pages, beyond which only those stay that are shown or undecided */
+  /** @param kept Number of plan documents to keep. Beyond that, only open or undecided ones are kept. */
   constructor(private readonly kept = pagesKept) {}
 
-  /** The page of its own address, or of one of its documents. */
+  /** Returns the plan document for its own URI or for the URI of one of its diff documents. */
   find(uri: Uri | string): PlanPage | undefined {
     const { query } = typeof uri === 'string' ? Uri.parse(uri, true) : uri;
     return this.pages.get(query);
   }
 
   /**
-   * Shows a plan, and waits for what is decided on it. It takes the place of an earlier one from the same source that is still
-   * open: nobody decides on what is outdated.
+   * Shows a plan and returns a promise for the user's decision. The plan replaces an undecided earlier plan from the
+   * same source, so that the user cannot approve an outdated one.
    */
   async open(plan: ConfigurationPlan): Promise<{ page: PlanPage; decision: Promise<PlanDecision> }> {
     const earlier = [...this.pages.values()].find(
@@ -75,14 +80,14 @@ export class PlanPages implements Disposable {
   }
 
   async show(page: PlanPage): Promise<void> {
-    // A notification leads to it also after many others.
+    // Register the plan again, because a notification can link to a plan that has since been evicted.
     this.pages.set(page.uri.query, page);
     const document = await workspace.openTextDocument(page.uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-plan');
     await window.showTextDocument(document, { preview: false, viewColumn: columnOf(page.uri) });
   }
 
-  /** Update-streams on, or off, on this page alone. */
+  /** Turns update-streams on or off for this plan only. */
   setUpdates(page: PlanPage, updateStreams: boolean): void {
     if (page.state !== 'open') return;
     page.plan = withUpdates(page.plan, updateStreams);
@@ -91,8 +96,8 @@ export class PlanPages implements Disposable {
   }
 
   /**
-   * Says what a person decided; a page that was decided on before takes no second decision, and one without anything to apply
-   * waits until there is.
+   * Records the user's decision. It is ignored if the plan is already decided, or if it is a decision to apply a plan
+   * that has nothing to apply yet.
    */
   decide(page: PlanPage, decision: PlanDecision): void {
     if (page.state !== 'open' || (decision !== 'cancel' && !isApplicable(page))) return;
@@ -102,9 +107,10 @@ export class PlanPages implements Disposable {
   }
 
   /**
-   * The page may be decided on again, because nothing was changed. One that was closed meanwhile is cancelled.
+   * Reopens a plan for another decision after nothing was changed. If its document has been closed, the plan is
+   * canceled.
    *
-   * @param result of an attempt that failed: the page shows why
+   * @param result Result of a failed attempt, so that the document can show the reason.
    */
   decideAgain(page: PlanPage, result?: RestoreConfigurationResult): Promise<PlanDecision> {
     const decision = this.reopen(page, result);
@@ -112,12 +118,12 @@ export class PlanPages implements Disposable {
     return decision;
   }
 
-  /** Its plan is being sent. */
+  /** Marks a plan as being applied. */
   begin(page: PlanPage): void {
     this.become(page, 'applying');
   }
 
-  /** Shows on the page what became of its plan. */
+  /** Shows the outcome of a plan in its document. */
   finish(page: PlanPage, result: RestoreConfigurationResult): void {
     page.result = result;
     this.become(page, 'applied');
@@ -137,7 +143,7 @@ export class PlanPages implements Disposable {
     return page;
   }
 
-  /** Tabs that are open beside each other have different names: `Plan for prod`, `Plan 2 for prod`. */
+  /** Returns a path that no open tab uses, so that tab names are unique: `Plan for prod`, `Plan 2 for prod`. */
   private freePath(context: string): string {
     const shown = [...this.pages.values()].filter(({ uri }) => tabsOf(uri).length > 0).map(({ uri }) => uri.path);
     for (let number = 1; ; number += 1) {
@@ -157,12 +163,12 @@ export class PlanPages implements Disposable {
     page.state = state;
     this.tellMenus();
     this.emitter.fire(page.uri);
-    // What is planned is shown by documents of their own.
+    // The planned configurations have separate documents, which must be refreshed too.
     const shown = workspace.textDocuments.filter(({ uri }) => uri.scheme === uriSchemes.plan && uri.fragment !== '');
     for (const { uri } of shown) if (uri.query === page.uri.query) this.emitter.fire(uri);
   }
 
-  /** Buttons in an editor's title are there only while they do something. */
+  /** Updates the context keys, so that editor title buttons appear only while they have an effect. */
   private tellMenus(): void {
     const open = [...this.pages.values()].filter((page) => page.state === 'open');
     const addressesOf = (pages: readonly PlanPage[]) => pages.map(({ uri }) => uri.toString());
@@ -181,7 +187,7 @@ export class PlanPages implements Disposable {
   }
 }
 
-/** Where the page is open already, else the active group. */
+/** Returns the column in which the document is already open, or the active column. */
 function columnOf(uri: Uri): ViewColumn {
   const [tab] = tabsOf(uri);
   return tab?.group.viewColumn ?? ViewColumn.Active;
@@ -191,7 +197,10 @@ function isApplicable({ plan }: PlanPage): boolean {
   return plan.items.some(({ change: { action } }) => action === 'create' || action === 'update');
 }
 
-/** What a plan is made from, of which context; for the change of streams that is which streams. */
+/**
+ * Returns a key that identifies a plan's context and sources. For a stream change, which has no sources, it uses the
+ * stream names.
+ */
 function originOf({ context, sources, items }: ConfigurationPlan): string {
   const from = sources.map(({ path, streams }) => ({ path, streams }));
   return JSON.stringify([context, from.length > 0 ? from : items.map(({ change }) => change.stream)]);

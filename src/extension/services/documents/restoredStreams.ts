@@ -2,16 +2,22 @@ import { compareNames, inParallel, toBackupError, type StreamRestoreResult } fro
 import type { LiveStream } from '../../ui/informationText';
 import { isServerAway } from '../contexts/isServerAway';
 
-/** One restored stream, with what the server says of it; without where it does not answer. */
+/** A restored stream and its live information. `live` is undefined if the server did not respond. */
 export interface RestoredStream {
   result: StreamRestoreResult;
   live?: LiveStream;
 }
 
-/** Streams that are asked for together: a cluster drops all questions that wait, everybody's, once they are 10,000. */
+/**
+ * Maximum number of streams queried concurrently. A cluster drops all pending requests from all clients once 10,000 are
+ * queued.
+ */
 const readTogether = 32;
 
-/** What a restore has put on the server, by name. A server that falls silent is asked no more: the waits would add up. */
+/**
+ * Reads the live information of the restored streams, sorted by name. Stops querying a server that no longer responds,
+ * because the timeouts would add up.
+ */
 export async function restoredStreams(
   results: readonly StreamRestoreResult[],
   read: (stream: string) => Promise<LiveStream>,
@@ -28,7 +34,7 @@ export async function restoredStreams(
       answers += 1;
       return { result, live };
     } catch (error) {
-      // In a cluster one stream without a leader is silent while all others answer.
+      // In a cluster, a single leaderless stream can time out while all others respond.
       isSilent ||= answers === answersBefore && isServerAway(toBackupError(error));
       return { result };
     }

@@ -9,10 +9,10 @@ import { restoredStreams, type RestoredStream } from './restoredStreams';
 export interface ResultPage {
   uri: Uri;
   context: string;
-  /** What people call the backups that it was restored from. */
+  /** Display name of the backups that the streams were restored from. */
   from: string;
   streams: RestoredStream[];
-  /** Those that were to be restored, and that the server has not taken. */
+  /** Streams that should have been restored but were not accepted by the server. */
   lacking: StreamRestoreResult[];
   at: Date;
 }
@@ -20,10 +20,10 @@ export interface ResultPage {
 /** Reads a restored stream from its server. */
 export type ReadRestored = (context: string, stream: string) => Promise<LiveStream>;
 
-/** Pages kept for this window, so that an editor that is opened again still shows its own. */
+/** Maximum number of result documents kept in this window, so that a reopened editor still shows its content. */
 const pagesKept = 20;
 
-/** The result pages of this window: what a restore brought, to be shown by the editor that knows how. */
+/** Holds the restore results of this window, which the result document provider renders. */
 export class ResultPages implements Disposable {
   private readonly pages = new Map<string, ResultPage>();
   private readonly emitter = new EventEmitter<Uri>();
@@ -35,7 +35,10 @@ export class ResultPages implements Disposable {
     return this.pages.get(uri.toString());
   }
 
-  /** Makes the page of a restore and shows it. The focus stays where it is: by now the person may be at something else. */
+  /**
+   * Creates and shows the result document of a restore. It does not take focus, because the user may be doing something
+   * else by then.
+   */
   async open(context: string, from: string, result: RestoreResult): Promise<ResultPage> {
     const streams = await restoredStreams(result.streams, (stream) => this.read(context, stream));
     const [first] = streams;

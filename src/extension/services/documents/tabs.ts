@@ -1,6 +1,6 @@
 import { TabInputText, TabInputTextDiff, window, type Tab, type Uri } from 'vscode';
 
-/** Where a document is open, in every group: by itself, or as the right side of a diff. */
+/** Returns the tabs in all groups that show a document, either directly or as the right side of a diff. */
 export function tabsOf(uri: Uri): Tab[] {
   return window.tabGroups.all.flatMap(({ tabs }) => tabs.filter(({ input }) => isOf(input, uri)));
 }

@@ -9,15 +9,15 @@ export interface LiveConfiguration {
   context: string;
   stream: string;
   consumer?: string;
-  /** The document tells its state too, in words, and is no JSON. */
+  /** Set if the document is human-readable text that includes the state, instead of JSON. */
   inWords?: true;
-  /** A configuration document that it is written in the form of; canonical without one. */
+  /** The configuration document whose layout this document follows. If omitted, the canonical layout is used. */
   form?: Uri;
 }
 
-/** A configuration that is inside something: a set's manifest, an envelope, an archive. */
+/** A configuration stored inside a container: a set's manifest, an envelope or an archive. */
 export interface BackupConfiguration {
-  /** Absolute path of anything that holds configuration. */
+  /** Absolute path of any file or folder that contains configuration. */
   source: string;
   stream: string;
   consumer?: string;
@@ -25,19 +25,25 @@ export interface BackupConfiguration {
 }
 
 /**
- * @param side what this side of a diff is called, and the folder that the document seems to be in: `live in prod`
- * @param name of the file that the document stands beside; made of the names where it is left out
+ * Creates the URI of a live configuration document.
+ *
+ * @param side Name of this side of a diff, such as `live in prod`. It also appears as the document's folder.
+ * @param name Name of the file that the document is compared with. Default: derived from `form` or from the stream and
+ * consumer names.
  */
 export function liveUri(live: LiveConfiguration, side = t('live in {0}', live.context), name?: string): Uri {
   return toUri(uriSchemes.live, side, name, live);
 }
 
-/** The address of a document that tells all of a stream or consumer in words. The manifest gives it its language by this path. */
+/**
+ * Creates the URI of a document with the human-readable details of a stream or consumer. The extension manifest assigns
+ * its language based on this path.
+ */
 export function informationUri(live: Omit<LiveConfiguration, 'form' | 'inWords'>): Uri {
   const { stream, consumer } = live;
   const what = consumer === undefined ? t('Stream {0}', stream) : t('Consumer {0} of {1}', consumer, stream);
-  // A slash in a name would be a folder.
-  // Not translated: the manifest knows the document by these words.
+  // Not translated: the extension manifest matches the document by these words. Slashes in a name are replaced, because
+  // they would be interpreted as folder separators.
   return liveUri({ ...live, inWords: true }, `live in ${live.context}`, `Information for ${what.replaceAll('/', '∕')}`);
 }
 
@@ -45,26 +51,26 @@ export function backupUri(backup: BackupConfiguration, side: string, name?: stri
   return toUri(uriSchemes.backup, side, name, backup);
 }
 
-/** An empty document, for a side of a diff where the configuration does not exist. */
+/** Creates the URI of an empty document, for the side of a diff on which the configuration does not exist. */
 export function nothingUri(side: string, name: string): Uri {
   return Uri.from({ scheme: uriSchemes.backup, path: posix.join('/', side, name) });
 }
 
 /**
- * The same document at the other's path, if it is not a file: what it shows its query says. The multi-diff editor takes two
- * sides with different paths for a file that was renamed.
+ * Returns the document's URI with the path of `other`, unless the document is a file. The content is unaffected,
+ * because the query determines it. The multi-diff editor would show two sides with different paths as a renamed file.
  */
 export function withPathOf(other: Uri | undefined, document: Uri): Uri {
   return other === undefined || document.scheme === 'file' ? document : document.with({ path: other.path });
 }
 
-/** Undefined for an address that {@link liveUri} has not made. */
+/** Parses a URI created by {@link liveUri}. Returns undefined for any other URI. */
 export function readLiveUri({ query }: Uri): LiveConfiguration | undefined {
   const { context, ...rest } = membersOf(query);
   return typeof context === 'string' && isNamed(rest) ? withForm({ context, ...rest }) : undefined;
 }
 
-/** Undefined for an address that {@link backupUri} has not made. */
+/** Parses a URI created by {@link backupUri}. Returns undefined for any other URI. */
 export function readBackupUri({ query }: Uri): BackupConfiguration | undefined {
   const { source, ...rest } = membersOf(query);
   return typeof source === 'string' && isNamed(rest) ? withForm({ source, ...rest }) : undefined;
@@ -80,7 +86,7 @@ function toUri(
 ): Uri {
   const file =
     name ?? (what.form && posix.basename(what.form.path)) ?? configurationFileName(what.stream, what.consumer);
-  // A slash in what a person named would be another folder.
+  // A slash in a user-provided name would be interpreted as a folder separator.
   const path = posix.join('/', side.replaceAll('/', '∕'), file);
   return Uri.from({ scheme, path, query: JSON.stringify({ ...what, form: what.form?.toString() }) });
 }

@@ -1,7 +1,10 @@
 import { CancellationTokenSource, type CancellationToken } from 'vscode';
 import { BackupError, isCancelled, toBackupError } from '../../../engine';
 
-/** VS Code's token as the engine's signal. The listener goes with the token's source. */
+/**
+ * Converts a VS Code cancellation token to an `AbortSignal` for the engine. The listener is disposed with the token's
+ * source.
+ */
 export function signalOf(token: CancellationToken | undefined): AbortSignal {
   const controller = new AbortController();
   if (token?.isCancellationRequested) controller.abort();
@@ -9,10 +12,16 @@ export function signalOf(token: CancellationToken | undefined): AbortSignal {
   return controller.signal;
 }
 
-/** A token that several runs have in common: the cancel of one of them ends all, also those that have not begun. */
+/**
+ * A cancellation token shared by several runs. Canceling one run cancels all of them, including those that have not
+ * started.
+ */
 export class CommonCancel implements CancellationToken {
   private readonly source = new CancellationTokenSource();
-  /** Asked for anew each time: once it is cancelled, the source has another one, which calls at once. */
+  /**
+   * The cancellation event. It is looked up on each access, because a canceled source returns a different event that
+   * calls its listener immediately.
+   */
   get onCancellationRequested(): CancellationToken['onCancellationRequested'] {
     return this.source.token.onCancellationRequested;
   }
@@ -27,10 +36,10 @@ export class CommonCancel implements CancellationToken {
 }
 
 /**
- * Does the same with one thing after the other. `run` passes the token on; after a cancel nothing more begins. Where one
- * fails, the others have their turn all the same.
+ * Runs an action on each item sequentially. `run` must pass the token on. No further item starts after a cancellation,
+ * but a failure does not stop the remaining items.
  *
- * @throws BackupError what failed, once all had their turn
+ * @throws BackupError with the failures, after all items have been processed.
  */
 export async function inTurn<T>(
   items: Iterable<T>,

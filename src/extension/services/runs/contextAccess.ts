@@ -15,17 +15,17 @@ import type { Contexts } from '../contexts/contexts';
 import type { ConnectionState } from '../contexts/sharedConnection';
 import type { LiveStream } from '../../ui/informationText';
 
-/** A context as far as it is known without asking its server. */
+/** Information about a context that is available without querying its server. */
 export interface KnownContext {
   name: string;
   isSelected: boolean;
-  /** Without users and passwords; undefined where its file cannot be read. */
+  /** Server URLs without usernames and passwords. Undefined if the context file cannot be read. */
   address?: string;
   connection: ConnectionState['kind'];
   protection: Protection;
 }
 
-/** What commands and pages ask of contexts and their servers, over the shared connections. */
+/** Queries that commands and documents make about contexts and their servers, using the shared connections. */
 export class ContextAccess {
   constructor(
     private readonly contexts: Contexts,
@@ -36,7 +36,7 @@ export class ContextAccess {
     return (await this.contexts.list()).entries.map((entry) => entry.name);
   }
 
-  /** All of them, with their state as it is. Opens no connection. */
+  /** Returns all contexts with their current state, without opening a connection. */
   async known(): Promise<KnownContext[]> {
     const { entries, selected } = await this.contexts.list();
     return entries.map(({ name, file }) => ({
@@ -48,12 +48,16 @@ export class ContextAccess {
     }));
   }
 
-  /** @throws BackupError why the server cannot be reached */
+  /**
+   * Lists the streams of a context.
+   *
+   * @throws BackupError if the server is unreachable.
+   */
   async listStreams(context: string): Promise<StreamInfo[]> {
     return (await this.listAll(context)).streams;
   }
 
-  /** The same, with the names of those that no server answers for. */
+  /** Lists the streams of a context, including the names of streams for which no server responds. */
   async listAll(context: string): Promise<StreamListing> {
     return await this.ask(context, (api) => api.listStreams());
   }
@@ -65,7 +69,11 @@ export class ContextAccess {
     });
   }
 
-  /** Connects where that has to be asked for. @throws BackupError where there is no such stream or consumer, or no answer */
+  /**
+   * Checks that a stream or consumer exists. This counts as a user request, so it also connects a protected context.
+   *
+   * @throws BackupError if the stream or consumer does not exist or the server does not respond.
+   */
   async assertThere({ context, stream, consumer }: { context: string; stream: string; consumer?: string }) {
     await this.ask(context, async (api) => {
       if (consumer === undefined) return void (await api.streamInfo(stream));

@@ -1,6 +1,6 @@
 /**
- * What the engine is asked for, as commands say it: of a context, by its name. The services add that context's connection
- * settings, and what the window knows.
+ * An engine request in the form that commands use, with a context name. The services add that context's connection
+ * settings and the values that come from the window.
  */
 export type ContextRequest<Request> = Omit<
   Request,

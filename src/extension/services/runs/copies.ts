@@ -14,22 +14,22 @@ import type { Transfers } from './transfers';
 import type { UndoPlaces } from './undoPlaces';
 import { nameOrCount } from '../../ui/format';
 
-/** What is copied from one context into another, and how. */
+/** The streams to copy from one context to another, and the options for the copy. */
 export interface CopyRequest extends Pick<
   RestoreRequest,
   'overrides' | 'cleanUp' | 'renameTo' | 'assumeLost' | 'inactive'
 > {
   from: string;
   streams: string[];
-  /** What becomes of a stream that is there; `replace` backs it up, deletes it, and restores the copy. */
+  /** What to do if the target stream exists. `replace` backs it up, deletes it and restores the copy. */
   existing: 'fail' | 'replace';
-  /** Looks at the plan, and throws where it is not to be carried out. */
+  /** Inspects the plan and throws to prevent it from being applied. */
   check?: (plan: RestorePlan) => void;
 }
 
 /**
- * Copies of streams from one context into another. On the way each is in a verified backup set, which is removed at the end;
- * where the window ends before, it is a backup like any other.
+ * Copies streams from one context to another through a temporary, verified backup set that is deleted afterward. If the
+ * window closes first, the set remains as a regular backup.
  */
 export class Copies {
   constructor(
@@ -37,7 +37,10 @@ export class Copies {
     private readonly places: UndoPlaces,
   ) {}
 
-  /** Copies streams without a question. Those that cannot be backed up are in the result like those that fail later. */
+  /**
+   * Copies streams without prompting. Streams that cannot be backed up appear in the result like streams that fail
+   * later.
+   */
   async copy(permit: WritePermit, copy: CopyRequest, token?: CancellationToken): Promise<RestoreResult> {
     const { from, check, ...rest } = copy;
     const begin = performance.now();
@@ -61,8 +64,8 @@ export class Copies {
   }
 
   /**
-   * Backs streams up, and removes that backup as soon as `use` is through with it: unless a stream was given up for it, and
-   * is nowhere else by now.
+   * Backs up streams, passes the backup to `use`, and deletes it afterward. The backup is kept if a replace still needs
+   * it, because a stream that was deleted may exist nowhere else.
    */
   async through<T extends RestoreResult | undefined>(
     { from: context, streams }: Pick<CopyRequest, 'from' | 'streams'>,
@@ -86,7 +89,7 @@ export class Copies {
       const isNeeded = result?.streams.some(
         ({ replaced }) => replaced?.savedIn === directory || replaced?.unfinished === true,
       );
-      // What cannot be removed is a backup like any other, and no failure of the copy.
+      // A set that cannot be deleted remains as a regular backup and does not fail the copy.
       if (directory !== undefined && isNeeded !== true) await removeSet(directory).catch(() => undefined);
     }
   }

@@ -3,7 +3,7 @@ import type { FailedRestore, RestoreResult } from '../../../engine';
 
 const key = 'failedRestores';
 
-/** Of all contexts; who has more has forgotten the oldest. */
+/** Maximum number of entries across all contexts. The oldest are dropped first. */
 const mostKept = 200;
 
 interface Entry extends FailedRestore {
@@ -12,21 +12,21 @@ interface Entry extends FailedRestore {
 }
 
 /**
- * Remembers restores of this machine that failed and left something: once the servers of a cluster have started
- * anew, nothing else tells what is left from an empty stream of an application.
+ * Records restores from this machine that failed and left something on the server. After the servers of a cluster
+ * restart, this record is the only way to distinguish such a leftover from an application's empty stream.
  */
 export class FailedRestores {
   constructor(private readonly memento: Memento) {}
 
-  /** By stream. */
+  /** Returns the failed restores of a context, keyed by stream name. */
   of(context: string): Map<string, FailedRestore> {
     const own = this.entries().filter((entry) => entry.context === context);
     return new Map(own.map(({ stream, began, ended }) => [stream, { began, ended }]));
   }
 
   /**
-   * Takes note of what a restore left. One that succeeded ends the memory of an earlier one. Never throws: a restore is what
-   * it is, also where the disk of this machine is full.
+   * Records what a restore left behind. A successful restore clears the record of an earlier failure. Never throws, so
+   * that a full local disk does not change the outcome of a restore.
    */
   async learn(context: string, began: Date, { streams }: RestoreResult): Promise<void> {
     const tried = streams.filter(({ outcome }) => outcome !== 'skipped' && outcome !== 'updated');
@@ -34,7 +34,8 @@ export class FailedRestores {
     const names = new Set(tried.map(({ restoredAs }) => restoredAs));
     const others = this.entries().filter((entry) => entry.context !== context || !names.has(entry.stream));
     const times = { began: began.toISOString(), ended: new Date().toISOString() };
-    // What the server said yes to is a stream like any other; what is not proved to be of the restore may be another client's.
+    // A restore that the server acknowledged is a regular stream. A leftover that is not confirmed to come from this
+    // restore may belong to another client.
     const left = tried.filter(
       ({ leftBehind, actual }) => (leftBehind === 'name' || leftBehind === 'partial') && actual === undefined,
     );

@@ -6,7 +6,7 @@ import type { MessageOrigin } from '../documents/messagePages';
 import type { ContextAccess } from './contextAccess';
 import type { Runner } from './runner';
 
-/** Reads pages of messages from servers and backups, and shows that it does. */
+/** Reads pages of messages from servers and backups while showing progress. */
 export class MessageReading implements Disposable {
   private readonly backups: BackupMessages;
 
@@ -19,8 +19,10 @@ export class MessageReading implements Disposable {
   }
 
   /**
-   * @param token ends the reading of a backup
-   * @throws BackupError why they cannot be read
+   * Reads one page of messages.
+   *
+   * @param token Cancels reading from a backup.
+   * @throws BackupError if the messages cannot be read.
    */
   async read(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<MessagePage> {
     const title = t('Reading messages of {0}', of.stream);

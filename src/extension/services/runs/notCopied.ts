@@ -8,10 +8,10 @@ import {
 import { t } from '../../ui/l10n';
 
 /**
- * The streams of a copy that end with their backup, each with its reason. Of a run that was cancelled nothing is kept, also
- * not what was whole by then.
+ * Returns a result with the reason for each stream whose copy ended at the backup stage. A canceled run keeps nothing,
+ * not even the streams that were already complete.
  *
- * @param from the context that they are copied from
+ * @param from The source context.
  */
 export function notCopied(
   from: string,

@@ -18,7 +18,7 @@ import type { Runner } from './runner';
 import type { Installation, ResolveSettings } from './transfers';
 import type { UndoPlaces } from './undoPlaces';
 
-/** How often a running operation is checked, so that the end of its process is noticed. */
+/** Interval in milliseconds between checks of a running operation, to detect when its process exits. */
 const pollIntervalMs = 5000;
 
 /** The interrupted replaces and deletions that are recorded next to this window's safety backups. */
@@ -49,14 +49,22 @@ export class Operations implements Disposable {
     return (this.reading = this.reading.then(() => this.read()));
   }
 
-  /** @throws BackupError if the operation cannot be resolved that way */
+  /**
+   * Plans how to finish or roll back an operation.
+   *
+   * @throws BackupError if the operation cannot be resolved that way.
+   */
   async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
     const request = { ...(await this.requestFor(context)), folder, resolution };
     const title = t('Checking stream {0} of {1}', stream, context);
     return await this.runner.run(title, (signal) => planResolution(request, signal));
   }
 
-  /** @param confirmed the stream names that the user typed */
+  /**
+   * Applies a resolution plan.
+   *
+   * @param confirmed The stream names that the user typed.
+   */
   async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
     const request = { ...(await this.requestFor(context)), confirmed };
     const title = t('Resolving the operation on stream {0} of {1}', plan.operation.stream, context);
@@ -67,7 +75,11 @@ export class Operations implements Disposable {
     }
   }
 
-  /** Removes the record and changes nothing on the server. @throws BackupError if the subjects are still swapped */
+  /**
+   * Removes the record without changing anything on the server.
+   *
+   * @throws BackupError if the subjects are still swapped.
+   */
   async dismiss(operation: UnfinishedOperation): Promise<void> {
     // The context may have been removed since.
     const settings = await this.resolveContext(operation.context).catch(() => undefined);

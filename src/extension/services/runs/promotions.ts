@@ -22,17 +22,17 @@ import type { ResolveSettings, Transfers } from './transfers';
 
 const key = 'jetstream.promotions';
 
-/** A mirror that took the place of its origin, as it was before. */
+/** A mirror that replaced its origin, with its state before the promotion. */
 export interface PastPromotion {
   context: string;
-  /** The name under which it goes on. */
+  /** Name of the promoted stream. */
   as: string;
   mirror: SeenMirror;
 }
 
-/** Mirrors that take the place of streams that are lost. */
+/** Promotes mirrors to replace lost streams. */
 export class Promotions {
-  /** @param memory keeps what a way back needs, and no server tells any more */
+  /** @param memory Stores the information needed for failback, which the servers no longer have after a promotion. */
   constructor(
     private readonly runner: Runner,
     private readonly transfers: Transfers,
@@ -42,7 +42,11 @@ export class Promotions {
     private readonly memory: Memento,
   ) {}
 
-  /** @throws BackupError where it is no mirror, or cannot be read */
+  /**
+   * Inspects a mirror and its origin.
+   *
+   * @throws BackupError if the stream is not a mirror or cannot be read.
+   */
   async look(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
     const settings = await this.resolve(context);
     const title = t('Looking at mirror {0} of {1}', stream, context);
@@ -52,7 +56,11 @@ export class Promotions {
     return subjects === undefined ? seen : { ...seen, subjects, subjectsAreKnown: true };
   }
 
-  /** @throws BackupError as `decidePromotion`, and when the run cannot start */
+  /**
+   * Promotes a mirror, either in place or by copying it.
+   *
+   * @throws BackupError as for `decidePromotion`, and if the operation cannot start.
+   */
   async promote(
     permit: WritePermit,
     seen: MirrorOnServer,
@@ -80,12 +88,12 @@ export class Promotions {
     return result;
   }
 
-  /** Those that this VS Code knows of, the newest first. */
+  /** Returns the promotions that this VS Code installation has recorded for a context, newest first. */
   past(context: string): PastPromotion[] {
     return this.memory.get<PastPromotion[]>(key, []).filter((each) => each.context === context);
   }
 
-  /** Never throws: by then the mirror has the place. */
+  /** Records a promotion for failback. Never throws, because the promotion has already succeeded. */
   async remember(promotion: PastPromotion): Promise<void> {
     const { context, as } = promotion;
     const others = this.memory.get<PastPromotion[]>(key, []);
@@ -95,7 +103,9 @@ export class Promotions {
     await Promise.resolve(this.memory.update(key, all)).catch(() => undefined);
   }
 
-  /** What somebody wrote down says more than messages do. */
+  /**
+   * Reads a stream's subjects from its configuration file, which is more reliable than inferring them from messages.
+   */
   private async subjectsInFile(context: string, stream: string): Promise<string[] | undefined> {
     try {
       const { configurations } = await readConfigurations(
@@ -105,7 +115,7 @@ export class Promotions {
       const subjects = found?.kind === 'stream' ? found.config.subjects : undefined;
       return subjects === undefined || subjects.length === 0 ? undefined : subjects;
     } catch {
-      // There may be no folder, and none that holds it.
+      // The configuration folder, or the backup folder that contains it, may not exist.
       return undefined;
     }
   }

@@ -19,7 +19,7 @@ import type { UndoPlaces } from './undoPlaces';
 
 type Wanted = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
 
-/** Deletes streams, or something in them, as this window's settings say, and has it shown. */
+/** Deletes streams, consumers or messages using this window's settings, and shows progress. */
 export class Removals {
   constructor(
     private readonly settings: Settings,
@@ -31,13 +31,13 @@ export class Removals {
     private readonly connections: Connections,
   ) {}
 
-  /** Plans on the connection that the views use, so that the plan is for the server that the user sees. */
+  /** Plans a deletion on the connection that the views use, so that the plan is for the server that the user sees. */
   async plan(context: string, what: Wanted): Promise<RemovalPlan> {
     const safetyFolder = this.undoPlaces.safetyFolder();
     return await this.connections.use(context, (api) => planRemoval(api, { ...what, safetyFolder }));
   }
 
-  /** @throws BackupError when the run cannot start */
+  /** @throws BackupError if the deletion cannot start. */
   async remove({ context }: WritePermit, what: Wanted, token?: CancellationToken): Promise<RemoveResult> {
     const { workerFile, version: toolVersion } = this.installation;
     const request = {

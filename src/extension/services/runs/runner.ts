@@ -7,15 +7,18 @@ import { endWayBack } from '../../ui/questions/wayBack';
 import { CommonCancel, signalOf } from './cancellation';
 import type { Settings } from '../settings';
 
-/** A run that is under way. */
+/** A run in progress. */
 export interface Run {
   title: string;
   cancel: () => void;
 }
 
-/** Long work of the engine: shown while it runs, logged, and ended by its own cancel, by {@link cancelAll} or by its token. */
+/**
+ * Runs long engine operations with progress and logging. A run can be canceled individually, by {@link cancelAll} or by
+ * its token.
+ */
 export class Runner implements Disposable {
-  /** Each with its end. */
+  /** Active runs, each with the promise of its result. */
   private readonly running = new Map<Run, Promise<unknown>>();
 
   constructor(
@@ -24,10 +27,10 @@ export class Runner implements Disposable {
   ) {}
 
   /**
-   * Takes a run to its end.
+   * Runs an operation to completion.
    *
-   * @param title what a person sees: `Backing up 3 streams of prod`
-   * @throws BackupError that the run itself throws
+   * @param title Progress title, such as `Backing up 3 streams of prod`.
+   * @throws BackupError if the operation throws one.
    */
   async run<Result>(
     title: string,
@@ -59,7 +62,7 @@ export class Runner implements Disposable {
     }
   }
 
-  /** What is under way, the oldest first. */
+  /** Runs in progress, oldest first. */
   get runs(): Run[] {
     return [...this.running.keys()];
   }
@@ -68,7 +71,7 @@ export class Runner implements Disposable {
     for (const { cancel } of this.runs) cancel();
   }
 
-  /** Ends all runs and waits until each has kept what is whole and removed the rest. */
+  /** Cancels all runs and waits until each has kept its complete output and removed the rest. */
   async end(): Promise<void> {
     const ends = [...this.running.values()];
     this.cancelAll();

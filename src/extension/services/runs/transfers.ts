@@ -27,17 +27,17 @@ import type { FailedRestores } from './failedRestores';
 import type { UndoPlaces } from './undoPlaces';
 import { countOf } from '../../ui/format';
 
-/** What the bundle knows of itself. */
+/** Information about the installed extension bundle. */
 export interface Installation {
   /** Absolute path of `dist/worker.js`. */
   workerFile: string;
   version: string;
 }
 
-/** The connection settings of a context by its name; the contexts service knows them. */
+/** Resolves a context name to its connection settings. Provided by the contexts service. */
 export type ResolveSettings = (context: string) => Promise<ConnectionSettings>;
 
-/** Backups and restores of the engine with this window's settings, shown while they run. */
+/** Runs backups and restores in the engine using this window's settings, and shows progress. */
 export class Transfers {
   constructor(
     private readonly settings: Settings,
@@ -49,12 +49,15 @@ export class Transfers {
     private readonly failedRestores: FailedRestores,
   ) {}
 
-  /** To be called before the question that such a run follows: its thread starts while the person answers. */
+  /**
+   * Starts the worker thread in advance. Call this before the prompt that precedes a run, so that the thread starts
+   * while the user responds.
+   */
   prepare(kind: 'backup' | 'restore'): void {
     prepareThread(this.installation.workerFile, kind);
   }
 
-  /** @throws BackupError when the run cannot start */
+  /** @throws BackupError if the backup cannot start. */
   async backup(asked: ContextRequest<BackupRequest>, title: string, token?: CancellationToken): Promise<BackupResult> {
     const request = await this.fullBackupRequest(asked);
     const result = await this.runner.run(title, (signal) => backup(request, signal), token);
@@ -62,7 +65,7 @@ export class Transfers {
     return result;
   }
 
-  /** Backs up several accounts as one run. What one of them cannot be backed up for is in the result. */
+  /** Backs up several accounts in one run. If an account cannot be backed up, the reason is in the result. */
   async backupAccounts(
     asked: readonly ContextRequest<BackupRequest>[],
     title: string,
@@ -82,14 +85,18 @@ export class Transfers {
     return { ...result, accounts: [...(result.accounts ?? []), ...unknown] };
   }
 
-  /** @throws BackupError when no plan can be made */
+  /** @throws BackupError if the plan cannot be created. */
   async planRestore(asked: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
     const request = { ...(await this.fullRequest(asked)), safetyFolder: this.undoPlaces.safetyFolder() };
     const title = t('Verifying the backup for {0}', asked.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }
 
-  /** Carries a plan out; `of` is the request that it was made of. */
+  /**
+   * Applies a restore plan.
+   *
+   * @param of The request from which the plan was created.
+   */
   async restore(
     { context }: WritePermit,
     of: ContextRequest<RestoreRequest>,
@@ -111,10 +118,10 @@ export class Transfers {
   }
 
   /**
-   * Where backup sets go.
+   * Returns the folder for backup sets.
    *
-   * @param directory as given: absolute, or relative to the workspace folder
-   * @throws BackupError `invalidOption` if it is relative and no folder is open
+   * @param directory An absolute path, or a path relative to the workspace folder.
+   * @throws BackupError `invalidOption` if the path is relative and no folder is open.
    */
   backupFolder(directory?: string, folder: WorkspaceFolder | undefined = workspace.workspaceFolders?.[0]): string {
     const path = directory ?? this.settings.backupFolder(folder);
@@ -127,7 +134,7 @@ export class Transfers {
     );
   }
 
-  /** Whether there is one without a workspace too: the setting is a whole path. */
+  /** Returns whether the backup folder setting is an absolute path, so that it also works without a workspace. */
   hasBackupFolder(): boolean {
     return isAbsolute(this.settings.backupFolder());
   }

@@ -3,17 +3,22 @@ import { workspace } from 'vscode';
 import { findUndoPlace, undoFolderOf } from '../../../engine';
 import type { Settings } from '../settings';
 
-/** Where configurations are saved before they are changed. */
+/** Determines where configurations and streams are saved before they are changed. */
 export class UndoPlaces {
-  /** @param storage absolute path of the extension's own folder: there is always a place, also where nobody may be asked */
+  /**
+   * @param storage Absolute path of the extension's storage folder. It is the fallback when the user cannot be
+   * prompted.
+   */
   constructor(
     private readonly settings: Settings,
     private readonly storage: string,
   ) {}
 
   /**
-   * @param sources absolute paths of what the change is from
-   * @returns absolute; undefined where a person is to say which, as without a workspace
+   * Finds the folder in which to save a configuration before it is changed.
+   *
+   * @param sources Absolute paths of the change's sources.
+   * @returns An absolute path, or undefined if the user must choose one, for example without a workspace.
    */
   async find(context: string, sources: readonly string[]): Promise<string | undefined> {
     const folders = (workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
@@ -26,7 +31,10 @@ export class UndoPlaces {
     return await findUndoPlace(context, sources, roots);
   }
 
-  /** Where streams are backed up before they are replaced: absolute. There is always a place. */
+  /**
+   * Returns the absolute path of the folder in which streams are backed up before they are replaced. There is always
+   * one.
+   */
   safetyFolder(): string {
     const folder = workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
     const path = this.settings.backupFolder(folder);
@@ -34,7 +42,7 @@ export class UndoPlaces {
     return folder === undefined ? join(this.storage, 'replaced') : join(folder.uri.fsPath, path);
   }
 
-  /** {@link find} for a call that asks nothing. */
+  /** Like {@link find}, but falls back to the extension's storage folder, for callers that cannot prompt. */
   async findOrOwn(context: string, sources: readonly string[]): Promise<string> {
     return (await this.find(context, sources)) ?? undoFolderOf(this.storage, context);
   }

@@ -5,12 +5,11 @@ import { answerBefore, answerGiven, forgetAnswer, goBack, hasWayBack, rememberAn
 export type { Choice, Step, StepButton, TextStep } from './inputs';
 
 /**
- * Asks one question after another, with a button back from each but the first; from that too where something was asked
- * before by the same command.
+ * Shows a sequence of prompts. Each has a Back button, except for the first if the command has shown no earlier prompt.
  *
- * @param steps the whole list as it follows from the answers so far; each answer goes to its step's `apply`. An answer
- * may change what comes after it, never what came before.
- * @returns whether all were answered
+ * @param steps Returns the full list of steps based on the answers so far. Each answer is passed to its step's `apply`.
+ * An answer may change later steps but never earlier ones.
+ * @returns Whether the user completed all steps.
  */
 export async function askSteps(title: string, steps: () => readonly Step[]): Promise<boolean> {
   let index = 0;
@@ -35,9 +34,9 @@ export async function askSteps(title: string, steps: () => readonly Step[]): Pro
 }
 
 /**
- * Lets choose one of several; undefined where the person gave up.
+ * Prompts the user to pick one item. Returns undefined if the user cancels.
  *
- * @param active the one that Enter takes; the first unless told
+ * @param active The preselected value. Default: the first item.
  */
 export async function pickOne<T>(
   title: string,
@@ -50,7 +49,7 @@ export async function pickOne<T>(
   return chosen;
 }
 
-/** Lets tick any number of several; undefined where the person gave up or ticked none. */
+/** Prompts the user to select any number of items. Returns undefined if the user cancels or selects none. */
 export async function pickMany<T>(
   title: string,
   prompt: string,
@@ -63,9 +62,9 @@ export async function pickMany<T>(
 }
 
 /**
- * Asks in a dialog that nothing else can be done beside. Everything but the button means no.
+ * Asks for confirmation in a modal dialog. Any response other than the button counts as no.
  *
- * @param detail may have several lines: names in it go through `visible`
+ * @param detail Text that may span several lines. Escape any names in it with `visible`.
  */
 export async function confirm(question: string, detail: string, button: string): Promise<boolean> {
   return (await showModal('warning', question, detail, button)) === button;

@@ -3,7 +3,7 @@ import { Uri, window, workspace, type OpenDialogOptions, type QuickPickItem, typ
 import { shown, shownLines, shownName, withoutIcons } from '../shown';
 import { agreeInDialog, askInDialog } from './wayBack';
 
-/** A row to choose, as it may be shown. */
+/** Sanitizes a quick pick item for display. */
 export function shownItem<T extends QuickPickItem>(item: T): T {
   return {
     ...item,
@@ -13,7 +13,11 @@ export function shownItem<T extends QuickPickItem>(item: T): T {
   };
 }
 
-/** Asks in a dialog that nothing else can be done beside. @returns the button, or undefined where the person gave up */
+/**
+ * Shows a modal dialog.
+ *
+ * @returns The chosen button, or undefined if the user cancels.
+ */
 export async function showModal(
   kind: 'warning' | 'information',
   question: string,
@@ -26,24 +30,27 @@ export async function showModal(
   );
 }
 
-/** Lets choose one file or folder; undefined where the person gave up. */
+/** Prompts for one file or folder. Returns undefined if the user cancels. */
 export async function showOpenDialog(options: Omit<OpenDialogOptions, 'canSelectMany'>): Promise<string | undefined> {
   return await askInDialog(options.title ?? options.openLabel ?? '', () => openDialog(options));
 }
 
-/** The dialog alone, for a question that waits behind it. */
+/** Shows the file dialog without recording it for back navigation, for use from within another prompt. */
 export async function openDialog(options: Omit<OpenDialogOptions, 'canSelectMany'>): Promise<string | undefined> {
   const title = options.title === undefined ? {} : { title: shown(options.title) };
   return (await window.showOpenDialog({ ...begin(options), ...options, ...title }))?.[0]?.fsPath;
 }
 
-/** VS Code would begin beside the file that is open, which may be one of a backup: nothing is to be written in there. */
+/**
+ * Returns the initial location of a folder dialog. By default, VS Code starts next to the open file, which may be
+ * inside a backup that must not be written to.
+ */
 function begin({ canSelectFolders }: OpenDialogOptions): OpenDialogOptions {
   if (canSelectFolders !== true) return {};
   return { defaultUri: workspace.workspaceFolders?.[0]?.uri ?? Uri.file(homedir()) };
 }
 
-/** Lets choose one of the roots of the workspace. */
+/** Prompts for one of the workspace folders. */
 export async function showWorkspaceFolderPick(question: string): Promise<WorkspaceFolder | undefined> {
   const options = { placeHolder: shown(question), ignoreFocusOut: true };
   return await askInDialog(question, async () => await window.showWorkspaceFolderPick(options));

@@ -11,22 +11,22 @@ import { openDialog, shownItem } from './dialogs';
 import { t } from '../l10n';
 import { shown } from '../shown';
 
-/** A row to choose, and what it stands for. */
+/** A quick pick item with an associated value. */
 export interface Choice<T> extends QuickPickItem {
   value: T;
-  /** It is only told, among others that can be ticked. */
+  /** Set for an informational item in a multi-select list. It cannot be selected. */
   fixed?: true;
 }
 
-/** Rows to choose from. While they are still being read, the question is there and says so. */
+/** The items of a quick pick. While a promise is pending, the quick pick is shown with a busy indicator. */
 export type Choices<T> = readonly Choice<T>[] | Promise<readonly Choice<T>[]>;
 
-/** A button in the title of a question. It answers nothing: the question waits, with all that was typed. */
+/** A button in the title bar of a prompt. Clicking it leaves the prompt open with its current input. */
 export interface StepButton {
-  /** Name of one of VS Code's icons. */
+  /** Name of a VS Code theme icon. */
   icon: string;
   title: string;
-  /** Never rejects. */
+  /** Runs the button's action. Never rejects. */
   run(): Promise<void>;
 }
 
@@ -35,30 +35,30 @@ interface AnyStep {
   buttons?: readonly StepButton[];
 }
 
-/** A line of text to type. */
+/** A step that prompts for a line of text. */
 export interface TextStep extends AnyStep {
   kind: 'text';
   placeholder?: string;
   value?: string;
-  /** Shows dots, and keeps the text out of the window's history. */
+  /** Whether to mask the input and keep it out of the window's history. */
   secret?: boolean;
-  /** Adds a button that opens a file dialog. */
+  /** Whether to add a button that opens a file dialog. */
   file?: boolean;
-  /** What is wrong with the text, or undefined. */
+  /** Returns an error message, or undefined if the text is valid. */
   validate?(text: string): string | undefined | Promise<string | undefined>;
   apply(text: string): void;
 }
 
-/** One row to choose. */
+/** A step that prompts for one item. */
 export interface PickStep<T> extends AnyStep {
   kind: 'pick';
   choices: Choices<T>;
-  /** The one that Enter takes; the first unless told. */
+  /** The preselected value. Default: the first item. */
   active?: T;
   apply(value: T): void;
 }
 
-/** Any number of rows to tick; none is an answer too. */
+/** A step that prompts for any number of items. An empty selection is a valid answer. */
 export interface TickStep<T> extends AnyStep {
   kind: 'tick';
   choices: Choices<T>;
@@ -66,11 +66,11 @@ export interface TickStep<T> extends AnyStep {
   apply(values: T[]): void;
 }
 
-// A step's value is known to its maker only.
+// Only the creator of a step knows its value type.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type Step = TextStep | PickStep<any> | TickStep<any>;
 
-/** Where in a sequence of questions one is asked. */
+/** Position of a prompt within a sequence of prompts. */
 export interface Place {
   title: string;
   step: number;
@@ -78,16 +78,16 @@ export interface Place {
   hasWayBack: boolean;
 }
 
-/** What a person said: a text, or the labels of rows. Opaque to all others. */
+/** The user's answer: a text or the labels of the chosen items. Opaque outside this module. */
 export interface Said {
   said: string | readonly string[] | undefined;
 }
 
-/** What was said to the same question before. */
+/** Earlier answers to the same prompt. */
 interface Earlier {
-  /** Counts as if it were said now. */
+  /** An answer that is reused without prompting. */
   given: unknown;
-  /** Is offered again. */
+  /** An answer that is prefilled in the prompt. */
   before: unknown;
 }
 
@@ -95,13 +95,13 @@ type Answer = Said | 'back' | 'cancel';
 
 const openFile: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), tooltip: t('Choose a file') };
 
-/** Shows one question and applies its answer. */
+/** Shows one prompt and applies its answer. */
 export async function showStep(step: Step, place: Place, earlier: Earlier): Promise<Answer> {
   return step.kind === 'text' ? await showText(step, place, earlier) : await showRows(step, place, earlier);
 }
 
 async function showText(step: TextStep, place: Place, { given, before }: Earlier): Promise<Answer> {
-  // It may not hold any more: what is to be confirmed can be something else by now.
+  // Validate the earlier answer again, because the text to confirm may have changed since.
   if (typeof given === 'string' && (await step.validate?.(given)) === undefined) {
     step.apply(given);
     return { said: given };
@@ -117,7 +117,7 @@ async function showText(step: TextStep, place: Place, { given, before }: Earlier
   const check = async (): Promise<boolean> => {
     const text = input.value;
     const problem = await step.validate?.(text.trim());
-    // A slower check of an older text says nothing of this one.
+    // Ignore the result of a slow validation if the text has changed since.
     if (text === input.value) input.validationMessage = problem === undefined ? undefined : shown(problem);
     return problem === undefined;
   };
@@ -154,7 +154,7 @@ async function showRows<T>(step: PickStep<T> | TickStep<T>, place: Place, { give
     if (step.kind === 'tick' && free.length < rows.length) picker.selectedItems = free;
   });
   const { choices } = step;
-  // What is known is there, and ticked, before anybody can press Enter.
+  // If the items are already available, add and preselect them before the user can press Enter.
   if (!(choices instanceof Promise)) fill(picker, step, choices.map(shownItem), before);
   let isFilled = !(choices instanceof Promise);
   return await answerOf(picker, step, async (done) => {
@@ -170,7 +170,7 @@ async function showRows<T>(step: PickStep<T> | TickStep<T>, place: Place, { give
   });
 }
 
-/** Marks what was said before, else what the step says. */
+/** Fills the quick pick and preselects the previous answer, or the step's default if there is none. */
 function fill<T>(
   picker: QuickPick<Choice<T>>,
   step: PickStep<T> | TickStep<T>,
@@ -199,12 +199,15 @@ function applied<T>(step: PickStep<T> | TickStep<T>, rows: readonly Choice<T>[])
   return { said: rows.map(nameOf) };
 }
 
-/** What tells a row from others, also when it is read again. */
+/** Returns a key that identifies an item, even after the list is reloaded. */
 function nameOf({ label, detail = '' }: QuickPickItem): string {
   return `${label}\n${detail}`;
 }
 
-/** Stays open when another window is looked at, where the address or the password may be copied from. */
+/**
+ * Returns the properties shared by all prompts. A prompt stays open when it loses focus, so that the user can copy an
+ * address or password from another window.
+ */
 function common(
   { buttons = [] }: AnyStep,
   { title, step, total, hasWayBack }: Place,
@@ -221,10 +224,13 @@ function buttonOf({ icon, title }: StepButton): QuickInputButton {
   return { iconPath: new ThemeIcon(icon), tooltip: title };
 }
 
-/** Shows a file dialog, which may be a quick pick itself and hide the question: it comes back then. */
+/**
+ * Runs `work`, which shows a file dialog, and then shows the prompt again. The dialog may itself be a quick pick that
+ * hides the prompt.
+ */
 type Aside = (work: () => Promise<void>) => Promise<void>;
 
-/** Shows an input until one of its events ends it; closing it is a cancel. */
+/** Shows an input until one of its events provides an answer. Closing the input cancels it. */
 async function answerOf(
   input: QuickInput & Pick<QuickPick<QuickPickItem>, 'onDidTriggerButton'>,
   { buttons = [] }: AnyStep,

@@ -2,7 +2,10 @@ import { visible } from '../../../engine';
 import type { TextStep } from './ask';
 import { t } from '../l10n';
 
-/** Has a person type a name, so that nobody agrees by habit. What cannot be seen cannot be typed: its visible form will do. */
+/**
+ * Creates a step in which the user types a name, to prevent confirming out of habit. Invisible characters cannot be
+ * typed, so the escaped form of the name is also accepted.
+ */
 export function typedName(name: string, prompt: string): TextStep {
   const seen = visible(name);
   return {
@@ -14,14 +17,14 @@ export function typedName(name: string, prompt: string): TextStep {
   };
 }
 
-/** Whoever types more names than these types them by habit. */
+/** Maximum number of names to type individually. Beyond that, users would type them without thinking. */
 const mostTyped = 3;
 
 /**
- * The same for several: each by its name or, where they are many, all at once by their number.
+ * Creates the confirmation steps for several names. The user types each name or, if there are many, their count.
  *
- * @param promptOf what becomes of one of them, and that its name is to be typed
- * @param all what becomes of all: `100 streams are replaced.`
+ * @param promptOf Returns the prompt for one name, which states what will happen and asks the user to type the name.
+ * @param all Description of what will happen to all of them, such as `100 streams are replaced.`
  */
 export function typedNames(names: readonly string[], promptOf: (name: string) => string, all: string): TextStep[] {
   if (names.length <= mostTyped) return names.map((name) => typedName(name, promptOf(name)));

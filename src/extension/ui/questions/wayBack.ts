@@ -1,38 +1,38 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
-/** A question, by all that it says, and what was answered. */
+/** A prompt, identified by its full text, and its answer. */
 interface Answered {
   question: string;
   answer: unknown;
-  /** It stands between two questions: the way back leads past it. */
+  /** Set for a confirmation dialog between two prompts, which back navigation skips. */
   isPassed?: boolean;
 }
 
-/** The questions of one command, from whatever function they are asked. */
+/** The prompts of one command, regardless of which function shows them. */
 interface Chain {
-  /** Answers from before a person went back: they still count, and their questions are not asked again. */
+  /** Answers from before the user went back. They remain valid, so their prompts are not shown again. */
   given: readonly Answered[];
   readonly asked: Answered[];
-  /** Where the person went back to, and what they had said there. */
+  /** The prompt that the user went back to, with its previous answer. */
   readonly returnedTo?: Answered;
-  /** Something was done that asking again does not undo. */
+  /** Whether back navigation has ended, because something happened that prompting again cannot undo. */
   isOver: boolean;
 }
 
 const chains = new AsyncLocalStorage<Chain>();
 
-/** Thrown through the functions that ask, up to {@link withWayBack}. */
+/** Unwinds the prompting functions up to {@link withWayBack}. */
 class WentBack extends Error {
   constructor(readonly chain: Chain) {
-    // Not translated: it is caught, and never shown.
+    // Not translated: this error is always caught and never shown.
     super('The person went back to the question before.');
   }
 }
 
 /**
- * Has each question that is asked meanwhile lead back to the one before. For that `ask` is run again from its beginning, and
- * what was answered further up is not asked again. So between two questions it may only read; a run of the engine ends the
- * way back, and {@link endWayBack} does.
+ * Runs `ask` with back navigation between its prompts. Going back reruns `ask` from the start and replays the earlier
+ * answers without prompting, so `ask` must have no side effects between prompts. Starting an engine run or calling
+ * {@link endWayBack} ends back navigation.
  */
 export async function withWayBack<T>(ask: () => Promise<T>): Promise<T> {
   if (current() !== undefined) return await ask();
@@ -52,7 +52,7 @@ export async function withWayBack<T>(ask: () => Promise<T>): Promise<T> {
   }
 }
 
-/** From here on nothing leads back to what was asked before. */
+/** Ends back navigation, so that the user can no longer return to earlier prompts. */
 export function endWayBack(): void {
   const chain = current();
   if (chain !== undefined) chain.isOver = true;
@@ -62,25 +62,27 @@ export function hasWayBack(): boolean {
   return current()?.asked.some(isQuestion) ?? false;
 }
 
-/** Leaves the function that asks, for the question before. Only where there {@link hasWayBack}. */
+/**
+ * Aborts the prompting function to return to the previous prompt. Call this only if {@link hasWayBack} returns true.
+ */
 export function goBack(): never {
   const chain = current();
   if (chain === undefined) throw new Error('There is no question to go back to.');
   throw new WentBack(chain);
 }
 
-/** What still counts as the answer to a question; undefined where it is to be asked. */
+/** Returns the answer to replay for a prompt, or undefined if the prompt must be shown. */
 export function answerGiven(question: string): unknown {
   const chain = current();
   if (chain === undefined) return undefined;
   const at = chain.given.findIndex((each) => each.question === question);
   const answer = chain.given[at]?.answer;
-  // A question that was not asked before may change all that follow.
+  // A prompt that was not shown before invalidates all later answers.
   chain.given = at < 0 ? [] : chain.given.slice(at + 1);
   return answer;
 }
 
-/** What the person had answered here, where this is the question that they went back to. */
+/** Returns the user's previous answer if this is the prompt that they went back to. */
 export function answerBefore(question: string): unknown {
   const returnedTo = current()?.returnedTo;
   return returnedTo?.question === question ? returnedTo.answer : undefined;
@@ -90,12 +92,12 @@ export function rememberAnswer(question: string, answer: unknown): void {
   current()?.asked.push({ question, answer });
 }
 
-/** The last question is about to be asked again. */
+/** Discards the last answer, because its prompt is about to be shown again. */
 export function forgetAnswer(): void {
   current()?.asked.pop();
 }
 
-/** Asks something in a dialog of the system, which has no button back: whoever closes it is at the question before. */
+/** Prompts with a system dialog, which has no Back button. Closing the dialog returns to the previous prompt. */
 export async function askInDialog<T>(question: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
   const answer = (answerGiven(question) as T | undefined) ?? (await ask());
   if (answer !== undefined) rememberAnswer(question, answer);
@@ -104,10 +106,10 @@ export async function askInDialog<T>(question: string, ask: () => Promise<T | un
 }
 
 /**
- * Has a person agree to something in a dialog of the system, where closing it means no. The way back leads past it: it is shown
- * again only where it says something else, or where a question before it was answered anew.
+ * Asks for confirmation in a system dialog, where closing it means no. Back navigation skips the dialog. It is shown
+ * again only if its text changes or an earlier prompt is answered again.
  *
- * @param text all that it says
+ * @param text The full text of the dialog.
  */
 export async function agreeInDialog<T>(text: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
   const answer = (answerGiven(text) as T | undefined) ?? (await ask());
