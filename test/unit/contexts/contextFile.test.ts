@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { parseContextFile, serialiseContextFile } from '../../../src/engine/contexts/contextFile';
 
-describe('a context file', () => {
-  it('keeps the fields that it does not know, integers beyond 2^53 among them', () => {
+describe('context file format', () => {
+  it('preserves unknown fields, including integers beyond 2^53', () => {
     const text = '{"url":"nats://a","lanes":{"left":[1,null,"x"]},"serial":18446744073709551615,"dry":true}';
     const again = parseContextFile(serialiseContextFile(parseContextFile(text, 'a')), 'a');
     assert.deepEqual(again['lanes'], { left: [1, null, 'x'] });
@@ -10,7 +10,7 @@ describe('a context file', () => {
     assert.equal(again['dry'], true);
   });
 
-  it('is written with every field of the command line, in its order, the unknown ones last', () => {
+  it("writes every NATS CLI field in the CLI's order, followed by unknown fields", () => {
     const written = JSON.parse(serialiseContextFile({ zebra: 1, user: 'anna', url: 'nats://a' })) as object;
     const keys = Object.keys(written);
     assert.deepEqual(keys.slice(0, 6), ['description', 'url', 'socks_proxy', 'token', 'user', 'password']);
@@ -18,12 +18,12 @@ describe('a context file', () => {
     assert.equal(keys.length, 25);
   });
 
-  it('keeps a name that it has, and gets none otherwise', () => {
+  it('writes the name field only if the context has one', () => {
     assert.match(serialiseContextFile({ name: 'x' }), /^\{\n {2}"name": "x",\n {2}"description": ""/);
     assert.doesNotMatch(serialiseContextFile({}), /"name"/);
   });
 
-  it('leaves out what is undefined', () => {
+  it('ignores undefined values when writing', () => {
     const edited = { url: 'nats://a', password: undefined, odd: undefined };
     assert.deepEqual(
       JSON.parse(serialiseContextFile(edited as never)),
@@ -31,7 +31,7 @@ describe('a context file', () => {
     );
   });
 
-  it('takes null for an empty field, as Go does', () => {
+  it('accepts null as an unset field, as Go does', () => {
     assert.equal(parseContextFile('{"url":null,"tls_first":null,"windows_ca_certs_match":null}', 'a').url, null);
   });
 
@@ -49,7 +49,7 @@ describe('a context file', () => {
     ['a field in another case', '{"URL":"nats://elsewhere"}', /field "URL" that must be written "url"/],
   ];
   for (const [title, text, message] of damaged) {
-    it(`is refused if it is ${title}, with a text that quotes nothing of it`, () => {
+    it(`rejects ${title} without quoting the contents in the error`, () => {
       assert.throws(
         () => parseContextFile(text, 'prod'),
         (error: Error & { code?: string }) => {

@@ -9,9 +9,10 @@ describe('contextPrograms', () => {
     ['a secret in the field of nsc', { nsc: 'hunter2' }],
     ['fields that are not read', { user: 'joe', password: 'x', creds: 'op://vault/nats/creds' }],
   ];
-  for (const [title, file] of none) it(`names none for ${title}`, () => assert.deepEqual(contextPrograms(file), []));
+  for (const [title, file] of none)
+    it(`returns no commands for ${title}`, () => assert.deepEqual(contextPrograms(file), []));
 
-  it('names every command line once, whichever field asks for it', () => {
+  it('lists each command once, even if several fields refer to it', () => {
     const file = { creds: 'nsc://op/acc/user', nsc: 'op/acc/user', token: 'op://vault/nats/token' };
     assert.deepEqual(contextPrograms(file), [
       'op read op://vault/nats/token',
@@ -19,7 +20,7 @@ describe('contextPrograms', () => {
     ]);
   });
 
-  it('names a program that only a variable leads to: it would run without a yes', () => {
+  it('lists a program referenced through a variable, which would otherwise run without consent', () => {
     const env = { CREDS: 'op://vault/nats/creds' };
     assert.deepEqual(contextPrograms({ creds: '$CREDS' }, { env }), ['op read op://vault/nats/creds']);
   });

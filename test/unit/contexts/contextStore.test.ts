@@ -7,8 +7,8 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const permissions = (path: string) => statSync(path).mode & 0o777;
 
-describe('the folder of contexts', () => {
-  it('is below $XDG_CONFIG_HOME, or .config of the home that the system knows, whatever $HOME says', () => {
+describe('context folder location', () => {
+  it("is under $XDG_CONFIG_HOME, or else under .config in the system's home folder regardless of $HOME", () => {
     assert.equal(configRoot({ XDG_CONFIG_HOME: '/somewhere' }), '/somewhere');
     assert.equal(configRoot({ XDG_CONFIG_HOME: '', HOME: '/wrong' }), join(homeFolder(), '.config'));
     assert.equal(configRoot({ HOME: '/wrong' }), join(homeFolder(), '.config'));
@@ -16,7 +16,7 @@ describe('the folder of contexts', () => {
   });
 });
 
-describe('the store of contexts', () => {
+describe('ContextStore', () => {
   const temp = useTempDir();
   const store = () => new ContextStore(temp());
   const plant = (file: string, text: string) => {
@@ -24,13 +24,13 @@ describe('the store of contexts', () => {
     writeFileSync(temp('nats', 'context', file), text);
   };
 
-  it('is empty where there is no folder yet, and looking makes none', async () => {
+  it('lists no contexts and creates nothing if the folder does not exist', async () => {
     assert.deepEqual(await store().list(), []);
     assert.equal(await store().selected(), undefined);
     assert.deepEqual(readdirSync(temp()), []);
   });
 
-  it('reads what it saved, and fields that it does not know survive an edit', async () => {
+  it('reads back a saved context with its unknown fields preserved', async () => {
     plant('prod.json', '{"url":"nats://a:4222","future":{"deep":[1,2]}}');
     const file = await store().read('prod');
     await store().save('prod', { ...file, user: 'anna', password: 'x' });
@@ -41,7 +41,7 @@ describe('the store of contexts', () => {
   });
 
   if (process.platform !== 'win32') {
-    it('writes for the eyes of its owner only', async () => {
+    it('creates files and folders that only the owner can access', async () => {
       await store().save('prod', {});
       await store().select('prod');
       assert.equal(permissions(temp('nats')), 0o700);
@@ -50,13 +50,13 @@ describe('the store of contexts', () => {
       assert.equal(permissions(temp('nats', 'context.txt')), 0o600);
     });
 
-    it('makes a file private that was not', async () => {
+    it('restricts the permissions of an existing file on save', async () => {
       plant('prod.json', '{}');
       await store().save('prod', {});
       assert.equal(permissions(temp('nats', 'context', 'prod.json')), 0o600);
     });
 
-    it('leaves a symbolic link in place and replaces what it leads to', async () => {
+    it('keeps a symlink and replaces its target on save', async () => {
       plant('unused.json', '');
       writeFileSync(temp('real.json'), '{}');
       symlinkSync(temp('real.json'), temp('nats', 'context', 'prod.json'));
@@ -65,7 +65,7 @@ describe('the store of contexts', () => {
       assert.match(readFileSync(temp('real.json'), 'utf8'), /nats:\/\/linked/);
     });
 
-    it('says what to do when the folder cannot be written', async () => {
+    it('suggests a remedy if a file is in place of the folder', async () => {
       writeFileSync(temp('nats'), 'a file where the folder should be');
       const because = (what: string) => ({
         code: 'fileAccess',
@@ -76,20 +76,20 @@ describe('the store of contexts', () => {
     });
   }
 
-  it('leaves nothing beside the file it wrote', async () => {
+  it('leaves no temporary files after saving', async () => {
     await store().save('prod', {});
     await store().save('prod', { description: 'again' });
     assert.deepEqual(readdirSync(temp('nats', 'context')), ['prod.json']);
   });
 
-  it('keeps what was there if a save is refused', async () => {
+  it('keeps the existing file if a save is rejected', async () => {
     await store().save('prod', { url: 'nats://a' });
     await assert.rejects(store().save('prod', { url: 'http://a' }), { code: 'invalidContext' });
     await assert.rejects(store().save('prod', {}, { mustBeNew: true }), { code: 'invalidOption', option: 'name' });
     assert.equal((await store().read('prod')).url, 'nats://a');
   });
 
-  it('lists by name; a damaged file is an entry with its error; empty and foreign files are none', async () => {
+  it('lists contexts by name, includes damaged files with their errors, and skips empty and unrelated files', async () => {
     plant('b.json', '{"description":"good"}');
     plant('a.json', '{"description":');
     plant('empty.json', '');
@@ -107,12 +107,12 @@ describe('the store of contexts', () => {
     );
   });
 
-  it('does not read a file that is far too large', async () => {
+  it('rejects a file larger than 1 MiB', async () => {
     plant('huge.json', `{"description":"${'x'.repeat(1024 * 1024)}"}`);
     await assert.rejects(store().read('huge'), { code: 'invalidContext', message: /larger than 1048576 bytes/ });
   });
 
-  it('tells apart a context that is missing, empty, or has an impossible name', async () => {
+  it('distinguishes a missing or empty context from an invalid name', async () => {
     plant('empty.json', '');
     await assert.rejects(store().read('nowhere'), { code: 'contextNotFound' });
     await assert.rejects(store().read('empty'), { code: 'contextNotFound' });
@@ -121,7 +121,7 @@ describe('the store of contexts', () => {
     await assert.rejects(store().select('nowhere'), { code: 'contextNotFound' });
   });
 
-  it('remembers the selected context and the one before', async () => {
+  it('stores the selected context and the previous selection', async () => {
     await store().save('a', {});
     await store().save('b', {});
     await store().select('a');
@@ -134,13 +134,13 @@ describe('the store of contexts', () => {
     assert.equal(await store().previous(), 'b');
   });
 
-  it('reads a selection with white space around it', async () => {
+  it('trims whitespace around the selected name', async () => {
     plant('a.json', '{}');
     writeFileSync(temp('nats', 'context.txt'), ' a\n');
     assert.equal(await store().selected(), 'a');
   });
 
-  it('removes a context, and its selection with it', async () => {
+  it('clears the selection when the selected context is removed', async () => {
     await store().save('a', {});
     await store().save('b', {});
     await store().select('a');
@@ -151,7 +151,7 @@ describe('the store of contexts', () => {
     assert.deepEqual(await store().list(), []);
   });
 
-  it('renames a context, and its selection with it, but never onto another', async () => {
+  it('updates the selection on rename and rejects a name that is in use', async () => {
     await store().save('a', { description: 'first' });
     await store().save('b', {});
     await store().select('a');

@@ -14,10 +14,13 @@ import {
   type Credential,
 } from '../../support/servers/leaks';
 
-/** Nobody listens there. */
+/** An address on which no server listens. */
 const url = '127.0.0.1:1';
 
-/** All that is said of a context on the way to its server, which it does not reach. */
+/**
+ * Collects all texts and errors produced by validating a context and trying to connect with it. The connection always
+ * fails.
+ */
 async function saidOf(file: ContextFile): Promise<unknown[]> {
   const said: unknown[] = [publicUrl(file.url ?? ''), contextPrograms(file)];
   try {
@@ -33,25 +36,25 @@ async function saidOf(file: ContextFile): Promise<unknown[]> {
   return said;
 }
 
-describe('no text about a context shows', () => {
+describe('secret redaction in context messages', () => {
   const check = async (credential: Credential, where: string, file: ContextFile) => {
     for (const said of await saidOf(file)) assertNoSecret(said, credential, where);
   };
 
   for (const credential of keys) {
-    it(`${credential.kind}, whatever field it was pasted into`, async () => {
+    it(`hides ${credential.kind} pasted into any field`, async () => {
       for (const field of textFields) await check(credential, field, contextWith(field, credential.value, url));
     });
   }
 
   for (const credential of passwords) {
-    it(`${credential.kind}, in fields that hold a secret or lead to one`, async () => {
+    it(`hides ${credential.kind} in fields that contain or refer to a secret`, async () => {
       for (const field of secretFields) await check(credential, field, contextWith(field, credential.value, url));
     });
   }
 
   for (const credential of [...keys, ...passwords]) {
-    it(`${credential.kind} as a part of an address`, async () => {
+    it(`hides ${credential.kind} embedded in a server address`, async () => {
       const { value } = credential;
       for (const text of [value, encodeURIComponent(value)]) {
         for (const address of [`nats://joe:${text}@${url}`, `nats://${text}@${url}`, `joe:${text}@${url}`]) {

@@ -10,7 +10,7 @@ const seed = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY';
 const creds = `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT------\n\n-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`;
 const pem = (what: string) => `-----BEGIN ${what}-----\nMIIB\n-----END ${what}-----\n`;
 
-describe('resolving a context', () => {
+describe('resolveContext', () => {
   const temp = useTempDir();
   const resolve = (file: ContextFile) => resolveContext('prod', file, { env: { TOKEN: 't0ken' }, home: temp() });
   const plant = (name: string, text: string) => {
@@ -18,7 +18,7 @@ describe('resolving a context', () => {
     return temp(name);
   };
 
-  it('gives the defaults of the command line for an empty file', async () => {
+  it("returns the NATS CLI's defaults for an empty context", async () => {
     assert.deepEqual(await resolve({}), {
       context: 'prod',
       servers: ['127.0.0.1:4222'],
@@ -61,20 +61,20 @@ describe('resolving a context', () => {
       ['URLs that agree', () => ({ url: 'nats://u:p@a,nats://u:p@b' }), { user: 'u', password: 'p' }],
     ];
     for (const [title, file, expected] of given) {
-      it(`are taken: ${title}`, async () => assert.deepEqual((await resolve(file())).credentials, expected));
+      it(`resolves ${title}`, async () => assert.deepEqual((await resolve(file())).credentials, expected));
     }
   });
 
   describe('TLS', () => {
-    it('is wanted as soon as one address says tls://', async () => {
+    it('is enabled if any address uses tls://', async () => {
       assert.deepEqual((await resolve({ url: 'nats://a,tls://b' })).tls, { handshakeFirst: false });
     });
 
-    it('is wanted with tls_first', async () => {
+    it('is enabled by tls_first', async () => {
       assert.deepEqual((await resolve({ tls_first: true })).tls, { handshakeFirst: true });
     });
 
-    it('is wanted with certificates, whose text is read', async () => {
+    it('is enabled by certificate files, whose contents are loaded', async () => {
       const ca = plant('ca.pem', pem('CERTIFICATE'));
       const cert = plant('cert.pem', pem('CERTIFICATE'));
       const key = plant('key.pem', pem('PRIVATE KEY'));
@@ -88,7 +88,7 @@ describe('resolving a context', () => {
     });
   });
 
-  it('puts domain, API prefix and inbox prefix where they belong', async () => {
+  it('applies the JetStream domain, API prefix and inbox prefix', async () => {
     assert.equal((await resolve({ jetstream_domain: 'hub' })).apiPrefix, '$JS.hub.API');
     assert.equal((await resolve({ jetstream_api_prefix: 'imported.js.' })).apiPrefix, 'imported.js');
     assert.equal((await resolve({ inbox_prefix: '_INBOX_anna' })).inboxPrefix, '_INBOX_anna');
@@ -152,7 +152,7 @@ describe('resolving a context', () => {
     ['URLs of which one has a user', 'invalidContext', /some of its/, () => ({ url: 'nats://u:geheim@a,nats://b' })],
   ];
   for (const [title, code, message, file] of refused) {
-    it(`refuses ${title}, in words that hold no secret`, async () => {
+    it(`rejects ${title} without exposing a secret`, async () => {
       await assert.rejects(resolve(file()), (error: Error & { code?: string }) => {
         assert.equal(error.code, code);
         assert.match(error.message, message);
@@ -163,17 +163,17 @@ describe('resolving a context', () => {
     });
   }
 
-  it('does not run nsc where everything it could tell is given', async () => {
+  it('does not run nsc if the URL and credentials are already set', async () => {
     const file = { nsc: 'nsc://o/a/u', url: 'nats://a', user: 'anna', password: 'x' };
     assert.deepEqual((await resolve(file)).servers, ['a:4222']);
   });
 
-  it('ends when it is cancelled', async () => {
+  it('rejects if it is canceled', async () => {
     await assert.rejects(resolveContext('prod', {}, { signal: AbortSignal.abort() }), { code: 'cancelled' });
   });
 });
 
-describe('checking a context before it is saved', () => {
+describe('checkContextFile', () => {
   const good: ContextFile[] = [
     {},
     { url: 'ws://a', user: 'anna', token: 't' },
@@ -194,7 +194,7 @@ describe('checking a context before it is saved', () => {
     [{ cert: '/c' }, /"cert" needs a "key"/],
   ];
   for (const [file, message] of bad) {
-    it(`refuses ${JSON.stringify(Object.keys(file))}`, () => {
+    it(`rejects ${JSON.stringify(Object.keys(file))}`, () => {
       assert.throws(() => checkContextFile(file, 'prod'), { code: 'invalidContext', message });
     });
   }

@@ -9,9 +9,9 @@ const jwt = 'eyJ0eXAiOiJKV1QifQ.eyJqdGkiOiJYIn0.c2lnbmF0dXJl';
 const seed = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY';
 const creds = `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT------\n\n-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`;
 
-// The programs here are shell scripts of the test's own, called op and nsc, first on the path.
+// These tests put fake op and nsc shell scripts first on the PATH.
 if (process.platform !== 'win32') {
-  describe('a program that a context names, once the user agreed', () => {
+  describe('credential programs that the user has allowed', () => {
     const temp = useTempDir();
     const program = (name: string, script: string) => {
       mkdirSync(temp('bin'), { recursive: true });
@@ -24,19 +24,19 @@ if (process.platform !== 'win32') {
     };
     const called = () => readFileSync(temp('called'), 'utf8').split('|').slice(0, -1);
 
-    it('op is asked for a password, its arguments past any shell', async () => {
+    it('reads a password from op, passing the arguments without a shell', async () => {
       program('op', 'echo geheim');
       const { credentials } = await resolve({ user: 'anna', password: 'op://vault/an item/$(x)' });
       assert.deepEqual(credentials, { user: 'anna', password: 'geheim' });
       assert.deepEqual(called(), [temp('bin', 'op'), 'read', 'op://vault/an item/$(x)']);
     });
 
-    it('op is asked for a credentials file', async () => {
+    it('reads a credentials file from op', async () => {
       program('op', `cat <<'END'\n${creds}\nEND`);
       assert.deepEqual((await resolve({ creds: 'op://vault/item/field' })).credentials, { jwt, seed });
     });
 
-    it('nsc tells the credentials file and, where there is no url, the servers', async () => {
+    it('gets the credentials file from nsc, and also the servers if there is no url', async () => {
       writeFileSync(temp('u.creds'), creds);
       const profile = { user_creds: temp('u.creds'), operator: { service: ['nats://a:1', 'nats://b:2'] } };
       program('nsc', `echo '${JSON.stringify(profile)}'`);
@@ -54,7 +54,7 @@ if (process.platform !== 'win32') {
       ['is killed', 'echo geheim >&2; kill -9 $$', /ended by SIGKILL/],
     ];
     for (const [title, script, message] of failing) {
-      it(`that ${title} is an error that quotes nothing of its output`, async () => {
+      it(`reports an error without quoting the output if the program ${title}`, async () => {
         program('op', script);
         await assert.rejects(resolve({ token: 'op://v/i/f' }), (error: Error & { code?: string }) => {
           assert.equal(error.code, 'invalidContext');
@@ -65,14 +65,14 @@ if (process.platform !== 'win32') {
       });
     }
 
-    it('that fails is not to be tried by a line in which a shell would find other commands', async () => {
+    it('does not suggest running a failed command that contains shell metacharacters', async () => {
       program('op', 'exit 3');
       for (const field of ['$(x)', 'f;x', 'f&x', 'f\nx']) {
         await assert.rejects(resolve({ token: `op://v/i/${field}` }), /exit code 3\. Try the program op in a terminal/);
       }
     });
 
-    it('that is not there is named', async () => {
+    it('names the program if it is not found', async () => {
       const env = { PATH: temp('bin') };
       await assert.rejects(resolveContext('prod', { nsc: 'o/a/u' }, { allowPrograms: true, env }), {
         code: 'invalidContext',
@@ -80,12 +80,12 @@ if (process.platform !== 'win32') {
       });
     });
 
-    it('that prints something else than expected is named', async () => {
+    it('reports output that is not the expected JSON', async () => {
       program('nsc', 'echo geheim');
       await assert.rejects(resolve({ nsc: 'o/a/u' }), { code: 'invalidContext', message: /not the expected JSON/ });
     });
 
-    it('is ended by cancel', async () => {
+    it('terminates the program on cancellation', async () => {
       program('op', 'exec sleep 60');
       const cancel = new AbortController();
       const resolving = resolve({ token: 'op://v/i/f' }, cancel.signal);

@@ -7,7 +7,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 const of = { context: 'prod', field: 'creds' };
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
-describe('a path in a context', () => {
+describe('expandPath', () => {
   const options = { env: { NAME: 'value', EMPTY: '', PATH_1: '/p' }, home: '/home/anna' };
   for (const [path, expected] of [
     ['/a/$NAME/b', '/a/value/b'],
@@ -20,13 +20,13 @@ describe('a path in a context', () => {
     ['/a/~/b', '/a/~/b'],
     ['', ''],
   ] as const) {
-    it(`${JSON.stringify(path)} becomes ${JSON.stringify(expected)}`, () => {
+    it(`expands ${JSON.stringify(path)} to ${JSON.stringify(expected)}`, () => {
       assert.equal(expandPath(path, options), expected);
     });
   }
 });
 
-describe('the value of a field', () => {
+describe('classifyFieldValue', () => {
   const cases: [field: string, value: string, kind: string][] = [
     ['password', 'op:hunter2', 'literal'],
     ['password', 'op://hunter2', 'literal'],
@@ -43,19 +43,19 @@ describe('the value of a field', () => {
     ['creds', 'data:;base64,AA==', 'data'],
   ];
   for (const [field, value, kind] of cases) {
-    it(`"${field}": ${JSON.stringify(value)} is ${kind}`, () => {
+    it(`classifies "${field}": ${JSON.stringify(value)} as ${kind}`, () => {
       assert.equal(fieldValue(field, value, { env: { REFERENCE: 'op://vault/item/field' } }).kind, kind);
     });
   }
 });
 
-describe('a secret that a context refers to', () => {
+describe('readSecret', () => {
   const temp = useTempDir();
   const options = () => ({ env: { SECRET: 'from env', FOLDER: temp(), EMPTY: '' }, home: temp() });
   const read = (value: string) => readSecret(value, of, options());
   const literal = (value: string) => readSecret(value, { ...of, field: 'password' }, options());
 
-  it('is read from a path, bare or file://, with variables and ~', async () => {
+  it('reads a file from a bare or file:// path, expanding variables and ~', async () => {
     writeFileSync(temp('a.creds'), 'text of the file');
     for (const value of [
       temp('a.creds'),
@@ -68,20 +68,20 @@ describe('a secret that a context refers to', () => {
     }
   });
 
-  it('is read from the environment and from a data: URI', async () => {
+  it('reads a secret from the environment or from a data: URI', async () => {
     assert.equal(await read('env://SECRET'), 'from env');
     assert.equal(await read('ENV://SECRET'), 'from env');
     assert.equal(await read(`data:;base64,${base64('in the file')}`), 'in the file');
     assert.equal(await read(`data:text/plain;base64,${base64('in the file')}`), 'in the file');
   });
 
-  it('is the value itself where the field is a literal, even if it looks a little like a reference', async () => {
+  it('returns a password as is, even if it resembles a reference', async () => {
     for (const value of ['geheim', 'pass:word', 'env:SECRET', 'a$SECRET', '~/x', 'http://x', '']) {
       assert.equal(await literal(value), value);
     }
   });
 
-  it('comes without the line end of a file where the field is a literal', async () => {
+  it('strips the trailing newline from a referenced password', async () => {
     writeFileSync(temp('password'), 'geheim\r\n');
     assert.equal(await literal(`file://${temp('password')}`), 'geheim');
     assert.equal(await literal(`data:;base64,${base64('geheim\n')}`), 'geheim');
@@ -100,7 +100,7 @@ describe('a secret that a context refers to', () => {
     ['vault://geheim', /neither a path nor one of env:/],
   ];
   for (const [value, message] of bad) {
-    it(`is refused as ${value}, with a text that names the field and no secret`, async () => {
+    it(`rejects ${value} with an error that names the field but not the secret`, async () => {
       await assert.rejects(read(value), (error: Error & { code?: string }) => {
         assert.equal(error.code, 'invalidContext');
         assert.match(error.message, message);
@@ -111,7 +111,7 @@ describe('a secret that a context refers to', () => {
     });
   }
 
-  it('is not read from a folder or from a huge file', async () => {
+  it('rejects a folder or an oversized file', async () => {
     mkdirSync(temp('folder'));
     writeFileSync(temp('huge'), Buffer.alloc(1024 * 1024 + 1));
     await assert.rejects(read(temp('folder')), { code: 'invalidContext', message: /not a regular file/ });

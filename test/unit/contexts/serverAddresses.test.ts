@@ -3,7 +3,7 @@ import { parseServerAddresses } from '../../../src/engine/contexts/serverAddress
 
 const parse = (url: string) => parseServerAddresses(url, 'prod');
 
-describe('the url of a context', () => {
+describe('parseServerAddresses', () => {
   const good: [url: string, expected: object[]][] = [
     ['', [{ scheme: 'nats', host: '127.0.0.1', port: 4222 }]],
     ['demo.nats.io', [{ scheme: 'nats', host: 'demo.nats.io', port: 4222 }]],
@@ -27,7 +27,7 @@ describe('the url of a context', () => {
     ['nats://anna:p@ss@a', [{ scheme: 'nats', host: 'a', port: 4222, user: 'anna', password: 'p@ss' }]],
   ];
   for (const [url, expected] of good) {
-    it(`${JSON.stringify(url)} is read`, () => assert.deepEqual(parse(url), expected));
+    it(`parses ${JSON.stringify(url)}`, () => assert.deepEqual(parse(url), expected));
   }
 
   const bad: [url: string, message: RegExp][] = [
@@ -46,7 +46,7 @@ describe('the url of a context', () => {
     ['nats://anna:ge#heim@demo:99999', /port beyond/],
   ];
   for (const [url, message] of bad) {
-    it(`${JSON.stringify(url)} is refused, without its secret`, () => {
+    it(`rejects ${JSON.stringify(url)} without exposing a secret`, () => {
       assert.throws(
         () => parse(url),
         (error: Error & { code?: string }) => {

@@ -18,14 +18,14 @@ const creds = [
   '*************************************************************',
 ].join('\n');
 
-describe('a credentials file', () => {
+describe('parseUserCredentials', () => {
   for (const [title, text] of [
     ['as nsc writes it', creds],
     ['with line ends of Windows', creds.replaceAll('\n', '\r\n')],
     ['without anything after its last line', creds.slice(0, creds.indexOf('SEED------') + 'SEED------'.length)],
     ['indented', creds.replaceAll('\n', '\n  ')],
   ] as const) {
-    it(`is read ${title}`, () => assert.deepEqual(parseUserCredentials(text), { jwt, seed }));
+    it(`parses a credentials file ${title}`, () => assert.deepEqual(parseUserCredentials(text), { jwt, seed }));
   }
 
   for (const [title, text] of [
@@ -36,12 +36,12 @@ describe('a credentials file', () => {
     ['with a JWT that is none', creds.replace(jwt, 'eyJ0')],
     ['a certificate', '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n'],
   ] as const) {
-    it(`is none if it is ${title}`, () => assert.equal(parseUserCredentials(text), undefined));
+    it(`returns undefined for invalid input: ${title}`, () => assert.equal(parseUserCredentials(text), undefined));
   }
 });
 
-describe('an NKEY file', () => {
-  it('holds a seed alone, with text around it, or in a block', () => {
+describe('parseSeed', () => {
+  it('finds a seed on its own, on a line within other text, or in a block', () => {
     assert.equal(parseSeed(seed), seed);
     assert.equal(parseSeed(`# anna\n  ${seed}  \r\n`), seed);
     assert.equal(parseSeed(creds), seed);
@@ -50,8 +50,8 @@ describe('an NKEY file', () => {
   });
 });
 
-describe('a user JWT', () => {
-  it('stands alone or in a block', () => {
+describe('parseJwt', () => {
+  it('finds a JWT on its own or in a block', () => {
     assert.equal(parseJwt(`${jwt}\n`), jwt);
     assert.equal(parseJwt(creds), jwt);
     assert.equal(parseJwt('no.jwt'), undefined);

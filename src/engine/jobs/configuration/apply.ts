@@ -20,11 +20,11 @@ import { ServerTurns } from '../run/serverTurns';
 import { assertStillAsPlanned, nameOf } from './plan/stillAsPlanned';
 
 /**
- * Carries a plan out: what it creates, and what it updates. One failure does not stop the rest, nothing is ever deleted,
- * and the configuration of what is updated is saved first.
+ * Applies a plan's creations and updates. A failure does not stop the remaining changes, no stream or consumer is ever
+ * deleted, and the current configuration of everything to be updated is saved first.
  *
- * @throws BackupError when the run cannot start, as with `readOnlyContext`, or with `changedMeanwhile` if the settings
- *   lead to another server than the plan's; or when the present configuration cannot be saved
+ * @throws BackupError if the run cannot start (for example `readOnlyContext`, or `changedMeanwhile` if the settings
+ * point to a different server than the plan), or if the current configuration cannot be saved.
  */
 export function applyConfiguration(
   request: ApplyRequest,
@@ -34,7 +34,7 @@ export function applyConfiguration(
   return runEvents((emit) => carryOut(request, plan, emit, signal));
 }
 
-/** The same, for a job that carries out such a plan on its way. */
+/** Applies a plan like {@link applyConfiguration}, for use as a step of another job. */
 export async function carryOut(
   request: ApplyRequest,
   plan: ConfigurationPlan,
@@ -78,7 +78,8 @@ export async function carryOut(
           applyItem,
         );
       const creates = wanted.some(({ change }) => change.kind === 'stream' && change.action === 'create');
-      // Whoever cancels while it waits is told of each stream that it was not sent.
+      // If the run is canceled while it waits for the lock, still do the work, so that each stream is reported as not
+      // sent.
       const inTurn = (work: () => Promise<void>) =>
         new ServerTurns(api, emit, signal)
           .take('Creating streams', () => undefined, work)
@@ -95,7 +96,10 @@ export async function carryOut(
   return { plan: plain, problems: plan.problems, applied: inOrder, failed, ...(saved === undefined ? {} : { saved }) };
 }
 
-/** In the order in which they were judged where one takes what another gives up, else side by side. */
+/**
+ * Applies items concurrently, except that an item that needs subjects or capacity released by an earlier item waits for
+ * it.
+ */
 async function inJudgedOrder(
   items: readonly PlannedConfiguration[],
   applyItem: (item: PlannedConfiguration) => Promise<void>,
@@ -106,7 +110,7 @@ async function inJudgedOrder(
   const awaited = await awaitedOf(sent);
   const ends: Promise<void>[] = [];
   let roomMade: Promise<unknown> = Promise.resolve();
-  // Only earlier ones are waited for, which are under way by then.
+  // An item waits only for earlier items, which have already been started.
   await inParallel(items, requestsAtOnce, (item, place) => {
     const more = sent[place] === undefined ? 0n : reservesMore(sent[place]);
     const before: Promise<unknown>[] = (awaited[place] ?? []).flatMap((other) => ends[other] ?? []);
@@ -140,7 +144,10 @@ async function applyOne(api: JetStreamApi, item: PlannedConfiguration, request: 
   };
 }
 
-/** What the server's answer has otherwise than it was sent. Defaults that the server fills in are no news. */
+/**
+ * Returns the fields in which the server's response differs from the request. Defaults that the server fills in are not
+ * reported.
+ */
 function droppedOf(
   { change, wanted, server }: PlannedConfiguration,
   returned: JsonObject,
@@ -160,7 +167,10 @@ function refusal(item: PlannedConfiguration): BackupError {
   return new BackupError('notSupported', `${nameOf(item)} was not sent, because the server would refuse it. ${why}`);
 }
 
-/** A consumer is saved with its stream, whose file names it. */
+/**
+ * Collects the configurations to save for undo. A consumer is saved with its stream, because the stream's file
+ * identifies the consumer's stream.
+ */
 function savedOf(items: PlannedConfiguration[]): { streams: StreamConfig[]; consumers: Map<string, ConsumerConfig[]> } {
   const streams = new Map<string, StreamConfig>();
   const consumers = new Map<string, ConsumerConfig[]>();
@@ -170,6 +180,6 @@ function savedOf(items: PlannedConfiguration[]): { streams: StreamConfig[]; cons
     if (change.kind === 'stream') streams.set(change.stream, live as StreamConfig);
     else consumers.set(change.stream, [...(consumers.get(change.stream) ?? []), live]);
   }
-  // An undo must not put back the placeholder subject of an interrupted replace.
+  // An undo must not restore the placeholder subject of an interrupted replace.
   return { streams: [...streams.values()].filter((config) => !isPaused(config)), consumers };
 }

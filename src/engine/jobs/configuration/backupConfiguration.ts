@@ -25,9 +25,9 @@ import { unansweredConsumer } from '../run/unanswered';
 
 export interface BackupConfigurationRequest {
   settings: ConnectionSettings;
-  /** Absolute path of the folder that is kept in git; made if it does not exist. */
+  /** Absolute path of the version-controlled folder. It is created if it does not exist. */
   directory: string;
-  /** All streams of the account when absent. */
+  /** Streams to back up. Default: all streams in the account. */
   streams?: string[];
   /**
    * Files to remove, from `gone` of an earlier result. A file is kept if it has changed or if its stream or consumer exists
@@ -39,9 +39,10 @@ export interface BackupConfigurationRequest {
 const filesAtOnce = 8;
 
 /**
- * Writes the configuration of streams and durable consumers into a folder, each file only where it changed.
+ * Writes the configuration of streams and durable consumers to a folder. Only changed files are written.
  *
- * @throws BackupError `invalidOption` if the folder is in a backup set; when the run cannot start, and for a disk that is full or not writable
+ * @throws BackupError `invalidOption` if the folder is inside a backup set; also if the run cannot start, or if the
+ * disk is full or not writable.
  */
 export function backupConfiguration(
   request: BackupConfigurationRequest,
@@ -102,12 +103,15 @@ async function run(
   return result;
 }
 
-/** One that does not answer may be there; only a server that says so knows that it is not. */
+/**
+ * Returns whether a stream may exist. An unresponsive stream counts as existing unless the server reports that it was
+ * not found.
+ */
 function isThere({ error }: StreamBackupResult): boolean {
   return error?.code !== 'streamNotFound';
 }
 
-/** Names of durable consumers by stream, of those streams of which all were listed. */
+/** Returns the durable consumer names by stream, only for streams whose consumer list is complete. */
 function consumersOf(live: readonly LiveStream[]): Map<string, ReadonlySet<string>> {
   const read = live.filter(({ error, unsure }) => error === undefined && unsure === undefined);
   return new Map(
@@ -118,7 +122,10 @@ function consumersOf(live: readonly LiveStream[]): Map<string, ReadonlySet<strin
   );
 }
 
-/** A stream or consumer that did not answer is not gone: its name is among those that the account has. */
+/**
+ * Reports orphaned files and removes them if requested. An unresponsive stream or consumer is not treated as deleted,
+ * because its name is still in `live`.
+ */
 async function tellGone(
   { directory, streams, removeGone }: BackupConfigurationRequest,
   api: JetStreamApi,

@@ -7,7 +7,7 @@ import { inParallel } from '../../util/inParallel';
 export interface GoneConfirmation {
   /** Files whose stream or consumer does not exist, according to the server. */
   confirmed: GoneConfiguration[];
-  /** Files whose stream or consumer exists, although a listing left it out. */
+  /** Files whose stream or consumer exists, although a listing omitted it. */
   existing: Set<GoneConfiguration>;
   /** Requests that failed. Their files are in neither list. */
   failed: BackupConfigurationResult['failed'];

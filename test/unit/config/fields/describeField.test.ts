@@ -21,7 +21,7 @@ const durations: [nanoseconds: bigint, text: string][] = [
 
 describe('formatDuration', () => {
   for (const [nanoseconds, text] of durations) {
-    it(`makes ${text} of ${nanoseconds}`, () => assert.equal(formatDuration(nanoseconds), text));
+    it(`formats ${nanoseconds} ns as ${text}`, () => assert.equal(formatDuration(nanoseconds), text));
   }
 });
 
@@ -46,7 +46,7 @@ const meanings: ['stream' | 'consumer', path: string[], value: bigint, text: str
 
 describe('describeField', () => {
   for (const [kind, path, value, text] of meanings) {
-    it(`says ${text ?? 'nothing'} of ${path.join('.')} ${value} of a ${kind}`, () => {
+    it(`returns ${text ?? 'nothing'} for ${path.join('.')} = ${value} in a ${kind}`, () => {
       assert.equal(describeField(kind, path, value), text);
     });
   }
@@ -68,7 +68,7 @@ const changes: ['stream' | 'consumer', field: string, from: PlainValue, to: Plai
 
 describe('describeChange', () => {
   for (const [kind, field, from, to, text] of changes) {
-    it(`says ${text ?? 'nothing'} of ${field} ${JSON.stringify(from)} to ${JSON.stringify(to)}`, () => {
+    it(`returns ${text ?? 'nothing'} for a change of ${field} from ${JSON.stringify(from)} to ${JSON.stringify(to)}`, () => {
       assert.equal(describeChange(kind, { field, from, to }), text);
     });
   }

@@ -3,7 +3,7 @@ import { likelySubjects } from '../../../../src/engine/config/names/likelySubjec
 import { subjectsOverlap } from '../../../../src/engine/config/names/subjects';
 import { neverLong } from '../../../support/vscode/threadLoad';
 
-describe('the subjects that a stream probably takes', () => {
+describe('inferSubjects', () => {
   const table: [string[], string[], string[]][] = [
     [[], [], []],
     [['orders'], [], ['orders']],
@@ -15,13 +15,13 @@ describe('the subjects that a stream probably takes', () => {
     [['shop.1', 'shop.2'], ['shop.3'], ['shop.1', 'shop.2']],
   ];
   for (const [messages, taken, expected] of table) {
-    it(`of ${messages.join(', ') || 'no message'}${taken.map((each) => ` beside ${each}`).join()}`, async () => {
+    it(`infers subjects from ${messages.join(', ') || 'no message'}${taken.map((each) => ` beside ${each}`).join()}`, async () => {
       const isTaken = (subject: string) => taken.some((other) => subjectsOverlap(subject, other));
       assert.deepEqual(await likelySubjects(messages, isTaken), expected);
     });
   }
 
-  it('of as many messages as a server tells of', async () => {
+  it('handles 100,000 subjects without blocking the event loop', async () => {
     const subjects = Array.from({ length: 100_000 }, (_, id) => `orders.${id}`);
     const likely = await neverLong('the search for subjects', () => likelySubjects(subjects, () => false));
     assert.deepEqual(likely, ['orders.>']);

@@ -25,7 +25,7 @@ describe('subjectsOverlap', () => {
 });
 
 describe('effectiveSubjects', () => {
-  it('is the name where none are given, and nothing for a mirror or a stream with sources', () => {
+  it('defaults to the stream name, except for a mirror or a stream with sources', () => {
     assert.deepEqual(effectiveSubjects({ name: 'S' }), ['S']);
     assert.deepEqual(effectiveSubjects({ name: 'S', subjects: ['a', 'b'] }), ['a', 'b']);
     assert.deepEqual(effectiveSubjects({ name: 'S', mirror: { name: 'O' } }), []);

@@ -9,15 +9,15 @@ import {
 } from '../../../support/verdicts/configurationSchemas';
 
 for (const kind of ['stream', 'consumer'] as const) {
-  describe(`the schema of a ${kind}'s file`, () => {
+  describe(`${kind} file schema`, () => {
     const fields = schemaFields(kind);
 
-    it('is what the table of fields gives (npm run fields -- --schemas)', () => {
+    it('matches the schema generated from the field table (npm run fields -- --schemas)', () => {
       const inLines = (value: unknown) => JSON.stringify(value, null, 1);
       assert.equal(inLines(readSchema(kind)), inLines(JSON.parse(schemaText(kind))));
     });
 
-    it('says of each field what it is, its default and the servers that know it', () => {
+    it('documents each field with a description and the server versions that support it', () => {
       for (const [path, { markdownDescription }] of fields) {
         const text = String(markdownDescription);
         assert.match(text, /(Every server from 2\.9 on|Server 2\.\d+ and later|Servers up to 2\.\d+)\.$/, path);
@@ -26,7 +26,7 @@ for (const kind of ['stream', 'consumer'] as const) {
       }
     });
 
-    it('states the unit of each integer', () => {
+    it('states the unit of each integer field', () => {
       const integers = [...fields].filter(([, field]) => field.type === 'integer' || isIntegers(field));
       const without = integers.filter(([, field]) => !/Unit: [^.]+\./.test(String(field.markdownDescription)));
       assert.deepEqual(
@@ -37,8 +37,8 @@ for (const kind of ['stream', 'consumer'] as const) {
   });
 }
 
-describe('the schema of a draft', () => {
-  it('is what the table of fields gives (npm run fields -- --schemas)', () => {
+describe('draft schema', () => {
+  it('matches the schema generated from the field table (npm run fields -- --schemas)', () => {
     assert.deepEqual(readSchema('draft'), JSON.parse(draftSchemaText()));
   });
 });
@@ -94,7 +94,7 @@ describe('configuration schemas', () => {
     it(`accept ${what}`, () => assert.deepEqual(schemaProblems(kind, config), []));
   }
   for (const [what, kind, config, problem] of wrong) {
-    it(`do not accept ${what}`, () => {
+    it(`reject ${what}`, () => {
       const found = schemaProblems(kind, config);
       assert.ok(
         found.some((each) => each.startsWith(problem)),

@@ -6,7 +6,7 @@ import { parseConfiguration } from '../../../../src/engine/config/text/parseConf
 const file = '/backup/stream_ORDERS.json';
 
 describe('parseConfiguration', () => {
-  /** Code, line and text of what is wrong. */
+  /** Parses invalid text and returns the error's code, line and message. */
   function fault(text: string): { code: string; line: number | undefined; message: string } {
     try {
       parseConfiguration(text, file);
@@ -33,7 +33,7 @@ describe('parseConfiguration', () => {
     return JSON.stringify({ ...fields, checksum: sum }, null, 2);
   };
 
-  it('tells streams and consumers by their content', () => {
+  it('distinguishes streams from consumers by their contents', () => {
     const parsed = (text: string) => {
       const { kind, name, form, line } = parseConfiguration(text, file);
       return [kind, name, form, line];
@@ -60,10 +60,10 @@ describe('parseConfiguration', () => {
     assert.deepEqual(config, { name: 'A', max_bytes: 9223372036854775807n, new: { a: [18446744073709551615n] } });
   });
 
-  it('takes a field that is null for one that is not there, as a server does', () => {
+  it('treats a null field as missing, as the server does', () => {
     const fields = '"name":"A","mirror":null,"sources":[{"name":"B","external":null}],"placement":{"tags":null}';
     const { config } = parseConfiguration(`{${fields},"metadata":{"owner":null}}`, file);
-    // A server keeps a label that is null, as an empty text.
+    // The server stores a null metadata value as an empty string.
     const given = { name: 'A', sources: [{ name: 'B' }], placement: {}, metadata: { owner: null } };
     assert.deepEqual(config, given);
     const consumer = parseConfiguration('{"durable_name":"C","name":null,"backoff":null}', file);
@@ -72,7 +72,7 @@ describe('parseConfiguration', () => {
     assert.deepEqual(inBackup.config, { name: 'A', sources: [{ name: 'B' }], placement: {} });
   });
 
-  it('opens envelopes of the old command line', () => {
+  it('reads envelopes written by the legacy NATS CLI', () => {
     const stream = parseConfiguration(envelope('stream', { name: 'ORDERS', max_age: 1 }), file);
     assert.deepEqual(stream, {
       kind: 'stream',
@@ -91,7 +91,7 @@ describe('parseConfiguration', () => {
     });
   });
 
-  it('refuses an envelope that was changed, a template, and what is of one', () => {
+  it('rejects a modified or invalid envelope, a template, and a stream owned by a template', () => {
     const wrong = envelope('stream', { name: 'A' }, 'ab'.repeat(32));
     assertFault(wrong, 'archiveDamaged', 5, /checksum/);
     const text = envelope('stream', { name: 'ORDERS', max_msgs: 10 });
@@ -113,7 +113,7 @@ describe('parseConfiguration', () => {
     assertFault(envelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two dots/);
   });
 
-  it('reads what a server says of a stream and of a consumer', () => {
+  it('reads stream info and consumer info responses', () => {
     const stream =
       '{"config":{"name":"A"},"created":"2026-01-01T00:00:00Z","state":{},"sources":[{"name":"B","lag":0}]}';
     assert.deepEqual(parseConfiguration(stream, file).config, { name: 'A' });
@@ -121,18 +121,18 @@ describe('parseConfiguration', () => {
       parseConfiguration(`{"stream_name":"A","name":"C","config":${config},"num_pending":3}`, file);
     const durable = { kind: 'consumer', stream: 'A', name: 'C', form: 'backupJson', line: 1 };
     assert.deepEqual(named('{"durable_name":"C"}'), { ...durable, config: { durable_name: 'C' } });
-    // Older servers name one that is not durable only beside its configuration.
+    // Older servers report an ephemeral consumer's name only outside its configuration.
     assert.deepEqual(named('{"ack_policy":"none"}').config, { ack_policy: 'none', name: 'C' });
     assertFault('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /a space/);
   });
 
-  it('names what stands beside a configuration and belongs into it', () => {
+  it('reports a configuration field that is outside the "config" object', () => {
     const inside = '{"config":{"name":"A"},\n"sources":[{"name":"B"}]}';
     assertFault(inside, 'notABackup', 2, /has "sources" beside "config"/);
     assertFault('{"ack_wait":1,"config":{"durable_name":"A"}}', 'notABackup', 1, /has "ack_wait" beside "config"/);
   });
 
-  it('says where JSON is wrong', () => {
+  it('reports the line and cause of invalid JSON', () => {
     assertFault('', 'notABackup', undefined, /is empty/);
     assertFault(' \n', 'notABackup', undefined, /is empty/);
     assertFault('{\n  "name": "A",\n  "max_msgs": }', 'notABackup', 3, /a value is missing/);
@@ -146,12 +146,12 @@ describe('parseConfiguration', () => {
     assertFault(`{"name":"A","x":\n${'['.repeat(5000)}`, 'notABackup', 2, /levels deep/);
   });
 
-  it('refuses a member that is there twice', () => {
+  it('rejects a duplicate property', () => {
     assertFault('{"name":"A",\n"max_age":1,\n"max_age":2}', 'notABackup', 3, /"max_age" a second time/);
     assertFault('{"name":"A",\n"metadata":{"a":"1",\n"a":"1"}}', 'notABackup', 3, /"a" a second time/);
   });
 
-  it('refuses a name in another case, which a server obeys, at every depth', () => {
+  it('rejects a field name in the wrong case at any depth, because the server would apply it', () => {
     const refused: [members: string, why: RegExp][] = [
       ['"max_msgs":-1,\n"MAX_MSGS":1', /"MAX_MSGS" beside "max_msgs"/],
       ['"max_age":0,\n"MAX_MSGS":1', /"MAX_MSGS", which a server takes for "max_msgs"/],
@@ -166,14 +166,14 @@ describe('parseConfiguration', () => {
     assertFault('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /takes for "max_msgs"/);
   });
 
-  it('refuses integers beyond 64 bits', () => {
+  it('rejects integers that exceed 64 bits', () => {
     assertFault('{"name":"A",\n"max_bytes":18446744073709551616}', 'limitExceeded', 2, /18446744073709551616/);
     assertFault('{"name":"A",\n"max_bytes":-9223372036854775809}', 'limitExceeded', 2, /beyond the 64 bits/);
     assertFault('{"name":"A",\n"max_bytes":1e400}', 'limitExceeded', 2, /1e400/);
     assertFault(`{"name":"A",\n"max_bytes":${'9'.repeat(100_000)}}`, 'limitExceeded', 2, /9…/);
   });
 
-  it('refuses names that no stream or consumer can have', () => {
+  it('rejects invalid stream and consumer names', () => {
     const refused: [name: string, why: RegExp][] = [
       ['', /is empty/],
       ['a.b', /a dot/],
@@ -202,13 +202,13 @@ describe('parseConfiguration', () => {
     }
   });
 
-  it('does not take the file of another tool for a stream', () => {
+  it("does not mistake another tool's JSON file for a stream", () => {
     assertFault('{"name":"my-app","version":"1.0.0","dependencies":{}}', 'notABackup', 1, /another tool/);
     assertFault('{"name":"x","description":"y","private":true}', 'notABackup', 1, /another tool/);
     assertFault('{}', 'notABackup', 1, /does not name its stream/);
   });
 
-  it('names a field of the wrong type', () => {
+  it('reports a field that has the wrong type', () => {
     assertFault(
       '{"name":"A",\n"subjects":"orders.>"}',
       'notABackup',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { quantityAt } from '../../../../src/engine/config/text/quantityAt';
 
-/** The meaning at the place marked by a bar, and the text that it is shown for. */
+/** Returns the quantity's meaning at the position marked with `|`, and the text range that it applies to. */
 function at(marked: string): [meaning: string, of: string] | undefined {
   const offset = marked.indexOf('|');
   const text = marked.replace('|', '');

@@ -23,7 +23,7 @@ const live: StreamConfig = {
   metadata: { 'owner.team': 'sales', '_nats.ver': '2.15.2' },
 };
 
-/** The lines of `right` that are not in `left`, and the other way round, as a diff shows them. */
+/** Returns the lines that are only in `left` or only in `right`, in diff notation. */
 function diff(left: string, right: string): string[] {
   const [a, b] = [left.split(/(?<=\n)/), right.split(/(?<=\n)/)];
   return [
@@ -38,10 +38,10 @@ function form(config: StreamConfig, text: string): string {
   return formed;
 }
 
-describe('a configuration in the form of a file', () => {
+describe('formatToMatch', () => {
   const canonical = canonicalStreamConfig(live);
 
-  it('is the file byte for byte where both mean the same', () => {
+  it('returns the file byte for byte if the configurations are equivalent', () => {
     const texts = {
       canonical,
       tabs: JSON.stringify(live, undefined, '\t'),
@@ -52,14 +52,14 @@ describe('a configuration in the form of a file', () => {
     for (const [name, text] of Object.entries(texts)) assert.equal(form(live, text), text, name);
   });
 
-  it('is canonical where a server would read the file in another way than we do', () => {
+  it('returns the canonical text if the file has duplicate or wrong-case field names', () => {
     const last = '"duplicate_window": 120000000000';
     for (const member of ['"MAX_MSGS": -1', '"Duplicate_Window": 1', '"duplicate_window": 1']) {
       assert.equal(inFormOf('stream', live, canonical.replace(last, `${last}, ${member}`), server), canonical);
     }
   });
 
-  it('changes one value and nothing else', () => {
+  it('changes only the value that differs', () => {
     const changed = { ...live, max_age: 3_600_000_000_000 };
     assert.deepEqual(diff(canonical, form(changed, canonical)), ['- "max_age": 0,', '+ "max_age": 3600000000000,']);
     const tabs = JSON.stringify(live, undefined, '\t');
@@ -68,14 +68,14 @@ describe('a configuration in the form of a file', () => {
     assert.equal(form(changed, line), line.replace('"max_age":0', '"max_age":3600000000000'));
   });
 
-  it('keeps integers beyond 2^53, its own and those of the file', () => {
+  it('preserves integers beyond 2^53 in both the configuration and the file', () => {
     const max = 9_007_199_254_740_993n;
     const text = canonical.replace('"max_bytes": -1', '"max_bytes": 9007199254740995');
     const formed = form({ ...live, max_msgs: max, max_bytes: 9_007_199_254_740_995n }, text);
     assert.deepEqual(diff(text, formed), ['- "max_msgs": -1,', '+ "max_msgs": 9007199254740993,']);
   });
 
-  it('puts a new field where the order of fields has it, with the line ends of the file', () => {
+  it("inserts a new field in canonical order, using the file's line endings", () => {
     const text = canonical.replaceAll('\n', '\r\n');
     const formed = form({ ...live, description: 'all orders', deny_delete: true }, text);
     assert.match(formed, /"name": "ORDERS",\r\n {2}"description": "all orders",\r\n {2}"subjects"/);
@@ -83,7 +83,7 @@ describe('a configuration in the form of a file', () => {
     assert.deepEqual(diff(text, formed), ['+ "description": "all orders",', '+ "deny_delete": true,']);
   });
 
-  it('removes a field that the server has not, wherever it stands', () => {
+  it("removes a field that the server's configuration lacks, at any position", () => {
     const { retention: _, ...rest } = live;
     void _;
     assert.deepEqual(diff(canonical, form(live, canonical.replace('{\n', '{\n  "description": "x",\n'))), []);
@@ -96,7 +96,7 @@ describe('a configuration in the form of a file', () => {
     assert.equal(form(rest as StreamConfig, other).includes('"retention"'), false);
   });
 
-  it('keeps lists on one line, and their order where it means nothing', () => {
+  it('keeps single-line arrays on one line and preserves the order of unordered arrays', () => {
     const text = '{\n\t"name": "ORDERS",\n\t"subjects": ["orders.old", "orders.new"]\n}';
     const config: StreamConfig = { name: 'ORDERS', subjects: ['orders.ever', 'orders.new', 'orders.old'] };
     assert.equal(
@@ -109,12 +109,12 @@ describe('a configuration in the form of a file', () => {
     );
   });
 
-  it('keeps lists with a line for each', () => {
+  it('keeps multi-line arrays at one element per line', () => {
     const formed = form({ ...live, subjects: ['orders.new', 'orders.old', 'orders.ever'] }, canonical);
     assert.deepEqual(diff(canonical, formed), ['- "orders.old"', '+ "orders.old",', '+ "orders.ever"']);
   });
 
-  it('changes members within, also those with dots in their names', () => {
+  it('edits nested properties, including those with dots in their names', () => {
     const text = canonical.replace('"sales"', '"buying"');
     assert.equal(form(live, text), canonical);
     const added = form({ ...live, metadata: { 'a.b': '1', 'owner.team': 'sales' } }, canonical);
@@ -122,7 +122,7 @@ describe('a configuration in the form of a file', () => {
     assert.equal(form({ ...live, metadata: {} }, canonical).includes('metadata'), false);
   });
 
-  it('changes one source among several and leaves the others as they are written', () => {
+  it('edits one of several sources without reformatting the others', () => {
     const sources = [
       { name: 'A', filter_subject: 'a' },
       { name: 'B', opt_start_seq: 7 },
@@ -134,11 +134,11 @@ describe('a configuration in the form of a file', () => {
     assert.match(more, /\{ "name": "A", "filter_subject": "a" \},\n {4}\{"name":"B","opt_start_seq":7\},\n {4}\{/);
   });
 
-  it('is canonical where the file is none', () => {
+  it('returns the canonical text if the file is not a JSON object', () => {
     for (const text of ['', '[]', '{"name":', 'null']) assert.equal(form(live, text || ' '), canonical);
   });
 
-  it('writes a consumer too', () => {
+  it('formats a consumer configuration', () => {
     const config: ConsumerConfig = { durable_name: 'NEW', name: 'NEW', ack_policy: 'explicit', max_deliver: 5 };
     const text = canonicalConsumerConfig({ ...config, max_deliver: 3 });
     const formed = inFormOf('consumer', config, text, server);

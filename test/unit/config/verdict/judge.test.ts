@@ -18,15 +18,15 @@ const on = (version: string, more: Partial<JudgedServer> = {}): JudgedServer => 
 });
 const stream = (more: object = {}): StreamConfig => ({ name: 'S', subjects: ['s.>'], ...more });
 
-/** The fields with their verdicts. */
+/** Maps each changed field to its validation result. */
 const verdicts = (changes: { field: string; verdict: string }[]) =>
   Object.fromEntries(changes.map(({ field, verdict }) => [field, verdict]));
 
 /**
- * Versions between those that the tests have as servers; what the rules say of 2.9.10, 2.14.9 and 2.15.2 is tested
- * against these.
+ * Covers versions for which the test suite has no server. The rules for 2.9.10, 2.14.9 and 2.15.2 are tested against
+ * real servers.
  */
-describe('the verdicts for servers of other versions', () => {
+describe('update rules for other server versions', () => {
   const cases: [what: string, version: string, from: object, to: object, expected: Record<string, string>][] = [
     ['max_consumers', '2.12.4', {}, { max_consumers: 5 }, { max_consumers: 'refused' }],
     ['max_consumers', '2.12.5', {}, { max_consumers: 5 }, { max_consumers: 'applies' }],
@@ -56,19 +56,19 @@ describe('the verdicts for servers of other versions', () => {
     ],
   ];
   for (const [what, version, from, to, expected] of cases) {
-    it(`${what} on ${version}: ${Object.values(expected)[0] ?? 'no change'}`, () => {
+    it(`evaluates ${what} on ${version} as: ${Object.values(expected)[0] ?? 'no change'}`, () => {
       assert.deepEqual(verdicts(judgeStreamUpdate(stream(from), stream(to), on(version))), expected);
     });
   }
 
-  it('lets the storage of a consumer change up to 2.14.3 only, and sourcing up to 2.14.5', () => {
+  it("allows changing a consumer's mem_storage only up to 2.14.3, and sourcing only up to 2.14.5", () => {
     const judged = (field: string, version: string) =>
       verdicts(judgeConsumerUpdate({ durable_name: 'C' }, { durable_name: 'C', [field]: true }, on(version)))[field];
     assert.deepEqual([judged('mem_storage', '2.14.3'), judged('mem_storage', '2.14.4')], ['applies', 'refused']);
     assert.deepEqual([judged('sourcing', '2.14.5'), judged('sourcing', '2.14.6')], ['applies', 'refused']);
   });
 
-  it('say which servers refuse it, with their code where it is a special one, and what to do', () => {
+  it('reports the versions that reject a change, any nonstandard error code, and a remedy', () => {
     const live = stream({ subjects: [], mirror: { name: 'O' }, max_consumers: 5 });
     const [mirror, consumers] = judgeStreamUpdate(
       live,
@@ -85,8 +85,8 @@ describe('the verdicts for servers of other versions', () => {
   });
 });
 
-describe('a judged change', () => {
-  it('says which lists are left out altogether, and so dropped', () => {
+describe('configuration change evaluation', () => {
+  it('warns about arrays that are dropped because the new configuration omits them', () => {
     const transforms = { subject_transforms: [{ src: 'a', dest: 'b' }] };
     const live = stream({ placement: { cluster: 'C', tags: ['ssd'] }, sources: [{ name: 'A', ...transforms }] });
     const notes = (wanted: StreamConfig) =>
@@ -96,7 +96,7 @@ describe('a judged change', () => {
       ['placement.tags', 'Drops placement.tags'],
       ['sources', 'Drops sources.subject_transforms'],
     ]);
-    // An empty list was written on purpose, and another source is another one.
+    // No warning: an empty array is deliberate, and a source with a different name is a different source.
     assert.deepEqual(notes({ ...live, subjects: [], sources: [{ name: 'B' }] }), [
       ['subjects', ''],
       ['sources', ''],
@@ -106,7 +106,7 @@ describe('a judged change', () => {
     assert.match(change?.reason ?? '', /^Drops filter_subjects, which the new configuration does not have at all/);
   });
 
-  it('has no entry where both mean the same, whatever is written', () => {
+  it('reports no changes for equivalent configurations that are written differently', () => {
     const one = stream({ max_msgs: 0, placement: {}, sources: [], metadata: { '_nats.ver': '2.15.2' } });
     const two = stream({
       max_msgs: -1,
@@ -121,7 +121,7 @@ describe('a judged change', () => {
     }
   });
 
-  it('keeps integers beyond 2^53, and does not take two of them for the same', () => {
+  it('preserves integers beyond 2^53 and distinguishes adjacent ones', () => {
     const changes = judgeStreamUpdate(
       stream({ max_bytes: 9007199254740992n }),
       stream({ max_bytes: 9007199254740993n }),
@@ -132,14 +132,14 @@ describe('a judged change', () => {
     ]);
   });
 
-  it('names the stream whose subjects are taken', () => {
+  it('names the stream whose subjects overlap', () => {
     const server = on('2.15.2', { streams: new AccountStreams([{ name: 'OTHER', subjects: ['o.*'] }]) });
     const [change] = judgeStreamUpdate(stream(), stream({ subjects: ['s.>', 'o.x'] }), server);
     assert.equal(change?.verdict, 'refused');
     assert.match(change?.reason ?? '', /o\.x overlaps o\.\* of stream OTHER/);
   });
 
-  it('tells what else the server sets', () => {
+  it('reports the other fields that the server sets when a stream is sealed', () => {
     const changes = judgeStreamUpdate(stream({ max_age: 1e9 }), stream({ max_age: 1e9, sealed: true }), on('2.15.2'));
     assert.deepEqual(verdicts(changes), {
       sealed: 'applies',
@@ -151,7 +151,7 @@ describe('a judged change', () => {
     assert.match(changes.find(({ field }) => field === 'max_age')?.reason ?? '', /sealed/);
   });
 
-  it('refuses a field that the one who answers knows, and an older server of its cluster does not', () => {
+  it('rejects a field that the responding server supports but an older cluster member does not', () => {
     const server = on('2.12.15', { clustered: true, answer: { valid: true } });
     const wanted = stream({ allow_batched: true });
     for (const changes of [judgeStreamUpdate(stream(), wanted, server), judgeCreate('stream', wanted, server)]) {
@@ -160,13 +160,13 @@ describe('a judged change', () => {
     }
   });
 
-  it('blames a rule that no change broke on its own field, as the whole request is refused', () => {
+  it('attributes a violation to its own field even if no requested change caused it, because the entire request is rejected', () => {
     const sealed = { sealed: true, deny_delete: true, deny_purge: true, discard: 'new' };
     const changes = judgeStreamUpdate(stream(sealed), stream({ sealed: true, description: 'x' }), on('2.15.2'));
     assert.deepEqual(verdicts(changes), { description: 'applies', deny_delete: 'refused', deny_purge: 'refused' });
   });
 
-  it('of a new stream tells only what is refused or ignored', () => {
+  it('reports only rejected or ignored fields for a new stream', () => {
     assert.deepEqual(judgeCreate('stream', stream({ max_msgs: 5 }), on('2.9.10')), []);
     assert.deepEqual(verdicts(judgeCreate('stream', stream({ compression: 's2' }), on('2.9.10'))), {
       compression: 'ignored',
@@ -178,8 +178,8 @@ describe('a judged change', () => {
   });
 });
 
-describe('what is sent', () => {
-  it('leaves out what the server does not know where it is at its default, for streams and consumers', () => {
+describe('configuration sent to the server', () => {
+  it('omits unsupported stream and consumer fields that have their default value', () => {
     const config = {
       ...stream(),
       template_owner: '',
@@ -208,7 +208,7 @@ describe('what is sent', () => {
     assert.deepEqual(configurationToSend('consumer', consumer, '2.9.10'), { durable_name: 'C' });
   });
 
-  it('has nothing that an old member of a cluster would drop and a new one keep', () => {
+  it('omits fields that an old cluster member would drop and a newer one would keep', () => {
     const config = stream({ compression: 's2', mirror: { name: 'O', consumer: { name: 'C' } } });
     const sent = (server: { version: string; clustered: boolean }) => withoutUnknownInCluster('stream', config, server);
     assert.deepEqual(sent({ version: '2.9.10', clustered: true }), stream({ mirror: { name: 'O' } }));
@@ -216,7 +216,7 @@ describe('what is sent', () => {
     assert.deepEqual(sent({ version: '2.12.0', clustered: true }), config);
   });
 
-  it('keeps what the server does not know where it is set, so that a person hears of it', () => {
+  it('keeps unsupported fields that are set, so that they can be reported to the user', () => {
     assert.deepEqual(
       configurationToSend('stream', stream({ compression: 's2' }), '2.9.10'),
       stream({ compression: 's2' }),

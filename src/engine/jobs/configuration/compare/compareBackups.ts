@@ -7,11 +7,11 @@ import { coverageOf, damagedIn } from './coverage';
 import { problemsOf, readConfigurationSource } from '../read/readSource';
 import { runEvents } from '../../run/runEvents';
 
-/** One of two backups that are compared. */
+/** One side of a comparison of two backups. */
 export interface ComparedBackup {
-  /** Absolute path of anything that holds configuration. */
+  /** Absolute path of any configuration source. */
   source: string;
-  /** Only these streams and their consumers. */
+  /** Streams to compare, with their consumers. Default: all streams. */
   streams?: string[];
 }
 
@@ -21,7 +21,7 @@ export interface CompareBackupsRequest {
   workerFile: string;
 }
 
-/** Two backups beside each other. */
+/** The result of comparing two backups. */
 export interface BackupComparison {
   left: ConfigurationSource;
   right: ConfigurationSource;
@@ -37,8 +37,8 @@ const states: StateNames<BackupState> = {
 };
 
 /**
- * Compares the configurations of two backups, with the defaults of the newest server. Where each side is a single stream,
- * or a single consumer, these two are compared whatever their names.
+ * Compares the configurations of two backups, using the defaults of the newest server. If both sides are a single
+ * stream, or both are a single consumer, they are compared regardless of their names.
  *
  * @throws BackupError `notABackup`, `fileAccess`, `cancelled`
  */
@@ -62,7 +62,10 @@ async function compare(
   return { left: one, right: other, pairs: await withAbsent(await pairsOf(ones, others), one, other), problems };
 }
 
-/** What a backup was not made of, or has in a damaged file, is not gone from its account. */
+/**
+ * Marks entries that a backup did not cover, and drops those whose file is damaged. Neither means that the entry was
+ * missing from the account.
+ */
 async function withAbsent(
   pairs: BackupComparison['pairs'],
   left: ConfigurationSource,

@@ -21,11 +21,11 @@ import { unanswered, unansweredConsumer } from '../../run/unanswered';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;
-  /** Only this consumer of the streams. */
+  /** Limits the comparison to the consumer with this name. */
   consumer?: string;
 }
 
-/** A backup beside what the server has now. */
+/** The result of comparing a backup with the server's current state. */
 export interface LiveComparison {
   source: ConfigurationSource;
   pairs: ComparedPair<LiveState, LiveConfigurationOf>[];
@@ -42,10 +42,10 @@ const states: StateNames<LiveState> = {
 };
 
 /**
- * Compares configurations of a backup with the server, defaults included. A source of a whole account is also compared
- * with the live streams that are not in it; a single file stands for itself alone.
+ * Compares a backup's configurations with the server, taking defaults into account. If the source covers a whole
+ * account, live streams that it lacks are reported too. A single file is compared only with its own stream or consumer.
  *
- * @throws BackupError `notABackup`, `fileAccess`, and what keeps the server from being asked
+ * @throws BackupError `notABackup`, `fileAccess`, or any error that prevents querying the server.
  */
 export function compareConfiguration(
   request: CompareConfigurationRequest,
@@ -82,19 +82,22 @@ async function compare(request: CompareConfigurationRequest, emit: Emit, signal:
   }
 }
 
-/** What of the server, beyond what a source holds, it can be compared with. */
+/** Which live streams and consumers to include in addition to those in the source. */
 interface Scope {
   streams: boolean;
-  /** Of streams that are compared. */
+  /** Whether to include all consumers of the compared streams. */
   consumers: boolean;
 }
 
-/** A set of chosen streams, or one without consumers, says nothing of the others. */
+/**
+ * Determines the scope of a source. A backup set of selected streams, or one without consumers, has no information
+ * about the rest.
+ */
 async function scopeOf({ kind, path }: ConfigurationSource, asked: boolean): Promise<Scope> {
   if (kind === 'file') return { streams: false, consumers: false };
   if (kind === 'streamFolder') return { streams: asked, consumers: true };
   if (kind !== 'set') return { streams: true, consumers: true };
-  // What is wrong with a manifest is a problem of the source already.
+  // A manifest error has already been reported as a problem of the source.
   const options = await readManifest(path).then(
     (manifest) => manifest.options,
     (): JsonObject => ({}),
@@ -103,7 +106,7 @@ async function scopeOf({ kind, path }: ConfigurationSource, asked: boolean): Pro
 }
 
 interface Live {
-  /** All that were read. */
+  /** All streams that were read. */
   streams: StreamInfo[];
   found: LiveConfigurationOf[];
   problems: ComparisonProblem[];
@@ -135,7 +138,10 @@ async function readLive(
   return { streams, found: found.filter((each) => inSource.has(entityKey(each)) || counts(each)), problems };
 }
 
-/** With those that only give others some of their values. One that cannot be read gives none. */
+/**
+ * Returns the live streams plus those from which the compared configurations inherit defaults. Streams that cannot be
+ * read are omitted.
+ */
 async function relatedStreams(
   api: JetStreamApi,
   streams: readonly StreamInfo[],
@@ -148,7 +154,7 @@ async function relatedStreams(
   return new Map([...known, ...read.map(({ config }) => [config.name, config] as const)]);
 }
 
-/** A stream that no server answers for is not gone. */
+/** Lists all streams. An unresponsive stream is reported as a problem, not as deleted. */
 async function allStreams(api: JetStreamApi): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
   const listing = await api.listStreams();
   const problems = listing.missing.map((stream) => ({ stream, ...toPlainError(unanswered(stream)) }));

@@ -7,21 +7,21 @@ import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { compareNames } from '../../../nats/api/jetstreamApi';
 import { Turns } from '../../../util/turns';
 
-/** A stream's or consumer's configuration as a server has it. */
+/** The configuration of a stream or consumer on the server. */
 export type LiveConfigurationOf =
   | { kind: 'stream'; stream: string; config: StreamConfig }
   | { kind: 'consumer'; stream: string; consumer: string; config: ConsumerConfig };
 
-/** One stream or consumer that was compared, with what each side has of it; a side without it is undefined. */
+/** A compared stream or consumer, with its configuration on each side. A side that lacks it is undefined. */
 export interface ComparedPair<State extends string, Right> {
   compared: ComparedConfiguration<State>;
   left?: SourceConfiguration;
   right?: Right;
-  /** Whose defaults counted. */
+  /** The server whose defaults were applied. */
   server: ServerOfDefaults;
 }
 
-/** What the states of a comparison are called. */
+/** The state names that a comparison reports. */
 export interface StateNames<State extends string> {
   same: State;
   differs: State;
@@ -30,9 +30,10 @@ export interface StateNames<State extends string> {
 }
 
 /**
- * Brings together what has the same names on both sides: streams by name, each before its consumers. Others have their turn.
+ * Pairs and compares streams and consumers by name. The result is sorted by stream name, with each stream before its
+ * consumers. Yields to the event loop periodically.
  *
- * @param streams of the server, as far as they give what is compared some of its values
+ * @param streams Live streams from which the compared configurations inherit defaults.
  */
 export async function compareSides<State extends string, Right extends LiveConfigurationOf>(
   left: readonly SourceConfiguration[],
@@ -56,7 +57,7 @@ export async function compareSides<State extends string, Right extends LiveConfi
   return pairs;
 }
 
-/** Compares two that belong together, whatever their names. */
+/** Compares two configurations, regardless of their names. */
 export function pairOf<State extends string, Right extends LiveConfigurationOf>(
   left: SourceConfiguration | undefined,
   right: Right | undefined,
@@ -76,7 +77,10 @@ export function pairOf<State extends string, Right extends LiveConfigurationOf>(
   };
 }
 
-/** Asked in the direction of a restore, so that what the server does not know or ignores in the backup shows too. */
+/**
+ * Compares in the direction of a restore, so that backup fields that the server does not support or ignores are
+ * reported too.
+ */
 function changesOf(left: SourceConfiguration, right: LiveConfigurationOf, server: ServerOfDefaults): ComparedField[] {
   return changesBetween(left.kind, right.config, left.config, server).map(({ field, from, to }) => ({
     field,

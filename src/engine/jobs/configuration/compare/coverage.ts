@@ -5,8 +5,8 @@ import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import type { LiveConfigurationOf } from './comparison';
 
 /**
- * Tells of a stream or consumer that a backup does not have whether it would have it, had the account had it then. A backup of
- * chosen streams says nothing of the others, nor one that did not get them.
+ * Returns a predicate for whether the backup would contain a stream or consumer if it had existed at the time. A backup
+ * does not cover streams that were not selected or that it failed to back up.
  */
 export async function coverageOf({
   kind,
@@ -16,7 +16,7 @@ export async function coverageOf({
   const held = new Set(configurations.map(({ stream }) => stream));
   if (kind === 'file') return () => false;
   if (kind === 'streamFolder') return ({ stream }) => held.has(stream);
-  // What is wrong with a manifest is a problem of the source already.
+  // A manifest error has already been reported as a problem of the source.
   const manifest = kind === 'set' ? await readManifest(path).catch(() => undefined) : undefined;
   if (manifest === undefined) return () => true;
   const { streams, consumers } = manifest.options;
@@ -28,7 +28,10 @@ export async function coverageOf({
   };
 }
 
-/** Tells of a stream or consumer whether it may be in a file of the backup that cannot be read: nobody knows then. */
+/**
+ * Returns a predicate for whether a stream or consumer may be in an unreadable file of the backup, which makes its
+ * state unknown.
+ */
 export function damagedIn({ problems }: ConfigurationSource): (each: LiveConfigurationOf) => boolean {
   const streams = new Set(problems.flatMap(({ stream }) => stream ?? []));
   const files = problems.flatMap(({ file }) => partsOfFileName(basename(file)) ?? []);

@@ -4,8 +4,8 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { LiveConfigurationOf } from './comparison';
 
 /**
- * Whose defaults count for one configuration that a server has. What the user may not read is left out: then a value that
- * the server took from there looks like one that somebody set.
+ * Reads the server properties that determine the defaults of a live configuration. Anything that the user is not
+ * permitted to read is omitted, so a value inherited from it appears to be set explicitly.
  */
 export async function serverOfDefaults(api: JetStreamApi, live?: LiveConfigurationOf): Promise<ServerOfDefaults> {
   const name = live && relatedStreamName(live);

@@ -11,29 +11,35 @@ import { inParallel } from '../../../util/inParallel';
 import { Turns } from '../../../util/turns';
 import type { AskedServer, PlannedConfiguration } from './plan';
 
-/** At 10,000 questions that wait a server drops the requests of all its accounts. */
+/**
+ * Maximum number of concurrent validation requests. With 10,000 pending requests, a server drops the requests of all
+ * its accounts.
+ */
 const questionsAtOnce = 64;
 
-/** What the server said, by {@link entityKey}; nothing for what it was not asked, or did not answer. */
+/**
+ * The server's validation results by {@link entityKey}. There is no entry if no request was sent or no response
+ * arrived.
+ */
 export type ServerAnswers = ReadonlyMap<string, ServerAnswer>;
 
-/** A configuration to ask about. */
+/** A configuration for the server to validate. */
 export interface Question {
   kind: ConfigurationKind;
   stream: string;
   consumer?: string;
-  /** As it is sent. */
+  /** Configuration to send. */
   wanted: JsonObject;
-  /** As it is on the server; absent where it is to be made. */
+  /** Current configuration on the server. Undefined if the stream or consumer is to be created. */
   live?: JsonObject;
-  /** Names of the fields that change. */
+  /** Names of the changed fields. */
   changed: readonly string[];
 }
 
 /**
- * Has the server itself check what a plan makes and changes, without making or changing anything.
+ * Has the server validate a plan's creations and updates without applying them.
  *
- * @param items judged without the server
+ * @param items Plan items evaluated with local rules only.
  * @throws BackupError `cancelled`, `connectionLost`
  */
 export async function askAbout(
@@ -56,8 +62,8 @@ export async function askAbout(
 }
 
 /**
- * Asks all that can be asked at once. One question of a kind goes first: a user who may not ask gets no answer to the
- * others either.
+ * Sends validation requests concurrently. The first request of each kind is sent alone, because if the user lacks
+ * permission for it, the others would get no response either.
  *
  * @throws BackupError `cancelled`, `connectionLost`
  */
@@ -87,7 +93,7 @@ export async function askAll(
   return { answers, asked: { questions: asker.questions, unasked: [...unasked] } };
 }
 
-/** What is made or changed, and can be answered. */
+/** Returns whether an item is a creation or update that the server can validate. */
 function isToBeAsked(api: JetStreamApi, { change, wanted, liveStream }: PlannedConfiguration): boolean {
   const { kind, action, error } = change;
   if (action === 'unchanged' || error !== undefined) return false;
@@ -95,29 +101,33 @@ function isToBeAsked(api: JetStreamApi, { change, wanted, liveStream }: PlannedC
 }
 
 /**
- * Not where the server could not read it, or might make it instead of answering. A cluster is silent about a durable
- * consumer with `direct`, which no server takes.
+ * Returns whether the server can validate a configuration. It cannot if it is unable to decode the configuration, or if
+ * it might create the consumer instead of only responding. A cluster does not respond for a durable consumer with
+ * `direct`, which no server accepts.
  */
 export function isAnswered({ rules }: JetStreamApi, kind: ConfigurationKind, wanted: JsonObject): boolean {
   if (!isReadable(kind, wanted, rules.version)) return false;
   return kind === 'stream' || (rules.consumerActions && wanted['direct'] !== true);
 }
 
-/** Asks about one configuration, and where it is refused, which of its changes is to blame. */
+/** Validates a configuration on the server and, if it is rejected, finds the changed fields that cause the error. */
 export class Asker {
-  /** How many requests were sent. */
+  /** Number of requests sent. */
   questions = 0;
 
   constructor(private readonly api: JetStreamApi) {}
 
-  /** @throws BackupError as `askAboutStream` */
+  /** @throws BackupError The same errors as `askAboutStream`. */
   async ask(question: Question): Promise<ServerAnswer> {
     const answer = await this.send(question, question.wanted);
     if (answer.valid) return answer;
     return { ...answer, fields: await this.blame(question, answer) };
   }
 
-  /** Those that get the same answer when they alone are changed; none where the server refuses already what there is. */
+  /**
+   * Returns the fields that cause the same error when changed on their own. Returns none if the server rejects the
+   * current configuration with that error too.
+   */
   private async blame(question: Question, { text, code }: DryRunAnswer & { valid: false }): Promise<readonly string[]> {
     const { kind, live, wanted, changed } = question;
     if (live === undefined) return [];
@@ -129,7 +139,7 @@ export class Asker {
     if (await isSame(present)) return [];
     const blamed: string[] = [];
     for (const field of changed) {
-      // What is undefined is not sent.
+      // A field set to undefined is omitted from the request.
       if (await isSame({ ...present, [field]: wanted[field] })) blamed.push(field);
     }
     return blamed;

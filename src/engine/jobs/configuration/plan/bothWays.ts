@@ -7,14 +7,14 @@ import { withMessagesAtStake } from './messagesAtStake';
 import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
 import { Planner, type PlannedServer } from './planner';
 
-/** A plan judged both ways, and what the server was asked for it. */
+/** A plan evaluated with updates both enabled and disabled, and a summary of its server validation. */
 export type JudgedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
 
 /**
- * What a plan does with each source, with update-streams as asked for, and the other way: a stream that is left as it is
- * keeps the subjects that another one would take, so that the switch is more than a word.
+ * Plans each source twice: with `updateStreams` as requested and with the opposite value. Toggling the option can
+ * affect other items, because a stream that is not updated keeps subjects that another stream may need.
  *
- * @param server made anew for each way, since a planner notes in it what it plans
+ * @param server Creates a new server state for each pass, because a planner records its planned changes in it.
  * @throws BackupError `cancelled`
  */
 export async function planBothWays(
@@ -36,7 +36,7 @@ export async function planBothWays(
   if (changed.length === 0) return { items, switched: items, asked };
   const counted = new Map(changed.map(({ change }) => [entityKey(change), change]));
   const others = await plan(!updateStreams);
-  // A server is asked once what a change deletes.
+  // Query the server only once for the messages that a change deletes.
   const isCounted = (item: PlannedConfiguration) => changes(item) && counted.has(entityKey(item.change));
   const uncounted = others.filter((item) => !isCounted(item));
   for (const { change } of await withMessagesAtStake(api, uncounted, live.streams, signal))
@@ -48,7 +48,7 @@ export async function planBothWays(
   return { items, switched, asked };
 }
 
-/** Whether it exists and differs, so that the switch decides about it. */
+/** Returns whether an item exists and differs, so that `updateStreams` determines its action. */
 function changes({ change }: PlannedConfiguration): boolean {
   return change.action === 'update' || change.action === 'differs';
 }

@@ -10,8 +10,8 @@ import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model'
 import { foldName } from '../../../util/json/repeatedName';
 
 /**
- * Refuses a stream whose configuration or consumers would have the server send commands by itself, such as one that
- * deletes another stream. No server refuses that, and no backup needs it.
+ * Rejects a stream whose configuration or consumers would make the server itself publish commands, such as one that
+ * deletes another stream. The server allows this, but no legitimate backup needs it.
  *
  * @throws BackupError `notSupported`
  */
@@ -32,9 +32,9 @@ export function commandError(what: string, { field, subject }: PublishedCommand)
 }
 
 /**
- * Takes a `republish` away with which it hangs on the messages of other streams whether commands are sent.
+ * Removes `republish` if messages from other streams could make it publish commands.
  *
- * @returns what a person should know
+ * @returns Warnings for the user.
  */
 export function withholdRepublish(wanted: StreamConfig, apiPrefix: string): string[] {
   const command = commandOfStream(wanted, apiPrefix);
@@ -47,8 +47,9 @@ export function withholdRepublish(wanted: StreamConfig, apiPrefix: string): stri
 }
 
 /**
- * Refuses a stream that would have the server send messages into another one in which a message may delete all others: the
- * header `Nats-Rollup` does that, whoever wrote it into the archive. Streams that are restored together may do so.
+ * Rejects a stream that would make the server publish into an existing stream that allows rollups. Any message in the
+ * archive with a `Nats-Rollup` header could delete all messages of that stream. This is allowed between streams that
+ * are restored together.
  *
  * @throws BackupError `notSupported`
  */
@@ -75,7 +76,10 @@ export function checkRollups(
   }
 }
 
-/** Push consumers that deliver into another stream, which grows as soon as they are there. */
+/**
+ * Returns a warning for each push consumer that delivers into another stream, which starts to grow as soon as the
+ * consumer exists.
+ */
 export function deliveriesToStreams(
   { name }: StreamConfig,
   consumers: readonly ConsumerSnapshot[],

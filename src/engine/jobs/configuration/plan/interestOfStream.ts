@@ -11,26 +11,32 @@ import { formatDuration } from '../../../util/formatDuration';
 import { isAtLeast } from '../../../util/serverVersion';
 import { Turns } from '../../../util/turns';
 
-/** What an update takes from a consumer. */
+/** The interest that a consumer loses through an update. */
 interface Loss {
-  /** Whether messages of this subject are wanted no more. */
+  /** Returns whether the consumer loses interest in this subject. */
   of: (subject: string) => boolean;
-  /** Filters that it has then; none where the server deletes it. */
+  /** Filters that remain after the update. Empty if the server will delete the consumer. */
   left: string[];
   reason: string;
 }
 
-/** How the messages of a stream with retention "interest" hang on its consumers: what none of them wants is deleted. */
+/**
+ * Tracks consumer interest in a stream with retention "interest". The server deletes messages in which no consumer has
+ * interest.
+ */
 export class InterestOfStream {
   private constructor(
     private readonly totals: Map<string, number>,
-    /** Each consumer as if it were a stream that takes the subjects of its filters: found without a look at each. */
+    /**
+     * Index of consumer filters for fast lookup. Each consumer is modeled as a stream that listens on its filter
+     * subjects.
+     */
     private readonly takers: AccountStreams,
-    /** Consumers that have acknowledged nothing of what is there. */
+    /** Consumers that have not acknowledged any of the stored messages. */
     private readonly wantAll: ReadonlySet<string>,
   ) {}
 
-  /** @param goOn called before each request: throws where the run is cancelled */
+  /** @param goOn Called before each request. Throws if the run is canceled. */
   static async read(api: JetStreamApi, { config, state }: StreamInfo, goOn: () => void): Promise<InterestOfStream> {
     goOn();
     const consumers = await api.listConsumers(config.name);
@@ -43,7 +49,10 @@ export class InterestOfStream {
     );
   }
 
-  /** What goes with the update of a consumer; the next ones are judged as coming after it. */
+  /**
+   * Returns the messages that a consumer update deletes, and records the update so that later calls take it into
+   * account.
+   */
   async lose(consumer: string, { of, left, reason }: Loss): Promise<MessagesAtStake | undefined> {
     let [messages, exact] = [0, true];
     const turns = new Turns();
@@ -52,7 +61,7 @@ export class InterestOfStream {
       if (!of(subject)) continue;
       const taken = { name: consumer, subjects: [subject] };
       if (this.takers.overlapWith(taken, ({ name }) => this.wantAll.has(name)) !== undefined) continue;
-      // Which of them another consumer has acknowledged only the server knows.
+      // Only the server knows which of these messages another consumer has acknowledged.
       if (this.takers.overlapWith(taken) !== undefined) exact = false;
       messages += total;
       this.totals.delete(subject);
@@ -63,8 +72,8 @@ export class InterestOfStream {
 }
 
 /**
- * What a consumer wants no more after an update; undefined where it wants all that it did. Below 2.10 a server deletes
- * nothing because of a filter.
+ * Returns the interest that a consumer loses through an update, or undefined if it loses none. Servers before 2.10 do
+ * not delete messages because of a filter change.
  */
 export function lossOf(
   name: string,
@@ -93,7 +102,10 @@ function takenBy(consumer: JsonObject): string[] {
   return filters.length === 0 ? ['>'] : filters;
 }
 
-/** A stream without subjects takes its name, unless it has sources. */
+/**
+ * Models a consumer as a stream. Without subjects it gets a dummy source, because it would otherwise listen on its
+ * name.
+ */
 function takerOf(name: string, subjects: string[]): StreamConfig {
   return subjects.length === 0 ? { name, sources: [{ name }] } : { name, subjects };
 }

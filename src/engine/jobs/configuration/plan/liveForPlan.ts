@@ -10,15 +10,15 @@ import { CountMeter } from '../../run/countMeter';
 import { readConsumers } from '../read/readConsumers';
 import { leaderless, unanswered, unansweredConsumer } from '../../run/unanswered';
 
-/** What a plan is compared with. */
+/** The server state that a plan is compared with. */
 export interface Live {
-  /** Those that a server answered for. */
+  /** Streams that responded, by name. */
   streams: Map<string, StreamInfo>;
-  /** By stream and then by name, as far as they were asked for: the durable ones. */
+  /** Durable consumers by stream and then by name. Contains only the streams whose consumers were requested. */
   consumers: Map<string, Map<string, ConsumerConfig>>;
-  /** By stream: those that clients made for themselves. */
+  /** Ephemeral consumers by stream. */
   ephemeral: Map<string, ConsumerConfig[]>;
-  /** Why a stream, all its consumers, or one of these could not be read. */
+  /** Errors from reading a stream, a stream's consumer list, or a single consumer. */
   unread: {
     streams: Map<string, BackupError>;
     consumers: Map<string, BackupError>;
@@ -27,8 +27,8 @@ export interface Live {
 }
 
 /**
- * Consumers are read only of streams whose consumers are in the source, or whose limits for consumers change. What does
- * not answer keeps nothing else from being read.
+ * Reads the server state for a plan. Consumers are read only for streams that have consumers in the source or whose
+ * `consumer_limits` change. An unresponsive stream or consumer does not prevent reading the rest.
  *
  * @throws BackupError `cancelled`
  */

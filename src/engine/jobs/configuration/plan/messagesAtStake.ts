@@ -17,12 +17,12 @@ import type { PlannedConfiguration } from './plan';
 import { countOf } from '../../../util/countOf';
 import { groupDigits } from '../../../util/groupDigits';
 
-/** Streams asked for details at once. */
+/** Maximum number of streams queried for details concurrently. */
 const streamsAtOnce = 4;
-/** Up to so many deletes are asked for one by one, to count exactly. */
+/** Maximum number of deleted sequences to fetch for an exact count. */
 const deletesAsked = 100_000;
 
-/** How many messages one rule removes. */
+/** The number of messages that one limit removes. */
 interface Removed {
   messages: number;
   exact: boolean;
@@ -30,8 +30,8 @@ interface Removed {
 }
 
 /**
- * The items, each update with the messages that the server would remove: as soon as it is applied, or, as the reason
- * then says, later. A stream is asked only where its line in the listing cannot tell.
+ * Annotates each update with the messages that the server would remove, either immediately or, if the reason says so,
+ * later. A stream is queried only if its listing entry is not enough.
  *
  * @throws BackupError `cancelled`
  */
@@ -54,7 +54,10 @@ export async function withMessagesAtStake(
   return await withLostInterest(api, counted, streams, signal);
 }
 
-/** One consumer after another: two that share a subject may each give it up while the other one has it. */
+/**
+ * Annotates consumer updates with the messages that they remove. Evaluates them sequentially, because two consumers
+ * that share a subject could otherwise each drop it on the assumption that the other keeps it.
+ */
 async function withLostInterest(
   api: JetStreamApi,
   items: readonly PlannedConfiguration[],
@@ -89,10 +92,11 @@ function isUpdate({ change: { action } }: PlannedConfiguration): boolean {
 }
 
 /**
- * What the update of a consumer removes: on a stream that keeps messages for consumers only, what no other one wants.
+ * Counts the messages that a consumer update removes from an interest stream: those in which no other consumer has
+ * interest.
  *
- * @param info with the configuration that the stream has by then
- * @param known what was read of the streams before; updates that were judged with it count as done
+ * @param info Stream info with the configuration that the stream will have at that point.
+ * @param known Interest data already read, by stream. Updates evaluated with it are treated as applied.
  * @throws BackupError `cancelled`
  */
 export async function consumerMessagesAtStake(
@@ -114,7 +118,11 @@ export async function consumerMessagesAtStake(
   });
 }
 
-/** Where it cannot be counted it is at most all. @throws BackupError `cancelled` */
+/**
+ * Runs `count`. If it fails, reports all messages as the upper bound.
+ *
+ * @throws BackupError `cancelled`
+ */
 async function countedOr(
   all: number,
   count: () => Promise<MessagesAtStake | undefined>,
@@ -129,7 +137,8 @@ async function countedOr(
 }
 
 /**
- * What an update removes; undefined for nothing. Where it cannot be counted it is at most all.
+ * Counts the messages that a stream update removes. Returns undefined if it removes none. If counting fails, reports
+ * all messages as the upper bound.
  *
  * @throws BackupError `cancelled`
  */
@@ -151,7 +160,7 @@ export async function messagesAtStake(
     goOn: () => throwIfAborted(signal, `Counting messages of stream ${info.config.name}`),
   };
   return await countedOr(info.state.messages, async () => {
-    // These take the oldest ones, so that the largest figure holds for all three together.
+    // All of these remove the oldest messages, so their combined effect is the largest count.
     const oldest = [byCount(change), byBytes(change), await byAge(change), await byInterest(change)].filter(isSome);
     const perSubject = await bySubject(change);
     return together(oldest, perSubject, info.state.messages);
@@ -161,10 +170,10 @@ export async function messagesAtStake(
 interface Change {
   api: JetStreamApi;
   info: StreamInfo;
-  /** As it is, and as it will be, with all that the server fills in. */
+  /** Configuration before the update (`after` is the one after it), with all server defaults applied. */
   before: JsonObject;
   after: JsonObject;
-  /** Before each request: throws once the run is cancelled. */
+  /** Called before each request. Throws if the run is canceled. */
   goOn: () => void;
 }
 
@@ -174,7 +183,7 @@ function together(oldest: Removed[], perSubject: Removed | undefined, all: numbe
     undefined,
   );
   if (largest === undefined || perSubject === undefined) return largest ?? perSubject;
-  // The oldest may be among those that are too many of their subject.
+  // The two counts can overlap, because the oldest messages may also exceed their subject's limit.
   const messages = Math.min(all, largest.messages + perSubject.messages);
   return {
     messages,
@@ -195,7 +204,10 @@ function byCount(change: Change): Removed | undefined {
   return { messages: messages - Number(limit), exact: true, reason };
 }
 
-/** By the average size: which messages are how large only the server knows. */
+/**
+ * Estimates the messages that `max_bytes` removes from their average size, because only the server knows the individual
+ * sizes.
+ */
 function byBytes(change: Change): Removed | undefined {
   const limit = integer(change.after, 'max_bytes');
   const { messages, bytes } = change.info.state;
@@ -216,7 +228,7 @@ async function byAge({ api, info, before, after, goOn }: Change): Promise<Remove
   if (Date.parse(firstTime) >= oldestKept) return undefined;
   const { name } = info.config;
   let [low, high] = [Date.parse(lastTime) < oldestKept ? lastSeq + 1n : firstSeq, lastSeq + 1n];
-  // The first sequence from which on every message is young enough.
+  // Binary search for the first sequence from which all messages are within `max_age`.
   while (low < high) {
     goOn();
     const middle = (low + high) / 2n;
@@ -230,7 +242,10 @@ async function byAge({ api, info, before, after, goOn }: Change): Promise<Remove
   return { ...removed, reason };
 }
 
-/** Switched to interest, a stream keeps what some consumer still wants; without consumers nothing, from 2.14 on. */
+/**
+ * Counts the messages removed by a switch to interest retention, which keeps only messages that a consumer still needs.
+ * Since 2.14, a stream without consumers keeps none.
+ */
 async function byInterest({ api, info, before, after }: Change): Promise<Removed | undefined> {
   if (text(after, 'retention') !== 'interest' || text(before, 'retention') === 'interest') return undefined;
   const { messages, consumerCount } = info.state;
@@ -247,7 +262,10 @@ async function byInterest({ api, info, before, after }: Change): Promise<Removed
   return { messages: acknowledged, exact: false, reason };
 }
 
-/** Below 2.12 a first limit acts on a subject only with its next messages, or when the server starts again. */
+/**
+ * Counts the messages that `max_msgs_per_subject` removes. Before 2.12, a newly added limit takes effect only on a
+ * subject's next message or on a server restart.
+ */
 async function bySubject({ api, info, before, after, goOn }: Change): Promise<Removed | undefined> {
   const [was, limit] = [integer(before, 'max_msgs_per_subject'), integer(after, 'max_msgs_per_subject')];
   if (limit <= 0n || (was > 0n && limit >= was) || BigInt(info.state.messages) <= limit) return undefined;
@@ -261,7 +279,7 @@ async function bySubject({ api, info, before, after, goOn }: Change): Promise<Re
   return { messages, exact: true, reason };
 }
 
-/** The messages below a sequence. */
+/** Counts the messages below a sequence. */
 async function countBelow(
   api: JetStreamApi,
   { config, state }: StreamInfo,

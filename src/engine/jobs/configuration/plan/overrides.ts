@@ -3,17 +3,17 @@ import { withoutNull } from '../../../config/fields/withoutNull';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 
-/** What a restore puts in the place of the backup's own. */
+/** Settings that override the backup's stream configuration during a restore. */
 export interface RestoreOverrides {
   replicas?: number;
   cluster?: string;
   tags?: string[];
-  /** Fields that replace those of the backup's configuration, null takes one away; the name stays. */
+  /** Fields that replace those in the backup's configuration. Null removes a field. The name cannot be overridden. */
   config?: JsonObject;
 }
 
 /**
- * Fields of a stream's configuration that an option gives must be to a server what they are to us.
+ * Rejects stream fields in an option that the server would read as different fields, because it ignores case.
  *
  * @throws BackupError `invalidOption`
  */
@@ -23,7 +23,7 @@ export function assertSpelling(option: string, fields: JsonObject | undefined): 
   throw new BackupError('invalidOption', `The option "${option}" ${misspelt.what}`, { option });
 }
 
-/** The backup's configuration with the overrides. */
+/** Applies the overrides to a backup's configuration. */
 export function withOverrides(config: StreamConfig, overrides: RestoreOverrides): StreamConfig {
   const { replicas, cluster, tags } = overrides;
   const placed = cluster !== undefined || tags !== undefined;

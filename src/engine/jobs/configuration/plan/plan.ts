@@ -10,81 +10,87 @@ import type { ConfigurationSourceRequest } from '../read/readSource';
 
 export interface ConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;
-  /** Only this file of the source: an absolute path. */
+  /** Absolute path of a file in the source. Limits the plan to that file. */
   file?: string;
-  /** What is put in the place of the source's own configuration of streams. */
+  /** Overrides for the source's stream configurations. */
   overrides?: RestoreOverrides;
-  /** Streams and consumers that exist and differ are updated; otherwise they are reported and left. */
+  /** Whether to update existing streams and consumers that differ. If false, they are only reported. */
   updateStreams: boolean;
   /**
-   * Whether the server itself checks what would be made and changed; yes where it is left out. Each question counts as an
-   * API error in the figures of the account.
+   * Whether the server validates the planned creations and updates. Each validation request counts as an API error in
+   * the account's statistics. Default: true.
    */
   askServer?: boolean;
 }
 
-/** What carrying out a plan needs besides the plan. */
+/** The inputs needed to apply a plan, other than the plan itself. */
 export interface ApplyRequest {
   settings: ConnectionSettings;
-  /** Names of streams of which a change may delete messages. */
+  /** Names of the streams for which deleting messages has been confirmed. */
   confirmed: string[];
-  /** Absolute path of the folder that the configuration as it was before is saved in, each time in a new one below. */
+  /** Absolute path of the undo folder. Each run saves the previous configuration in a new subfolder. */
   undoFolder: string;
 }
 
-/** One stream or consumer of a plan, with what it was made from. */
+/** One stream or consumer in a plan, with the inputs that it was planned from. */
 export interface PlannedConfiguration {
-  /** What a person and a result see. */
+  /** The change as shown to the user and reported in results. */
   change: PlannedChange;
   source: SourceConfiguration;
-  /** As it is on the server now; absent where it does not exist there. */
+  /** Current configuration on the server. Undefined if the stream or consumer does not exist. */
   live?: StreamConfig | ConsumerConfig;
-  /** Of a consumer: its stream as it is on the server now. */
+  /** For a consumer, the current configuration of its stream on the server. */
   liveStream?: StreamConfig;
-  /** What is sent. */
+  /** Configuration to send. */
   wanted: StreamConfig | ConsumerConfig;
-  /** Whose defaults counted, so that they count for its answer too. */
+  /** The server whose defaults were applied. The same defaults are used to check its response. */
   server: ServerOfDefaults;
 }
 
 /** One source of a plan. */
 export interface PlanSource extends KnownSource {
-  /** As they were asked for; all of the source when absent. */
+  /** Requested streams. Undefined means all streams in the source. */
   streams?: string[];
 }
 
-/** What a plan says of the questions that were asked for it. */
+/** Summary of the validation requests sent for a plan. */
 export interface AskedServer {
-  /** Requests that were sent. Each counts as an API error of the account. */
+  /** Number of requests sent. Each counts as an API error for the account. */
   questions: number;
-  /** Why it was not asked about streams, consumers or both. */
+  /** Reasons why streams, consumers or both could not be validated. */
   unasked: string[];
 }
 
-/** What a restore of configuration would do; nothing has been changed. */
+/** The changes that restoring a configuration would make. Creating a plan changes nothing. */
 export interface ConfigurationPlan {
   context: string;
-  /** The server and account that it was compared with: it is carried out on no other. */
+  /** The server and account that the plan was created for. It cannot be applied to any other. */
   server: KnownServer;
-  /** `nats-server 2.14.9` and the like is made of it. */
+  /** Server version, used in labels such as `nats-server 2.14.9`. */
   serverVersion: string;
-  /** Where the configurations are from, and which streams were asked for of each; none of a change of several streams. */
+  /**
+   * The configuration sources and the streams requested from each. Empty for a plan that applies one change to several
+   * streams.
+   */
   sources: PlanSource[];
-  /** The fields of such a change. */
+  /** Names of the changed fields, for a plan that applies one change to several streams. */
   changed?: string[];
   updateStreams: boolean;
-  /** In the order in which they are sent: see `inSendingOrder`. */
+  /** Items in the order in which they are sent. See `inSendingOrder`. */
   items: PlannedConfiguration[];
-  /** The same with `updateStreams` the other way. */
+  /** The items that the plan would have with the opposite value of `updateStreams`. */
   switched: PlannedConfiguration[];
-  /** What the server was asked, and why not more. */
+  /** Summary of the server validation, including why any of it was skipped. */
   asked: AskedServer;
   problems: SourceProblem[];
 }
 
 export type ConfigurationPlanEvent = RunEvent<ConfigurationPlan>;
 
-/** The same plan with update-streams on or off: what exists and differs is updated, or reported and left. */
+/**
+ * Returns the plan with `updateStreams` set to the given value, which determines whether existing items that differ are
+ * updated or only reported.
+ */
 export function withUpdates(plan: ConfigurationPlan, updateStreams: boolean): ConfigurationPlan {
   if (plan.updateStreams === updateStreams) return plan;
   return { ...plan, updateStreams, items: plan.switched, switched: plan.items };

@@ -17,9 +17,10 @@ import { runEvents } from '../../run/runEvents';
 import { assigned } from '../../run/unanswered';
 
 /**
- * Compares the configurations of a source with the server and says what applying them would do. Nothing is sent.
+ * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.
  *
- * @throws BackupError when no plan can be made: nothing there, no such `file` in the source, no connection, cancelled
+ * @throws BackupError if the source is empty, `file` is not in the source, the connection fails, or the run is
+ * canceled.
  */
 export function planConfiguration(
   request: ConfigurationRequest,
@@ -30,7 +31,7 @@ export function planConfiguration(
   );
 }
 
-/** The same, for a job that makes such a plan on its way. */
+/** Creates a plan like {@link planConfiguration}, for use as a step of another job. */
 export async function makeConfigurationPlan(
   request: ConfigurationRequest,
   report: (progress: RunProgress) => void,
@@ -65,7 +66,7 @@ export async function makeConfigurationPlan(
   }
 }
 
-/** What the rules need to know of the server. */
+/** Builds the server state that the configuration rules depend on. */
 export async function judgedServer(
   { connection, rules, clustered }: JetStreamApi,
   streams: readonly Pick<StreamInfo, 'config'>[],
@@ -80,7 +81,10 @@ export async function judgedServer(
   };
 }
 
-/** Undefined for a user who may not ask for it: then the server decides about the account's limits. */
+/**
+ * Returns the account info, or undefined if the user is not permitted to read it. The account's limits are then left to
+ * the server to enforce.
+ */
 export async function accountOf(api: JetStreamApi): Promise<AccountInfo | undefined> {
   return await api.accountInfo().catch(() => undefined);
 }
@@ -103,7 +107,7 @@ function choose(all: SourceConfiguration[], request: ConfigurationRequest): Sour
   );
 }
 
-/** Streams that were asked for by name, and that the source does not hold. */
+/** Returns a rejected item for each requested stream that is not in the source. */
 function absentOf(all: readonly SourceConfiguration[], request: ConfigurationRequest): PlannedConfiguration[] {
   const held = new Set(all.map(({ stream }) => stream));
   return choicesOf(request).flatMap(({ source, streams }) => {

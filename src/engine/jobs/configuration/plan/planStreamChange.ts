@@ -20,16 +20,16 @@ type StreamSource = Extract<SourceConfiguration, { kind: 'stream' }>;
 export interface StreamChangeRequest {
   settings: ConnectionSettings;
   streams: string[];
-  /** Fields of a stream's configuration; null takes a field away, an object's members are changed one by one. */
+  /** Stream configuration fields to change. Null removes a field, and nested objects are merged. */
   change: JsonObject;
-  /** As for a plan of files. */
+  /** Whether the server validates the planned updates. Default: true. */
   askServer?: boolean;
 }
 
 /**
- * What the same change would do to each of several streams. Nothing is sent.
+ * Plans applying the same change to several streams. Changes nothing.
  *
- * @throws BackupError `invalidOption` for a change that is empty or names the stream; when no plan can be made
+ * @throws BackupError `invalidOption` if the change is empty or contains `name`; also if the plan cannot be created.
  */
 export function planStreamChange(
   request: StreamChangeRequest,

@@ -24,19 +24,21 @@ import { newestServer, type ServerOfDefaults } from '../../../config/verdict/inF
 import type { Live } from './liveForPlan';
 import { inSendingOrder, type Sent } from './sendingOrder';
 
-/** What a planner knows of the server; `apiPrefix` is the context's. */
+/** The server state that a planner uses. `apiPrefix` comes from the context. */
 export type PlannedServer = JudgedServer & { streams: AccountStreams; apiPrefix: string };
 
-/** Plans one configuration after another; each is judged together with what was planned before it. */
+/**
+ * Plans configurations sequentially. Each is evaluated against the state that results from the items planned before it.
+ */
 export class Planner {
-  /** By name, as they will be when what was planned so far is done. */
+  /** Streams as they will be after the items planned so far are applied. */
   private readonly streams: AccountStreams;
-  /** The same of consumers, by their stream and then by name. */
+  /** Consumers as they will be after the items planned so far are applied, by stream and then by name. */
   private readonly consumers: Map<string, Map<string, ConsumerConfig>>;
-  /** Streams that are made or changed by what was planned so far. */
+  /** Names of the streams that the items planned so far create or update. */
   private readonly changed = new Set<string>();
 
-  /** @param answers of the server, by {@link entityKey} */
+  /** @param answers The server's validation results, by {@link entityKey}. */
   constructor(
     private readonly live: Live,
     private readonly server: PlannedServer,
@@ -46,7 +48,11 @@ export class Planner {
     this.consumers = new Map([...live.consumers].map(([stream, consumers]) => [stream, new Map(consumers)]));
   }
 
-  /** In the order in which they are to be sent. Other work of the thread has its turn meanwhile. @throws BackupError `cancelled` */
+  /**
+   * Plans all sources and returns the items in sending order. Yields to the event loop periodically.
+   *
+   * @throws BackupError `cancelled`
+   */
   async planAll(
     sources: readonly SourceConfiguration[],
     updateStreams: boolean,
@@ -127,7 +133,10 @@ export class Planner {
     return this.unlessRefused(source, item, updateStreams ? 'update' : 'differs', changes, server);
   }
 
-  /** What the server says of the whole stands for the whole. */
+  /**
+   * Returns an item with the given action unless a rule or the server rejects it. A server error that is not attributed
+   * to a field rejects the entire item.
+   */
   private unlessRefused(
     source: SourceConfiguration,
     item: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
@@ -150,13 +159,16 @@ export class Planner {
     const refused = changes.some(({ verdict }) => verdict === 'refused');
     if (action === 'unchanged') return 'rule';
     if (answer !== undefined) return answer.valid && refused ? 'rule' : 'server';
-    // Of consumers of 2.9 every rule is known; of the others only some are.
+    // The local rules are complete only for consumers on server 2.9.
     return action === 'refused' || (source.kind === 'consumer' && !isAtLeast(this.server.version, 10))
       ? 'rule'
       : 'unknown';
   }
 
-  /** What the server said; it may be about a stream that is another one by the time this is sent. */
+  /**
+   * Returns the server's validation result. Marks a rejection as provisional if it depends on a stream that an earlier
+   * item changes.
+   */
   private answerTo(source: SourceConfiguration): Pick<JudgedServer, 'answer'> {
     const answer = this.answers.get(entityKey(source));
     if (answer === undefined) return {};
@@ -165,7 +177,10 @@ export class Planner {
     return { answer: { ...answer, changing: true } };
   }
 
-  /** A field that would have the server send commands, unless it does so already. */
+  /**
+   * Returns an error if the configuration would make the server publish commands, unless the live configuration already
+   * does so on the same subject.
+   */
   private newCommand(source: SourceConfiguration, live: JsonObject | undefined): BackupError | undefined {
     const commandOf = source.kind === 'stream' ? commandOfStream : commandOfConsumer;
     const command = commandOf(source.config, this.server.apiPrefix);
@@ -175,7 +190,10 @@ export class Planner {
     return commandError(`${what.charAt(0).toUpperCase()}${what.slice(1)}`, command);
   }
 
-  /** What does not answer cannot be compared, and the server takes no change of it. */
+  /**
+   * Returns the error from reading the live stream or consumer, if any. An unresponsive one cannot be compared, and the
+   * server would not accept changes to it.
+   */
   private unread(source: SourceConfiguration): BackupError | undefined {
     const { streams, consumers, consumer } = this.live.unread;
     const ofStream = streams.get(source.stream);
@@ -248,7 +266,7 @@ function withWarning(planned: PlannedConfiguration, warning: string): PlannedCon
   return { ...planned, change: { ...planned.change, warnings: [...planned.change.warnings, warning] } };
 }
 
-/** A stream of which there is nothing to plan with. */
+/** Creates a rejected item for a stream that has no configuration to plan with. */
 export function refusedChange(stream: string, error: BackupError): PlannedConfiguration {
   const base = { kind: 'stream' as const, stream, judgedBy: 'rule' as const, changes: [], warnings: [] };
   return {

@@ -5,19 +5,20 @@ import { AccountStreams, reservationOf } from '../../../config/verdict/server/ac
 import type { JsonObject, StreamConfig } from '../../../model';
 import { Turns } from '../../../util/turns';
 
-/** A stream or consumer, as it is on the server and as it is sent. */
+/** A stream or consumer, with its live configuration and the configuration to send. */
 export interface Sent {
   stream: string;
   consumer?: string;
   wanted: JsonObject;
   live?: JsonObject;
-  /** Of a consumer: its stream as it is on the server. */
+  /** For a consumer, the current configuration of its stream on the server. */
   liveStream?: StreamConfig;
 }
 
 /**
- * The order in which configurations are judged and sent: what gives something up before what takes it, origins before
- * the streams that read them, then consumers, which need their streams. In a circle the subjects count for more.
+ * Sorts configurations into the order in which they are evaluated and sent. Items that release subjects or capacity
+ * precede those that need them, origins precede the streams that mirror or source them, and consumers follow streams.
+ * In a cycle, subject dependencies take priority.
  */
 export async function inSendingOrder<T extends Sent>(all: readonly T[]): Promise<T[]> {
   const holders = await holdersOf(all);
@@ -35,8 +36,8 @@ export async function inSendingOrder<T extends Sent>(all: readonly T[]): Promise
 }
 
 /**
- * For each, by its place, the places of those before it that must have been answered when it is sent: what has its
- * subjects now, and what reads it or is read by it. All others may go side by side.
+ * Returns, for each item, the indexes of the earlier items that must complete before it is sent: those that currently
+ * have its subjects, its origins, and the streams that mirror or source it. All other items can be sent concurrently.
  */
 export async function awaitedOf(all: readonly Sent[]): Promise<number[][]> {
   const places = new Map(all.map((each, place) => [entityKey(each), place]));
@@ -50,7 +51,10 @@ export async function awaitedOf(all: readonly Sent[]): Promise<number[][]> {
   return awaited.map((others, place) => others.filter((other) => other < place));
 }
 
-/** By how many bytes more than now a stream counts for its account's limits; below 0 where it gives some up. */
+/**
+ * Returns the change in the bytes that a stream reserves against its account's limits. Negative if it releases
+ * capacity.
+ */
 export function reservesMore({ consumer, live, wanted }: Sent): bigint {
   if (consumer !== undefined) return 0n;
   const reserved = (config: JsonObject) => {
@@ -64,7 +68,10 @@ function readBy({ consumer, wanted }: Sent): string[] {
   return consumer === undefined ? originsOf(wanted as StreamConfig) : [];
 }
 
-/** By key, the keys of the others that have now what it will take: no two may have a subject at a time (10065, 10100). */
+/**
+ * Maps each item's key to the keys of the other items that currently have the subjects it needs. Subjects must never
+ * overlap (10065, 10100).
+ */
 async function holdersOf(all: readonly Sent[]): Promise<Map<string, string[]>> {
   const spaces = new Map<string, AccountStreams>();
   const turns = new Turns();
@@ -86,13 +93,16 @@ async function holdersOf(all: readonly Sent[]): Promise<Map<string, string[]>> {
   return holders;
 }
 
-/** Streams share out the subjects of their account, consumers those of a work queue; other consumers share nothing. */
+/**
+ * Returns the scope within which an item's subjects must not overlap: the account for a stream, or the stream for a
+ * work queue consumer. Other consumers have no such scope.
+ */
 function spaceOf({ stream, consumer, liveStream }: Sent): string | undefined {
   if (consumer === undefined) return '';
   return liveStream?.retention === 'workqueue' ? stream : undefined;
 }
 
-/** A consumer as if it were a stream, with its key as the name. */
+/** Returns a stream's configuration, or models a consumer as a stream whose name is its key. */
 function subjectsOf(each: Sent, config: JsonObject): StreamConfig {
   if (each.consumer === undefined) return config as StreamConfig;
   const filters = filtersOf(config);

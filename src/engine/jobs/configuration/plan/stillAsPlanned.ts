@@ -8,8 +8,9 @@ import type { ApplyRequest, PlannedConfiguration } from './plan';
 import { consumerMessagesAtStake, messagesAtStake } from './messagesAtStake';
 
 /**
- * A plan may be minutes old. Asked right before an item is sent: what somebody changed meanwhile, on the server or in the
- * file, is neither changed back nor sent unseen, and messages that came meanwhile are not deleted unconfirmed.
+ * Checks, immediately before an item is sent, that it still matches the plan, which may be minutes old. This prevents
+ * reverting a concurrent change on the server, ignoring an edit to the file, or deleting newly arrived messages without
+ * confirmation.
  *
  * @throws BackupError `changedMeanwhile`, `confirmationRequired`
  */
@@ -36,7 +37,7 @@ export async function assertStillAsPlanned(
   if (removed !== undefined) throw unconfirmed(item, removed.reason);
 }
 
-/** How a message names a stream or consumer of a plan. */
+/** Returns the label of a planned stream or consumer for use in messages. */
 export function nameOf({ change }: PlannedConfiguration): string {
   return change.consumer === undefined
     ? `Stream ${change.stream}`
@@ -54,7 +55,7 @@ function assertSame(item: PlannedConfiguration, now: JsonObject | undefined): vo
   throw new BackupError('changedMeanwhile', text);
 }
 
-/** A file that stands for itself is open to be edited beside the plan. */
+/** Checks that a plain configuration file has not been edited since the plan was created. */
 async function assertSameFile(item: PlannedConfiguration): Promise<void> {
   const { form, file, sha256 } = item.source;
   if (form !== 'plain' || sha256 === undefined) return;

@@ -9,18 +9,19 @@ import { hasNoConsumers } from '../../run/hasNoConsumers';
 export interface LiveStream {
   info: StreamInfo;
   consumers: ConsumerInfo[];
-  /** Those that clients made for themselves. */
+  /** Ephemeral consumers, which clients create for their own use. */
   ephemeral: ConsumerInfo[];
-  /** Names of consumers that no server answered for; of which kind is not known. */
+  /** Names of consumers that did not respond. They may be durable or ephemeral. */
   missing: string[];
-  /** Others may have been left out. */
+  /** Set if the listing may have omitted other consumers. */
   unsure?: true;
-  /** Its consumers could not be read. */
+  /** Error that prevented reading the stream's consumers. */
   error?: BackupError;
 }
 
 /**
- * The durable consumers of each stream. Ephemeral consumers are a client's own affair.
+ * Reads the consumers of each stream. Ephemeral consumers belong to their clients, so they are listed separately from
+ * durable ones.
  *
  * @throws BackupError `cancelled`
  */

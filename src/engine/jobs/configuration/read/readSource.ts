@@ -15,37 +15,41 @@ import { inParallel } from '../../../util/inParallel';
 import { RunMeter } from '../../run/runMeter';
 import { WorkerPool } from '../../../transfer/threads/workerPool';
 
-/** What is wanted of a source. */
+/** A configuration source and the streams to read from it. */
 export interface ConfigurationChoice {
-  /** Absolute path of anything that holds configuration. */
+  /** Absolute path of any configuration source. */
   source: string;
-  /** Only these streams and their consumers; all of the source when absent. */
+  /** Streams to read, with their consumers. Default: all streams in the source. */
   streams?: string[];
 }
 
 export interface ConfigurationSourceRequest extends ConfigurationChoice {
-  /** Wanted with it, as if all were in one folder: files that somebody selected, streams of several sets. */
+  /**
+   * Additional sources, which are read as if all were in one folder. Used for a selection of files or for streams from
+   * several backup sets.
+   */
   also?: ConfigurationChoice[];
   workerFile: string;
 }
 
 const archivesAtOnce = 2;
 
-/** The source of a request and those wanted with it. */
+/** Returns the request's main source followed by its additional sources. */
 export function choicesOf({ source, streams, also = [] }: Omit<ConfigurationSourceRequest, 'workerFile'>) {
   return [{ source, ...(streams === undefined ? {} : { streams }) }, ...also];
 }
 
-/** The names of all streams that a request is for; undefined where it is for all of some source. */
+/** Returns the names of all requested streams, or undefined if any source is requested in full. */
 export function streamsAsked(request: Omit<ConfigurationSourceRequest, 'workerFile'>): string[] | undefined {
   const asked = choicesOf(request).map(({ streams }) => streams);
   return asked.includes(undefined) ? undefined : [...new Set(asked.flatMap((names = []) => names))];
 }
 
 /**
- * Everything that a path holds of configuration, also what only an archive has: durable consumers, and of an archive V1
- * without a file beside it the stream's own. Archives are read in workers, to their last record. Of several sources only
- * what is wanted of each is in the result; where two hold the same stream otherwise, neither is taken.
+ * Reads all configurations at a path, including those available only in archives: durable consumers, and the stream
+ * configuration of a V1 archive that has no accompanying file. Workers read each archive to its last record. With
+ * several sources, the result contains only the requested streams of each. If two sources have different configurations
+ * for a stream, neither is used.
  *
  * @throws BackupError `notABackup`, `fileAccess`, `cancelled`
  */
@@ -68,7 +72,7 @@ export async function readConfigurationSource(
   return { kind: 'file', path, configurations, problems: [...problems, ...doubles], archives: [] };
 }
 
-/** The deepest folder that holds all of several paths, or is one of them. */
+/** Returns the deepest path that contains or equals each of the given paths. */
 function folderOfAll([first = '', ...others]: readonly string[]): string {
   let folder = first;
   const holds = (path: string) => path === folder || path.startsWith(join(folder, sep));
@@ -162,7 +166,7 @@ function unread({ path, stream, configurationKnown }: ConfigurationArchive, erro
   return new BackupError(error.code, `${path}: ${lost} cannot be read of it. ${error.message}`, { cause: error });
 }
 
-/** What is wrong in a source, as a result names it. */
+/** Converts a source's problems to the form used in results. */
 export function problemsOf({ problems }: ConfigurationSource): SourceProblem[] {
   return problems.map(({ file, line, error }) => ({
     file,

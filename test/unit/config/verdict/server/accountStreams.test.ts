@@ -3,15 +3,15 @@ import { AccountStreams } from '../../../../../src/engine/config/verdict/server/
 import { effectiveSubjects, subjectsOverlap } from '../../../../../src/engine/config/names/subjects';
 
 const tokens = ['a', 'b', '*'];
-/** Every subject of up to three of these tokens, also with `>` at the end. */
+/** All subjects of up to three of these tokens, plus those of one or two tokens followed by `>`. */
 const subjects = tokens.flatMap((one) => [
   one,
   `${one}.>`,
   ...tokens.flatMap((two) => [`${one}.${two}`, `${one}.${two}.>`, ...tokens.map((three) => `${one}.${two}.${three}`)]),
 ]);
 
-describe('the streams of an account', () => {
-  it('are found to overlap as two subjects are', () => {
+describe('AccountStreams', () => {
+  it('finds the same overlaps as subjectsOverlap', () => {
     for (const taken of [...subjects, '>']) {
       const streams = new AccountStreams([{ name: 'OTHER', subjects: [taken] }]);
       for (const subject of [...subjects, '>']) {
@@ -22,7 +22,7 @@ describe('the streams of an account', () => {
     }
   });
 
-  it('overlap none but others, and with the subjects that they have now', () => {
+  it('reports overlaps only with the current subjects of other streams', () => {
     const streams = new AccountStreams([{ name: 'A', subjects: ['a.>', 'x'] }, { name: 'B' }]);
     assert.equal(streams.overlapWith({ name: 'A', subjects: ['a.b', 'x'] }), undefined);
     assert.equal(streams.overlapWith({ name: 'C', subjects: ['c', 'x'] })?.stream, 'A');

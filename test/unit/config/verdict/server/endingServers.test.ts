@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { endsByPartition, endsByWaiting } from '../../../../../src/engine/config/verdict/server/endingServers';
 
-describe('a configuration at which a server ends', () => {
-  it('has a consumer for more requests than there is memory, up to 2.10.12', () => {
+describe('configurations that crash the server', () => {
+  it('detects a max_waiting that exhausts memory on servers up to 2.10.12', () => {
     const ends = (waiting: number | bigint, version: string) =>
       endsByWaiting({ max_waiting: waiting }, version) !== undefined;
     assert.deepEqual(
@@ -12,7 +12,7 @@ describe('a configuration at which a server ends', () => {
     assert.equal(ends(512, '2.9.10'), false);
   });
 
-  it('maps subjects into 0 partitions wherever a stream can, up to 2.11', () => {
+  it('detects a mapping with 0 partitions in any stream field on servers up to 2.11', () => {
     const ends = (config: object, version = '2.11.17') =>
       endsByPartition({ name: 'S', ...config }, version) !== undefined;
     const to = (dest: string) => ({ src: 's.*', dest });

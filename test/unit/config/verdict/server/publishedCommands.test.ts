@@ -4,7 +4,7 @@ import type { JsonObject } from '../../../../../src/engine/model';
 
 const victim = '$JS.API.STREAM.DELETE.VICTIM';
 
-describe('commands that a configuration would publish', () => {
+describe('detection of commands that a configuration would publish', () => {
   const found = (config: JsonObject, apiPrefix = '$JS.API') => {
     const command = commandOfStream({ name: 'S', subjects: ['orders.>'], ...config }, apiPrefix);
     return command && [command.field, command.subject, ...(command.byMessages ? ['by messages'] : [])];
@@ -12,7 +12,7 @@ describe('commands that a configuration would publish', () => {
   const republish = (dest: string, src = '>') => ({ republish: { src, dest } });
   const sources = (more: JsonObject = {}) => ({ sources: [{ name: 'O', ...more }] });
 
-  it('are found in every field that names a destination', () => {
+  it('finds a command subject in every destination field', () => {
     const external = (field: string) => sources({ external: { api: '$JS.hub.API', [field]: victim } });
     const transform = { subject_transforms: [{ src: '>', dest: victim }] };
     assert.deepEqual(found(republish(victim)), ['republish.dest', victim]);
@@ -24,7 +24,7 @@ describe('commands that a configuration would publish', () => {
     assert.equal(commandOfConsumer({ deliver_subject: victim }, '$JS.API')?.subject, victim);
   });
 
-  it('are found behind wildcards, functions, domains, acknowledgements, prefixes and other spellings of a key', () => {
+  it('finds commands that use wildcards, mapping functions, domains, acknowledgments, API prefixes or case variants of a key', () => {
     assert.deepEqual(found(republish('$JS.>')), ['republish.dest', '$JS.>']);
     assert.deepEqual(found(republish('$JS.{{Wildcard(1)}}.STREAM.$2.V')), ['republish.dest', '$JS.*.STREAM.*.V']);
     assert.deepEqual(found(republish('$JS.{{split(1,-)}}')), ['republish.dest', '$JS.>']);
@@ -35,14 +35,14 @@ describe('commands that a configuration would publish', () => {
     assert.ok(commandOfConsumer({ Deliver_Subject: victim }, '$JS.API'));
   });
 
-  it('may hang on messages that other streams hand on', () => {
+  it('flags a republish that publishes commands only for certain incoming messages', () => {
     assert.deepEqual(found({ ...republish('>'), ...sources() }), ['republish.dest', '>', 'by messages']);
     assert.deepEqual(found({ ...republish(''), ...sources() }), ['republish.dest', '>', 'by messages']);
     assert.deepEqual(found(republish('$1.$2.>', '*.*.>')), ['republish.dest', '*.*.>', 'by messages']);
     assert.deepEqual(found({ ...republish('>'), subjects: ['$JS.API.>'] }), ['republish.dest', '>', 'by messages']);
   });
 
-  it('are not seen where there are none', () => {
+  it('reports nothing for harmless configurations', () => {
     const external = { api: '$JS.hub.API', deliver: 'from.hub' };
     assert.equal(found({}), undefined);
     assert.equal(found({ republısh: { dest: victim } }), undefined, 'a field that servers do not know');

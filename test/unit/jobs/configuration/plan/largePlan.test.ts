@@ -39,7 +39,7 @@ describe(`a plan of ${streams} streams`, () => {
     );
   };
 
-  it('is made without holding up the thread', async () => {
+  it('is created without blocking the event loop', async () => {
     for (const [present, action] of [
       [[], 'create'],
       [live, 'update'],
@@ -49,14 +49,14 @@ describe(`a plan of ${streams} streams`, () => {
     }
   });
 
-  it('is compared without holding up the thread', async () => {
+  it('is compared without blocking the event loop', async () => {
     const right = live.map((info) => ({ kind: 'stream' as const, stream: info.config.name, config: info.config }));
     const states = { same: 'same', differs: 'differs', onlyLeft: 'left', onlyRight: 'right' };
     const pairs = await neverLong('comparing', () => compareSides(sources, right, states, server));
     assert.ok(pairs.every(({ compared }) => compared.state === 'differs'));
   });
 
-  it('ends when it is cancelled', async () => {
+  it('stops planning when it is canceled', async () => {
     const cancel = new AbortController();
     const planning = planner([]).planAll(sources, true, cancel.signal);
     cancel.abort();

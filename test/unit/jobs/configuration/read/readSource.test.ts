@@ -4,10 +4,10 @@ import { dirname } from 'node:path';
 import { readConfigurationSource } from '../../../../../src/engine/jobs/configuration/read/readSource';
 import { useTempDir } from '../../../../support/disk/tempDir';
 
-describe('several sources of configuration', () => {
+describe('readConfigurationSource with several sources', () => {
   const temp = useTempDir();
 
-  it('give what is wanted of each, and neither of two that differ in one stream', async () => {
+  it('returns the requested streams of each source and omits a stream on which two sources conflict', async () => {
     const write = (path: string, value: object) => {
       mkdirSync(dirname(temp(path)), { recursive: true });
       writeFileSync(temp(path), JSON.stringify(value));
