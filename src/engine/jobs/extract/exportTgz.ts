@@ -9,10 +9,12 @@ import type { ExportTgzRequest } from './extractRequest';
 import { extractStreams } from './extractStreams';
 
 /**
- * Writes `stream_<NAME>.tgz` for each stream of a backup: extracted in the folder of the stream, in the data directory of a
- * stopped server, its files are what the server reads at its start. Whatever restores or verifies backups reads it too.
+ * Writes `stream_<NAME>.tgz` for each stream of a backup. If the file is extracted into the stream's folder in the data
+ * directory of a stopped server, the server loads the stream at startup. The file can also be restored and verified
+ * like any other backup.
  *
- * @throws BackupError `invalidOption` where the target is part of a backup set; `notABackup`, `fileAccess`; what is wrong with a stream is in its result
+ * @throws BackupError `invalidOption` if the target is inside a backup set; `notABackup`, `fileAccess`. Errors of
+ * individual streams are reported in their results.
  */
 export function exportTgz(
   request: ExportTgzRequest,

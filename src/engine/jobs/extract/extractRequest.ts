@@ -1,30 +1,37 @@
 import type { JsonObject } from '../../model';
 
-/** Streams of a backup whose files are wanted, as a server without a cluster has them on its disk. */
+/** A request to extract streams from a backup in the on-disk layout of a standalone server. */
 export interface ExtractRequest {
-  /** Absolute path of a set, a stream's folder, an account folder of the `nats` command line, or a lone archive. */
+  /**
+   * Absolute path of a backup set, a stream's folder, an account folder written by the NATS CLI, or a single archive.
+   */
   source: string;
-  /** All streams of the source when absent. */
+  /** Names of the streams to extract. Default: all streams of the source. */
   streams?: string[];
-  /** Fields that replace those of each stream's configuration; null takes one away. */
+  /** Fields that override each stream's configuration. A null value removes the field. */
   config?: JsonObject;
-  /** Of the server that will read the files, where that is known. */
+  /** Version of the server that will load the files, if known. */
   serverVersion?: string;
-  /** Streams under way at once, from 1. */
+  /** Maximum number of streams extracted concurrently. At least 1. */
   parallel: number;
   workerFile: string;
 }
 
 export interface ExportTgzRequest extends Omit<ExtractRequest, 'config' | 'serverVersion'> {
-  /** Absolute path of the folder that gets the files; made where it is not there. */
+  /** Absolute path of the output folder. It is created if it does not exist. */
   target: string;
 }
 
 export interface ExtractToStoreRequest extends ExtractRequest {
-  /** Absolute path of the stopped server's `store_dir`, or of the folder `jetstream` in it. */
+  /** Absolute path of the stopped server's `store_dir`, or of the `jetstream` folder inside it. */
   storeDirectory: string;
-  /** The account's folder there: `$G`, a name of the configuration, or a public key. */
+  /**
+   * Name of the account's folder in the data directory: `$G`, an account name from the server configuration, or a
+   * public key.
+   */
   account: string;
-  /** `stopped` from somebody who knows that no server runs, for where the system does not show it. */
+  /**
+   * The value `stopped`, which confirms that no server is running. Required if the operating system cannot show this.
+   */
   confirm?: string;
 }

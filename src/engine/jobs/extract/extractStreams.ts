@@ -22,23 +22,27 @@ import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
 import { storedForm } from './storedForm';
 
-/** What a run tells before its result. */
+/** An event that an extraction emits before its result. */
 export type ExtractEvent =
   { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string } | { kind: 'progress'; progress: RunProgress };
 
-/** Where the files of streams go. */
+/** The destination of the extracted streams. */
 export interface ExtractionPlace {
   as: ExtractTask['as'];
   owner?: StoreOwner;
-  /** The topmost folder that is removed again where nothing comes into it. */
+  /** The topmost folder to remove if an extraction fails and leaves it empty. */
   topmost?: string;
   /**
-   * Absolute path that the stream gets; asked for one after the other.
+   * Returns the absolute destination path of a stream. Called for one stream at a time.
    *
-   * @throws BackupError where it cannot go there
+   * @throws BackupError if the stream cannot be extracted to this destination
    */
   pathOf(config: StreamConfig, summary: ArchiveSummary): Promise<string> | string;
-  /** Asked when all is written and only the name is missing. @throws BackupError where it cannot stay so */
+  /**
+   * Checks the destination again after a stream is written, just before the final rename.
+   *
+   * @throws BackupError if the destination can no longer be used
+   */
   assertStillFree?(): Promise<void>;
 }
 
@@ -49,10 +53,10 @@ interface Extraction {
 }
 
 /**
- * Verifies streams of a backup to their last record and writes the files of each: beside its place, flushed, then renamed.
- * What becomes of one does not touch the others; nothing that exists is replaced.
+ * Fully verifies streams of a backup and extracts each one: writes its files next to the destination, flushes them,
+ * then renames them into place. A failure of one stream does not affect the others. Existing files are never replaced.
  *
- * @throws BackupError where there is no backup
+ * @throws BackupError if the source is not a backup
  */
 export async function extractStreams(
   request: ExtractRequest,
@@ -163,7 +167,7 @@ class Extractor {
 
   private async extract({ name, warnings, task }: Extraction): Promise<ExtractedStream> {
     const { path } = task;
-    // A server removes what begins with a dot, or leaves it alone.
+    // The server removes or ignores entries whose names start with a dot.
     const unfinished = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
     const report = (progress: RunProgress) => this.emit({ kind: 'progress', progress });
     try {

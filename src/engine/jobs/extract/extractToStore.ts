@@ -17,11 +17,11 @@ import type { ExtractToStoreRequest } from './extractRequest';
 import { extractStreams, type ExtractEvent } from './extractStreams';
 
 /**
- * Lays streams of a backup into the data directory of a stopped server, which has them when it starts. Each is there whole
- * or not at all.
+ * Extracts streams of a backup into the data directory of a stopped server, which loads them at startup. Each stream is
+ * extracted atomically.
  *
- * @throws BackupError `invalidOption`, `notSupported` or `confirmationRequired` where nothing can be laid there;
- *   `notABackup`, `fileAccess`; what is wrong with a stream is in its result
+ * @throws BackupError `invalidOption`, `notSupported` or `confirmationRequired` if the directory cannot be used;
+ * `notABackup`, `fileAccess`. Errors of individual streams are reported in their results.
  */
 export function extractToStore(
   request: ExtractToStoreRequest,
@@ -77,10 +77,11 @@ async function extract(
 }
 
 /**
- * The files must be the server's, which only root can see to where the server is another user.
+ * Determines whether the extracted files need a different owner. They must belong to the user that runs the server, and
+ * only root can assign them to another user.
  *
- * @returns that other user
- * @throws BackupError `fileAccess`
+ * @returns The owner of the data directory, or undefined if ownership does not need to change.
+ * @throws BackupError `fileAccess` if the directory belongs to another user and this process is not root
  */
 function otherOwner(store: string, owner: StoreOwner): StoreOwner | undefined {
   const own = process.getuid?.();

@@ -14,23 +14,23 @@ import { describeOddMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';
 
-/** Why no archive of format V2 can be laid into a server's data directory. */
+/** Explanation of why a V2 archive cannot be extracted into a server's data directory. */
 export const onNoDisk =
   'its archive is of nats-server 2.15 or later, which saves messages in another form than any server has on its disk. ' +
   'Start a server of 2.15 or later and restore the backup into it.';
 
-/** A stream as a server without a cluster takes it from its disk. */
+/** A stream in the form in which a standalone server loads it from disk. */
 export interface StoredForm {
   form: StreamChanges;
-  /** The newest version of `index.db` that the server takes. */
+  /** The newest version of `index.db` that the server supports. */
   indexVersion: number;
-  /** What a person should know before the server starts. */
+  /** Warnings that the user should read before starting the server. */
   warnings: string[];
 }
 
 /**
- * What a server reads at its start it does not refuse with an answer: it leaves the stream out, or takes it and loses some
- * of it. So that is found out here.
+ * Validates a stream and adapts it for a standalone server's data directory. The checks must happen here because a
+ * server returns no error for an unsuitable stream at startup: it skips the stream, or loads it and loses part of it.
  *
  * @throws BackupError `notSupported`
  */
@@ -54,7 +54,8 @@ export function storedForm(
   const { config: known, dropped } = knownToServer(withoutServerMetadata(alone), rules.version);
   if (dropped.length > 0)
     warnings.push(`nats-server ${rules.version} does not know ${dropped.join(', ')}: it has none.`);
-  // The server's own metadata says which version the dropped fields want: an older one would leave the stream out.
+  // The server's own metadata records the version that the dropped fields require, which would make an older server
+  // skip the stream.
   const config = dropped.length > 0 ? known : alone;
   const oldest = serverVersion === undefined ? oldestServerFor(summary) : undefined;
   if (oldest !== undefined) {
@@ -74,8 +75,9 @@ export function storedForm(
 }
 
 /**
- * It goes on as one that a restore creates, and at the end of the stream if it is behind that. Of one in memory a server
- * reads the configuration alone and begins anew, so it is on disk now.
+ * Prepares a consumer that is missing from the archive. It resumes at the same position as a consumer created by a
+ * restore, but no later than the end of the stream. It always uses file storage, because a server loads only the
+ * configuration of a memory consumer and resets its position.
  */
 function addedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsumer {
   const { name, position } = consumer;
@@ -84,7 +86,10 @@ function addedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsum
   return { name, config, after: { ...position.ackFloor, stream: after < lastSeq ? after : lastSeq } };
 }
 
-/** What limits removed only an index tells, and what was deleted, records that came with 2.10. */
+/**
+ * Returns the oldest server version that recognizes the removed messages, or undefined if any version does. Messages
+ * removed by limits are recorded only in the index, and deleted messages in tombstones, which were introduced in 2.10.
+ */
 function oldestServerFor({ index, hasTombstones }: ArchiveSummary): string | undefined {
   const hides = index !== undefined && index.hides > 0;
   if (!hides && !hasTombstones) return undefined;

@@ -9,30 +9,34 @@ import { runEvents } from '../run/runEvents';
 import { RunMeter } from '../run/runMeter';
 import { verifyTaskOf } from '../verify/archiveFigures';
 
-/** The worker ends, and its indexes with it, when no page was read for so long. */
+/** Idle time after the last page read before the worker is stopped and its indexes are discarded. */
 const idleMs = 15 * 60_000;
 
 /** A stream in a backup. */
 export interface BackedUpStream {
-  /** Absolute path of anything that can be restored from. */
+  /** Absolute path of any source that a restore accepts. */
   source: string;
   stream: string;
 }
 
-/** Reads the messages of backups a page at a time, by one worker that keeps their indexes in its memory. */
+/** Reads pages of messages from backups, using a single worker that keeps the archive indexes in memory. */
 export class BackupMessages {
   private pool: WorkerPool | undefined;
   private reading = 0;
   private idle: NodeJS.Timeout | undefined;
-  /** To find a stream among thousands takes longer than to read a page of it. */
+  /**
+   * The most recently used archive. It is cached because finding a stream among thousands takes longer than reading a
+   * page.
+   */
   private last: (BackedUpStream & { archive: VerifyTask; stamp: string }) | undefined;
 
   constructor(private readonly workerFile: string) {}
 
   /**
-   * The first page of an archive takes as long as its verification. Of one that is not whole nothing is shown.
+   * Reads one page of messages. The first page of an archive takes as long as verifying the archive. No messages are
+   * returned from a damaged archive.
    *
-   * @throws BackupError `streamNotFound`, `cancelled`, and what is wrong with the backup
+   * @throws BackupError `streamNotFound`, `cancelled`, or the verification error of the backup
    */
   read(
     of: BackedUpStream,
@@ -58,7 +62,7 @@ export class BackupMessages {
     });
   }
 
-  /** Ends the worker. The next page starts another. */
+  /** Stops the worker. The next read starts a new one. */
   async dispose(): Promise<void> {
     const { pool } = this;
     this.pool = undefined;

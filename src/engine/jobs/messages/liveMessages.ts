@@ -5,12 +5,13 @@ import { nextMessage } from '../../nats/api/storedMessages';
 import { inParallel } from '../../util/inParallel';
 import { nanosecondsOf } from '../../util/serverTime';
 
-/** Requests under way at once, and bytes of messages that their answers may have together. */
+/** Maximum number of concurrent requests, and maximum total size of the messages in their replies. */
 const [mostAtOnce, mostBytes] = [32, 8 * 1024 * 1024];
 
 /**
- * A page of the messages that a stream has now. Nothing is made on the server for it: messages are asked for by sequence, many
- * at once, so that a page costs a few round trips also where most sequences are deleted or have other subjects.
+ * Reads one page of messages from a live stream without creating anything on the server. Messages are requested
+ * concurrently by sequence, so a page takes only a few round trips even if most sequences are deleted or have other
+ * subjects.
  *
  * @throws BackupError as `apiRequest`
  */
@@ -19,7 +20,7 @@ export async function readLiveMessages(api: JetStreamApi, stream: string, query:
   return await new LiveMessages(api, stream, state, query).read();
 }
 
-/** Sequences from `begin` on, and before `end`. */
+/** A range of sequences from `begin` (inclusive) to `end` (exclusive). */
 interface Range {
   begin: bigint;
   end: bigint;
@@ -56,7 +57,10 @@ class LiveMessages {
     return { messages, hasOlder: found.length > limit, hasNewer };
   }
 
-  /** The last ones that match, `count` at most. It looks back in steps that grow, as most are near the end. */
+  /**
+   * Returns up to `count` of the last matching messages in a range. Searches backward in growing steps, because matches
+   * are usually near the end.
+   */
   private async lastOf({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
     let found: StoredMessage[] = [];
     let width = BigInt(count);
@@ -68,7 +72,10 @@ class LiveMessages {
     return found;
   }
 
-  /** The same of a range that is divided until each message of it is asked for. */
+  /**
+   * Returns up to `count` of the last matching messages in a range by subdividing it recursively until each of them has
+   * been requested.
+   */
   private async lastWithin(range: Range, count: number): Promise<StoredMessage[]> {
     const parts = divide(range, this.atOnce);
     const firsts = await inParallel(parts, parts.length, ({ begin }) => this.next(begin));
@@ -86,13 +93,13 @@ class LiveMessages {
     return found;
   }
 
-  /** The first ones that match, `count` at most. */
+  /** Returns up to `count` of the first matching messages in a range. */
   private async firstOf({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
     const near = divide({ begin, end: min(begin + BigInt(count), end) }, count);
     const answers = await inParallel(near, this.atOnce, (part) => this.next(part.begin));
     const bySequence = new Map(answers.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
     const found = [...bySequence.values()].slice(0, count);
-    // Between two of them nothing is left out, but after the last one there may be more.
+    // The messages found so far have no gaps between them, but more may follow the last one.
     for (let last = found.at(-1); last !== undefined && found.length < count;) {
       last = await this.next(last.seq + 1n);
       if (last !== undefined) found.push(last);
@@ -100,7 +107,10 @@ class LiveMessages {
     return found;
   }
 
-  /** The sequence of the first message of that time or later, whatever its subject: times grow with sequences. */
+  /**
+   * Finds the sequence of the first message, on any subject, at or after the given time. Relies on timestamps
+   * increasing with sequences.
+   */
   private async firstSince(since: string): Promise<bigint> {
     const time = nanosecondsOf(since);
     let { begin, end } = this.all;
@@ -121,7 +131,7 @@ class LiveMessages {
   }
 }
 
-/** Into `count` parts of one sequence at least. */
+/** Splits a range into at most `count` parts of at least one sequence each. */
 function divide({ begin, end }: Range, count: number): Range[] {
   const size = max(1n, (end - begin + BigInt(count) - 1n) / BigInt(count));
   const parts: Range[] = [];

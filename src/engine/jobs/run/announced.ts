@@ -3,10 +3,10 @@ import type { ArchiveSummary, StreamState } from '../../model';
 type Held = Pick<ArchiveSummary, 'messages' | 'uncounted' | 'lastSeq'>;
 
 /**
- * Messages of an archive V1 that its stream did not have any more: removed ones, of which the blocks alone do not tell. A
- * server forgets them where it has miscounted its index of a block (seen on 2.9.10), or has none that is up to date.
+ * Counts the messages in a V1 archive that had already been removed from the stream but are not marked as removed in
+ * the blocks. A server loses track of them if its index of a block is miscounted (seen on 2.9.10), missing or outdated.
  *
- * @param announced as the server answered before it read the stream
+ * @param announced The state that the server reported before it read the stream.
  */
 export function removedOnesIn({ messages, uncounted = 0, lastSeq }: Held, announced: StreamState): number {
   const published = Math.max(0, Number(lastSeq - announced.lastSeq));
@@ -14,8 +14,9 @@ export function removedOnesIn({ messages, uncounted = 0, lastSeq }: Held, announ
 }
 
 /**
- * Whether a stream without messages has lost its last sequence: 2.9.10 does not save sequences of messages that nobody was
- * interested in, and gives them out once more after a restore, as it does when it starts again.
+ * Returns whether the archive of an empty stream has lost the last sequence. Server 2.9.10 does not persist the
+ * sequences of messages that no consumer was interested in, and reuses them after a restore, as it does after a
+ * restart.
  */
 export function forgetsSequences({ messages, lastSeq }: Held, announced: StreamState): boolean {
   return messages === 0 && announced.messages === 0 && lastSeq < announced.lastSeq;

@@ -4,8 +4,9 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { onAbort } from '../../util/abort';
 
 /**
- * The connection on which a run asks and lists. Abort ends the attempt but not the connection: after a cancel the run
- * still asks what the server holds. Whoever calls closes it.
+ * Opens the connection that a run uses for API requests and listings. The signal aborts the connection attempt but does
+ * not close an established connection, because a canceled run still queries the server's state. The caller must close
+ * the connection.
  *
  * @throws BackupError as {@link connectServer}
  */

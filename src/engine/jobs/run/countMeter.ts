@@ -2,7 +2,7 @@ import { RateLimiter, type Phase, type RunProgress } from '../../progress';
 
 const intervalMs = 100;
 
-/** Progress of a run that counts streams, not bytes. */
+/** Reports the progress of a run that counts streams instead of bytes. */
 export class CountMeter {
   private done = 0;
   private readonly limiter: RateLimiter<RunProgress>;
@@ -15,7 +15,7 @@ export class CountMeter {
     this.limiter = new RateLimiter(emit, intervalMs);
   }
 
-  /** One more is done. */
+  /** Records one finished stream. */
   step(): void {
     this.done += 1;
     const { phase, done, total } = this;

@@ -1,12 +1,12 @@
 import { setImmediate } from 'node:timers/promises';
 import { inOrder } from '../../config/names/feeds';
 
-/** After so many were begun other work of the thread has its turn. */
+/** Number of streams to start before yielding to the event loop. */
 const begunAtOnce = 250;
 
 /**
- * Calls `body` for every stream, in their order and side by side, but for each only when those that `before` names have ended,
- * well or badly. A failure is thrown when all have ended.
+ * Calls `body` for all streams concurrently, in dependency order. Each call waits until the calls for the streams named
+ * by `before` have settled. The first failure is thrown after all calls have settled.
  */
 export async function eachInOrder<T>(
   streams: readonly T[],
@@ -17,7 +17,7 @@ export async function eachInOrder<T>(
   const ends = new Map<string, Promise<void>>();
   const failures: unknown[] = [];
   const run = async (stream: T) => {
-    // Those that are not begun yet are in a circle with this one.
+    // A dependency that has not started yet forms a cycle with this stream, so it is not awaited.
     const others = before(stream).flatMap((name) => ends.get(name) ?? []);
     if (others.length > 0) await Promise.all(others);
     await body(stream);

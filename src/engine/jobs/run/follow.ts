@@ -1,10 +1,14 @@
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 
-/** What a run tells before its end. */
+/** An event that a run emits before it finishes. */
 export type Told = Exclude<RunEvent<never>, { kind: 'finished' }>;
 
-/** Passes on what a run tells that is a part of another one, and resolves with its result. @throws BackupError that it throws */
+/**
+ * Forwards the events of a nested run and resolves with its result.
+ *
+ * @throws BackupError if the nested run throws
+ */
 export async function follow<Result>(
   run: AsyncIterable<RunEvent<Result>>,
   emit: (event: Told) => void,

@@ -7,19 +7,25 @@ import { assigned } from './unanswered';
 import { countOf } from '../../util/countOf';
 
 /**
- * What a plan knows its server and account again by. An address is not enough: what listens behind it may be another
- * server by the time the plan is sent.
+ * The identity of the server and account that a plan was created for. An address is not sufficient, because a different
+ * server may be listening there by the time the plan is applied.
  */
 export interface KnownServer {
-  /** `host:port` each. */
+  /** Server addresses, each as `host:port`. */
   addresses: string[];
   apiPrefix: string;
-  /** New at each start, and each server of a cluster has its own: only equal ones tell something. */
+  /**
+   * The server ID. It changes at every start and differs between the servers of a cluster, so only a match is
+   * meaningful.
+   */
   serverId: string;
   clusterName?: string;
-  /** As the credentials name it, in words; absent where they name none. A new password or JWT changes nothing. */
+  /**
+   * Human-readable account or user from the credentials, or undefined if they name neither. It is unaffected by a new
+   * password or JWT.
+   */
   account?: string;
-  /** When each stream was made, as the server writes it. */
+  /** Creation time of each stream, as formatted by the server. */
   created: ReadonlyMap<string, string>;
   /**
    * True once the operation has checked the server and deleted a stream there. If no other stream identifies the
@@ -28,7 +34,7 @@ export interface KnownServer {
   trustsAddress?: true;
 }
 
-/** A context no longer leads to the server or account that an operation was planned for. */
+/** The error for a context that no longer connects to the server or account that an operation was planned for. */
 export class ServerMismatch extends BackupError {
   constructor(
     context: string,
@@ -44,7 +50,11 @@ export class ServerMismatch extends BackupError {
   }
 }
 
-/** Returns the identity of the connected server. @param streams the streams that identify it */
+/**
+ * Returns the identity of the connected server.
+ *
+ * @param streams The streams that identify the server.
+ */
 export function knownServer({ connection }: JetStreamApi, streams: readonly StreamInfo[]): KnownServer {
   const { settings, info } = connection;
   const account = accountOf(settings.credentials);
@@ -58,7 +68,7 @@ export function knownServer({ connection }: JetStreamApi, streams: readonly Stre
   };
 }
 
-/** What a plan is for: `cluster east as user app, which has 12 streams`. */
+/** Describes the target of a plan, for example `cluster east as user app, which has 12 streams`. */
 export function describeKnownServer(server: KnownServer): string {
   const count = server.created.size;
   const streams = count === 0 ? 'no streams' : countOf(count, 'stream');
@@ -66,7 +76,10 @@ export function describeKnownServer(server: KnownServer): string {
   return `${clusterOf(server)}${whose}, which has ${streams}`;
 }
 
-/** Returns the server as it is known after an operation has deleted one of its streams, which changes its creation time. */
+/**
+ * Returns the server's identity without a stream that the operation has deleted, because recreating the stream changes
+ * its creation time.
+ */
 export function withoutStream(server: KnownServer, stream: string): KnownServer {
   return { ...server, created: new Map([...server.created].filter(([name]) => name !== stream)), trustsAddress: true };
 }
@@ -75,10 +88,10 @@ export function withoutStream(server: KnownServer, stream: string): KnownServer 
  * Checks that a connection leads to the planned server and account. Every operation that has a plan calls this on the
  * connection that it writes on, before its first write.
  *
- * @throws ServerMismatch for another server or account, and if nothing shows that it is the same one
+ * @throws ServerMismatch if the server or account is different, or cannot be confirmed to be the same
  */
 export async function assertSameServer({ server }: { server: KnownServer }, api: JetStreamApi): Promise<void> {
-  // A leaf node may forward requests to a different server by now, and only the streams can show that.
+  // A leaf node may have started forwarding requests to a different server, and only the streams can reveal that.
   const isSameProcess = server.serverId === api.connection.info.serverId;
   const isProven = isSameProcess && (api.answersItself || server.created.size === 0);
   const { context } = api.connection.settings;
@@ -87,14 +100,22 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
   if (!isProven) assertSameAsPlanned(context, server, knownServer(api, assigned(await api.listStreams())));
 }
 
-/** Checks that a stream is the one that the plan saw under its name. @throws BackupError `changedMeanwhile` */
+/**
+ * Checks that a stream has not been recreated since the plan was created.
+ *
+ * @throws BackupError `changedMeanwhile`
+ */
 export function assertSameStream(planned: KnownServer, { config, created }: StreamInfo): void {
   if ((planned.created.get(config.name) ?? created) === created) return;
   const text = `Stream ${config.name} has been recreated since the plan was made, at ${created}. Check it, then try again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
-/** Checks that two listings are of the same server and account. @throws ServerMismatch */
+/**
+ * Checks that two identities belong to the same server and account.
+ *
+ * @throws ServerMismatch
+ */
 export function assertSameAsPlanned(context: string, planned: KnownServer, now: KnownServer): void {
   const difference = differenceOfNames(planned, now) ?? differenceOfStreams(planned, now);
   if (difference !== undefined) throw new ServerMismatch(context, planned, difference);
@@ -107,14 +128,17 @@ function differenceOfNames(planned: KnownServer, now: KnownServer): string | und
   return `${clusterOf(now)} instead of ${clusterOf(planned)}`;
 }
 
-/** One that was restored from the other has streams of the same names, and some with the same times. */
+/**
+ * Describes how the streams of two servers differ, if they do. All creation times are compared, because a server
+ * restored from another has the same stream names and some of the same creation times.
+ */
 function differenceOfStreams(planned: KnownServer, now: KnownServer): string | undefined {
   const common = [...planned.created].filter(([stream]) => now.created.has(stream));
   const other = common.find(([stream, created]) => now.created.get(stream) !== created);
   if (other !== undefined) return `stream ${other[0]} was made at ${now.created.get(other[0])}, not at ${other[1]}`;
   if (common.length > 0) return undefined;
   if (planned.created.size > 0) return 'none of its streams is there';
-  // Without streams only a cluster's name is left, which many share.
+  // Without streams, only the cluster name is left, and many clusters share a name.
   const sameAddress = planned.addresses.join() === now.addresses.join();
   return (planned.clusterName !== undefined || planned.trustsAddress === true) && sameAddress
     ? undefined
@@ -129,6 +153,6 @@ function accountOf({ user, jwt, seed }: Credentials): string | undefined {
   const account = jwt === undefined ? undefined : accountOfJwt(jwt);
   if (account !== undefined) return `account ${account}`;
   if (user !== undefined) return `user ${user}`;
-  // An NKEY without a JWT is a user by itself.
+  // An NKEY without a JWT identifies a user directly.
   return seed === undefined ? undefined : `NKEY ${createHash('sha256').update(seed).digest('hex').slice(0, 8)}`;
 }

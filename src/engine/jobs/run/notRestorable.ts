@@ -1,8 +1,9 @@
 import type { ArchiveSummary } from '../../model';
 
 /**
- * Why no server restores an archive although it is whole, with the way out; undefined for any other. Servers before 2.11
- * take any text for a `Nats-TTL`, and later ones keep it, but read it when they restore archive V2.
+ * Explains why no server can restore an intact archive, and how to fix it. Returns undefined if the archive can be
+ * restored. Servers before 2.11 accept any text as a `Nats-TTL` header. Later servers keep such messages, but parse the
+ * header when they restore a V2 archive.
  */
 export function whyNotRestorable({
   format,
@@ -16,7 +17,10 @@ export function whyNotRestorable({
   );
 }
 
-/** The same as what a backup and a verification tell of a stream; nothing where a server restores it. */
+/**
+ * Returns the `notRestorable` field for a stream's backup or verification result, or an empty object if the archive can
+ * be restored.
+ */
 export function tellNotRestorable(
   stream: string,
   summary: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>,

@@ -3,9 +3,10 @@ import { toPlainError, type BackupError } from '../../errors';
 import type { VerifyProblem } from '../../results';
 
 /**
- * A problem as a result names it.
+ * Converts an error into a verification problem with a path relative to the backup.
  *
- * @param source the folder of the backup, and `path` the file or folder in it, both absolute
+ * @param source Absolute path of the backup folder.
+ * @param path Absolute path of the affected file or folder inside it.
  */
 export function problemAt(source: string, path: string, error: BackupError): VerifyProblem {
   const { code, message } = toPlainError(error);

@@ -3,9 +3,9 @@ import type { RunEvent } from '../../progress';
 import { EventQueue } from '../../util/eventQueue';
 
 /**
- * A run as an async iterable: what `run` emits, then its result as `finished`.
+ * Exposes a run as an async iterable. Yields the events that `run` emits, then its result as a `finished` event.
  *
- * @throws BackupError that `run` rejects with, after everything it emitted
+ * @throws BackupError if `run` rejects, after all emitted events have been yielded
  */
 export async function* runEvents<Result>(
   run: (emit: (event: RunEvent<Result>) => void) => Promise<Result>,

@@ -1,6 +1,6 @@
 import type { Phase, RunProgress, TransferProgress } from '../../progress';
 
-/** The rate is taken over so many milliseconds. */
+/** Length of the sliding window for the transfer rate, in milliseconds. */
 const rateWindowMs = 5000;
 
 interface Share {
@@ -8,24 +8,24 @@ interface Share {
   total: number;
 }
 
-/** How far the run was at a time. */
+/** The progress of the run at one point in time. */
 interface Sample {
   at: number;
   bytes: number;
   done: number;
 }
 
-/** Adds up what several transfers report to one honest figure: per cent, rate and time left of the whole run. */
+/** Combines the progress of several transfers into the percentage, rate and remaining time of the whole run. */
 export class RunMeter {
   private readonly shares = new Map<string, Share>();
   private readonly active = new Set<string>();
   private readonly samples: Sample[] = [];
   private done = 0;
-  /** Of all shares: a run may have thousands. */
+  /** Running total over all streams, because a run can have thousands. */
   private readonly sum: Share = { bytes: 0, total: 0 };
   private phase: Phase;
 
-  /** @param expected bytes of each stream of the run, 0 where unknown */
+  /** @param expected Expected size of each stream in bytes, or 0 if unknown. */
   constructor(
     phase: Phase,
     expected: Iterable<readonly [stream: string, bytes: number]>,
@@ -38,12 +38,12 @@ export class RunMeter {
   report(progress: TransferProgress): RunProgress {
     this.phase = progress.phase;
     this.active.add(progress.stream);
-    // A live stream may give more than it had when it was asked.
+    // A live stream may have grown since its size was queried.
     this.set(progress.stream, { bytes: progress.bytes, total: Math.max(progress.total, progress.bytes) });
     return this.current();
   }
 
-  /** The stream is through, well or badly; what it did not bring is no longer waited for. */
+  /** Marks a stream as finished, successfully or not, and removes its untransferred bytes from the total. */
   end(stream: string): RunProgress {
     this.done += 1;
     this.active.delete(stream);
@@ -56,7 +56,7 @@ export class RunMeter {
     const { bytes, total } = this.sum;
     const rate = this.rate(bytes);
     const bytesPerSecond = rate.bytes;
-    // Small streams take as long as the server needs for each, however few bytes they have.
+    // Small streams take a fixed server time each, regardless of their size.
     const forStreams = rate.done > 0 ? (this.shares.size - this.done) / rate.done : 0;
     const secondsLeft = Math.max((total - bytes) / bytesPerSecond, forStreams);
     return {
@@ -78,7 +78,7 @@ export class RunMeter {
     this.shares.set(stream, share);
   }
 
-  /** Bytes and streams a second. */
+  /** Returns the bytes and streams completed per second. */
   private rate(bytes: number): Omit<Sample, 'at'> {
     const [at, done] = [this.now(), this.done];
     this.samples.push({ at, bytes, done });

@@ -8,30 +8,36 @@ import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { AtMost } from '../../util/atMost';
 
-/** For so long a run passes its turn on to its next stream before it looks whether another run waits. */
+/**
+ * How long a run hands the lock from one of its streams to the next before it checks whether another run is waiting.
+ */
 const keptMs = 500;
 
-/** The machine's turn at a server. */
+/** An acquired machine-wide lock on a server. */
 interface HeldTurn {
   giveBack(): Promise<void>;
   isDue(): Promise<boolean>;
 }
 
-/** One piece of work's turn. */
+/** A handle through which one task acquires and releases the server lock. */
 export interface ServerTurn {
-  /** Resolves when it has it. @throws BackupError `cancelled` */
+  /**
+   * Acquires the lock.
+   *
+   * @throws BackupError `cancelled`
+   */
   begin(): Promise<void>;
-  /** Gives it back, if it has it. Never throws. */
+  /** Releases the lock if it is held. Never throws. */
   end(): Promise<void>;
 }
 
 /**
- * Keeps runs of this machine apart that must not meet on one server: a server without a cluster can end altogether when a
- * stream is made or deleted while another one is restored (`ServerRules.restoresAlone`). Other clients cannot be kept
- * apart.
+ * Serializes conflicting operations on one server across all runs on this machine. A standalone server can crash if a
+ * stream is created or deleted while another is being restored (`ServerRules.restoresAlone`). The lock has no effect on
+ * other clients.
  */
 export class ServerTurns {
-  /** Of this run one waits for the others of the machine, and the next ones for it. */
+  /** Queue for the tasks of this run. Only the first task waits for other runs on the machine. */
   private readonly own = new AtMost(1);
   private held: HeldTurn | undefined;
 
@@ -43,10 +49,10 @@ export class ServerTurns {
   ) {}
 
   /**
-   * Does the work when it has its turn, which is at once unless another run has it.
+   * Runs `work` while holding the lock. Starts immediately if the lock is free.
    *
-   * @param what the work in words: `The restore of stream ORDERS`
-   * @throws BackupError `cancelled` while it waits; what the work throws
+   * @param what Description of the work, such as `The restore of stream ORDERS`.
+   * @throws BackupError `cancelled` while waiting, or any error that `work` throws
    */
   async take<T>(what: string, onWait: () => void, work: () => Promise<T>): Promise<T> {
     const turn = this.turnOf(what, onWait);
@@ -58,7 +64,7 @@ export class ServerTurns {
     }
   }
 
-  /** The same for work that needs its turn only later, or not to its end. */
+  /** Creates a lock handle for work that needs the lock for only part of its duration. */
   turnOf(what: string, onWait: () => void): ServerTurn {
     let end: (() => Promise<void>) | undefined;
     return {
@@ -86,7 +92,10 @@ export class ServerTurns {
     }
   }
 
-  /** To the next one of this run, which is there at once; but not for long where another run waits. */
+  /**
+   * Hands the lock directly to this run's next task. Releases it instead if no task is queued, or if a periodic check
+   * finds another run waiting.
+   */
   private async pass(leave: () => void): Promise<void> {
     if (!this.own.hasWaiting || (await this.held?.isDue()) === true) {
       const { held } = this;
@@ -98,7 +107,7 @@ export class ServerTurns {
 
   private async beforeOthers(what: string, onWait: () => void): Promise<HeldTurn> {
     const { info, settings } = this.api.connection;
-    // Which account a user is of no server tells, so that all of them take turns.
+    // Servers do not report a user's account, so all accounts share one lock.
     const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
     const folder = join(this.folder, key);
     try {
@@ -123,7 +132,7 @@ export class ServerTurns {
   }
 }
 
-/** The same for all windows, and for programs without one. */
+/** Returns the lock folder, which is shared by all VS Code windows and by the command-line tool. */
 function turnsFolder(): string {
   return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup', 'turns');
 }

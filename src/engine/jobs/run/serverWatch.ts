@@ -8,38 +8,48 @@ import { connectForRun } from './connectForRun';
 
 const beatMs = 500;
 
-/** Without a sign of the server for so long it is given up: time for a restart, and for a new link after a dead one. */
+/**
+ * How long a server may be unresponsive before the run aborts. This allows for a server restart or a reconnect after a
+ * dead connection.
+ */
 const defaultAwayMs = 20_000;
 
-/** A link is dead after two of these, so that another one is dialled well before the server is given up. */
+/**
+ * Ping interval. A connection counts as dead after two intervals, so the client reconnects well before the run aborts.
+ */
 const pingIntervalMs = 5000;
 
-/** After a cancel a run may still ask what the server holds: so long, and of a server that is silent not even that. */
+/** Grace period after cancellation for querying the server's state. It ends earlier if the server is unresponsive. */
 const lastQuestionsMs = 1500;
 const silentAfterCancelMs = 1000;
 
-/** The same where it changes something there: what was sent has its answer. */
+/**
+ * Grace period after cancellation for a run that modifies the server, so that pending requests receive their replies.
+ */
 const lastChangesMs = 15_000;
 
-/** How often a question is asked whose answer decides over what was hours of work. */
+/** Maximum attempts for a request on which hours of work may depend. */
 const attempts = 3;
 
-/** What the next attempt may answer. */
+/** Transient error codes, for which a retry may succeed. */
 const passing = new Set<ErrorCode>(['timeout', 'connectionLost']);
 
-/** What a request for a run says of it. */
+/** The fields of a run's request that the watch needs. */
 interface Watched {
   settings: ConnectionSettings;
   serverAwayMs?: number;
 }
 
 /**
- * What a run knows of its server: one answer for all of its streams, so that their waits do not add up. It listens for
- * the server all the time. One that gives no sign for 20 s is given up: the run's connection ends, and with it every
- * question on it, those that wait and those to come. A cancel ends it too.
+ * Monitors the server continuously on behalf of all streams of a run, so that their timeouts do not add up. If the
+ * server is unresponsive for 20 s, the run's connection is closed, which fails all pending and future requests on it.
+ * Cancellation also closes it.
  */
 export class ServerWatch {
-  /** Beats, not time: a machine that slept has not waited. */
+  /**
+   * Number of heartbeats without a response. Counting heartbeats instead of time excludes periods when the machine was
+   * asleep.
+   */
   private silent = 0;
   private answering: Promise<boolean> | undefined;
   private isOver = false;
@@ -68,9 +78,10 @@ export class ServerWatch {
   }
 
   /**
-   * Connects for a run. Whoever calls closes it.
+   * Connects for a run. The caller must close the returned watch.
    *
-   * @param changes something on the server that a cancel must not leave half told or half removed
+   * @param changes Whether the run modifies the server, so that cancellation must leave time to report or clean up its
+   * changes.
    * @throws BackupError as {@link connectForRun}
    */
   static async connect(request: Watched, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
@@ -79,15 +90,16 @@ export class ServerWatch {
     return new ServerWatch(connection, signal, request.serverAwayMs ?? defaultAwayMs, lastMs);
   }
 
-  /** To be called for every sign of the server on other connections of the run. */
+  /** Records activity from the server. Call this whenever another connection of the run receives something. */
   heard(): void {
     this.silent = 0;
   }
 
   /**
-   * To be called before a piece of work begins, `what` in words. Resolves as soon as the server answers.
+   * Waits until the server responds. Call this before starting a task.
    *
-   * @throws BackupError once the server is given up or the run is cancelled
+   * @param what Description of the task, for the error message.
+   * @throws BackupError if the server has timed out or the run is canceled
    */
   async reachable(what: string): Promise<void> {
     throwIfAborted(this.signal, what);
@@ -98,9 +110,9 @@ export class ServerWatch {
   }
 
   /**
-   * Asks again where no answer came, once the server is back.
+   * Sends a request. After a timeout or lost connection, retries it once the server responds again.
    *
-   * @throws BackupError as the last attempt
+   * @throws BackupError from the last attempt
    */
   async ask<T>(question: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
@@ -139,21 +151,21 @@ export class ServerWatch {
     this.connection.giveUp(new BackupError(code, `Context "${settings.context}": ${why}`));
   }
 
-  /** Resolves when the server answers or is given up. */
+  /** Resolves when the server responds or the connection is closed. */
   private async back(): Promise<void> {
     while (!(await this.answers()) && !this.isOver) await delay(100);
   }
 
-  /** One question for all who ask meanwhile: of a run with many streams that is many. */
+  /** Pings the server. Concurrent callers share one ping, because a run can have many streams. */
   private answers(): Promise<boolean> {
     this.answering ??= this.ping().finally(() => (this.answering = undefined));
     return this.answering;
   }
 
-  /** False when the link or the connection ends before the answer. */
+  /** Sends a ping. Returns false if the client disconnects or the connection closes before the reply. */
   private async ping(): Promise<boolean> {
     try {
-      // A ping that waits when the connection ends is never answered.
+      // A ping that is pending when the connection closes never settles.
       const answered = await Promise.race([this.connection.flush().then(() => true), this.ended]);
       if (answered) this.heard();
       return answered;

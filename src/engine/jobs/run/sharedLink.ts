@@ -1,22 +1,25 @@
 import { AtMost } from '../../util/atMost';
 
-/** What a small stream has at most, in bytes. So much may always be on the way: a link of 0.5 Mbit/s takes it in 4 s. */
+/**
+ * Maximum size of a small stream in bytes. This much data may always be in flight: a 0.5 Mbit/s network transfers it in
+ * 4 s.
+ */
 export const smallBytes = 256 * 1024;
 
-/** What is on the way is to arrive within so many milliseconds. */
+/** Target time for all in-flight data to arrive, in milliseconds. */
 const arrivesWithinMs = 1000;
 
 /**
- * Lets as many small streams be on their way over one connection as the link has just been seen to carry in a second. With more
- * each waits behind the others, and a server gives up a restore after 5 s without a chunk, and a client whose link has not taken
- * what waits for it in 10 s.
+ * Limits the small streams in flight on one connection to the amount of data that the network recently transferred in
+ * one second. More would queue behind each other and cause timeouts: the server aborts a restore after 5 s without a
+ * chunk, and drops a client that has not received its pending data within 10 s.
  */
 export class SharedLink {
   private readonly streams: AtMost;
   private readonly bytes = new AtMost(smallBytes);
   private arrived = 0;
 
-  /** @param most however quick the link is */
+  /** @param most Upper limits that apply regardless of throughput. */
   constructor(
     private readonly most: { streams: number; bytes: number },
     private readonly now: () => number = () => performance.now(),
@@ -25,8 +28,10 @@ export class SharedLink {
   }
 
   /**
-   * @param size what the stream may take at most, up to {@link smallBytes}
-   * @param carried the bytes that have passed for sure; none tell nothing of the link
+   * Runs a transfer when capacity is available, and adjusts the limit to the measured throughput.
+   *
+   * @param size Maximum size of the stream, up to {@link smallBytes}.
+   * @param carried Returns the number of bytes known to have been transferred. Zero leaves the limit unchanged.
    */
   async carry<T>(size: number, transfer: () => Promise<T>, carried: (result: T) => number): Promise<T> {
     const measured = async () => {

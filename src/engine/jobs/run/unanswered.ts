@@ -2,15 +2,15 @@ import { BackupError, isBackupError } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 
-/** What is said of a stream that the account has and no server answered for. */
+/** Creates the error for a stream that exists in the account but for which no server responded. */
 export function unanswered(stream: string): BackupError {
   const text = `Stream ${stream}: no server answered for it. It has no leader, or its servers are offline: start them, then try again.`;
   return new BackupError('timeout', text);
 }
 
 /**
- * What is said of a stream whose replicas answer and have no leader: it takes no change, a server would only not answer.
- * Undefined for one that has a leader, and on a server of its own.
+ * Creates the error for a stream whose replicas respond but have no leader. The server would not reply to a change
+ * request for it. Returns undefined if the stream has a leader or is on a standalone server.
  */
 export function leaderless({ config, cluster }: StreamInfo): BackupError | undefined {
   if (cluster === undefined || (cluster.leader ?? '') !== '') return undefined;
@@ -19,18 +19,24 @@ export function leaderless({ config, cluster }: StreamInfo): BackupError | undef
   return new BackupError('timeout', text);
 }
 
-/** The same of a consumer. */
+/** Creates the error for a consumer that exists but for which no server responded. */
 export function unansweredConsumer(stream: string, consumer: string): BackupError {
   const text = `Consumer ${consumer} of stream ${stream}: no server answered for it. It has no leader, or its servers are offline: start them, then try again.`;
   return new BackupError('timeout', text);
 }
 
-/** All whose configuration is known, also where nobody answers: their names and subjects are taken. */
+/**
+ * Returns all streams whose configuration is known, including offline streams, whose names and subjects are still in
+ * use.
+ */
 export function assigned({ streams, offline }: StreamListing): StreamInfo[] {
   return offline.length === 0 ? streams : [...streams, ...offline];
 }
 
-/** Returns whether an error is one that a cluster without a meta leader causes. For the first seconds it does not reply at all. */
+/**
+ * Returns whether an error can be caused by a cluster without a meta leader. For the first few seconds such a cluster
+ * does not reply at all.
+ */
 export function isMetaLeaderMissing(error: unknown): boolean {
   return isBackupError(error) && (error.serverCode === serverCodes.noMetaLeader || error.code === 'timeout');
 }

@@ -8,14 +8,17 @@ import { apiRequest, serverCodes } from './apiRequest';
 import { numberOf, objectOf, textOf } from './replies';
 
 /**
- * How long the API of the connected server is waited for, in ms: a cluster without a meta leader is silent, and still
- * gives snapshots. The answer could only tell that another server is older.
+ * Timeout for API requests to the connected server, in milliseconds. It is short because a cluster without a meta
+ * leader does not reply but still serves snapshots. The reply could only reveal that another server is older.
  */
 const ownAnswerWithinMs = 1000;
 const answerWithinMs = 5000;
 const leadersAtOnce = 8;
 
-/** What can be told apart without the exact version, as minor and patch of the first that look so. */
+/**
+ * The server generations that can be distinguished without an exact version, as the minor and patch number of each
+ * one's first release.
+ */
 const generations = [
   [9, 0],
   [10, 0],
@@ -28,22 +31,23 @@ const generations = [
 const newest = generations.length - 1;
 
 /**
- * The server that answers the JetStream API on a connection, which alone decides what is possible. Behind a leaf node
- * with a domain, or where the connected server has no JetStream of its own, it is another one than the connected one. In
- * a cluster it may be any: there the oldest counts that was heard of.
+ * The server that handles JetStream API requests on a connection, which determines the available features. It differs
+ * from the connected server behind a leaf node with a domain, or if the connected server has no JetStream. In a cluster
+ * any server may handle a request, so the oldest known version applies.
  *
- * Of another server only a stream tells the exact version (`_nats.ver`, from 2.11 on). Until {@link hearLeaders} it counts
- * as the first of its generation, and as the oldest of all where the user may not ask: all that is decided by it is safe.
+ * The exact version of another server is available only from a stream (`_nats.ver`, 2.11+). Until {@link hearLeaders}
+ * is called, the first version of its generation is assumed, or the oldest supported version if the user lacks
+ * permission for the request. Both assumptions are safe.
  */
 export class AnsweringServer {
-  /** The oldest that was told. */
+  /** The oldest exact version that was reported. */
   private exact: string | undefined;
 
   private constructor(
     private readonly connection: ServerConnection,
-    /** Whether it is the connected server, or one of its cluster. */
+    /** Whether requests are handled by the connected server or another server of its cluster. */
     readonly isConnected: boolean,
-    /** The oldest that was told without an exact version. */
+    /** The oldest generation that was detected without an exact version. */
     private generation: number | undefined,
     private inCluster: boolean | undefined,
   ) {
@@ -51,9 +55,9 @@ export class AnsweringServer {
   }
 
   /**
-   * Asks at most two small requests, and none of a server that can only answer by itself.
+   * Detects the server with at most two small requests. Sends none if only the connected server can handle the API.
    *
-   * @throws BackupError `timeout` where another server than the connected one should answer and is silent
+   * @throws BackupError `timeout` if a server other than the connected one should reply and does not
    */
   static async of(connection: ServerConnection): Promise<AnsweringServer> {
     const { jetstream, domain, clusterName, serverName } = connection.info;
@@ -65,27 +69,27 @@ export class AnsweringServer {
     const account = await accountOf(connection, withinMs, own);
     const isConnected = account === undefined ? own : jetstream && textOf(account['domain']) === (domain ?? '');
     const generation = account && generationOfAccount(account);
-    // A leaf node by itself names a cluster too: by its own name.
+    // A standalone leaf node also reports a cluster, under its own server name.
     const told = isConnected && clusterName !== serverName;
     const inCluster = told ? clusterName !== undefined : await askForCluster(connection, withinMs);
     return new AnsweringServer(connection, isConnected, generation, inCluster);
   }
 
-  /** As the server writes it, or like `2.14.0` where only the generation is known. */
+  /** The version as reported by the server, or a value such as `2.14.0` if only the generation is known. */
   get version(): string {
     const { exact, generation = exact === undefined ? 0 : newest } = this;
     return exact !== undefined && generationOf(exact) <= generation ? exact : `2.${generations[generation]?.join('.')}`;
   }
 
-  /** False where nobody tells: then restores go one by one. */
+  /** Whether the server is part of a cluster. False if unknown, so that restores run one at a time. */
   get clustered(): boolean {
     return this.inCluster ?? false;
   }
 
   /**
-   * Learns the exact versions from one stream of each leader: no listing tells them.
+   * Detects the exact server versions by reading one stream from each leader, because listings do not include them.
    *
-   * @param streams as they were listed
+   * @param streams The streams from a listing.
    */
   async hearLeaders(streams: readonly StreamInfo[]): Promise<void> {
     if (this.isConnected && this.inCluster === false) return;
@@ -106,12 +110,12 @@ export class AnsweringServer {
   }
 }
 
-/** Whether requests go to the connected server, as far as it and the context tell. */
+/** Returns whether requests go to the connected server, based on its server info and the context. */
 function asksConnected({ info, settings }: ServerConnection): boolean {
   return info.jetstream && ['$JS.API', `$JS.${info.domain}.API`].includes(settings.apiPrefix);
 }
 
-/** Undefined for a user who may not ask. */
+/** Reads the account info. Returns undefined if it is unavailable, for example because the user lacks permission. */
 async function accountOf(
   connection: ServerConnection,
   withinMs: number,
@@ -125,7 +129,10 @@ async function accountOf(
   }
 }
 
-/** A leader that shall step down of a stream that is not there: only a cluster looks for the stream. */
+/**
+ * Detects a cluster by requesting a leader step-down for a nonexistent stream. Only a cluster goes on to look up the
+ * stream.
+ */
 async function askForCluster(connection: ServerConnection, withinMs: number): Promise<boolean | undefined> {
   const tokens = ['STREAM', 'LEADER', 'STEPDOWN', unusedName()];
   try {
@@ -138,7 +145,10 @@ async function askForCluster(connection: ServerConnection, withinMs: number): Pr
   return undefined;
 }
 
-/** By the API level: 1 is 2.11, and there is none before. Only `reserved_memory` tells 2.10 from 2.9. */
+/**
+ * Derives the generation from the API level. Level 1 is 2.11, and earlier servers have none. Only `reserved_memory`
+ * distinguishes 2.10 from 2.9.
+ */
 function generationOfAccount(account: JsonObject): number {
   const level = numberOf(objectOf(account['api'])['level']);
   if (level === 0 && account['reserved_memory'] === undefined) return 0;

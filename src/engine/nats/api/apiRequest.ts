@@ -6,7 +6,7 @@ import { toNatsError } from '../connection/requestErrors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { numberOf, objectOf, textOf } from './replies';
 
-/** The server's err_code that callers tell apart. */
+/** The server's `err_code` values that callers handle specifically. */
 export const serverCodes = {
   streamNameInUse: 10130,
   notEnabledForAccount: 10039,
@@ -29,19 +29,19 @@ export const serverCodes = {
   keptOffline: 10194,
 } as const;
 
-/** Whether an err_code says that another stream has the name. */
+/** Returns whether an `err_code` means that another stream already has the name. */
 export function isNameTaken(serverCode: number | undefined): boolean {
   return serverCode === serverCodes.streamExists || serverCode === serverCodes.streamNameInUse;
 }
 
 /**
- * Sends one request to the JetStream API and reads its reply without losing an integer. A long one, such as a page of a
- * listing, holds up no other work of the thread.
+ * Sends a JetStream API request and parses the reply without losing integer precision. Parsing a long reply, such as a
+ * page of a listing, does not block the event loop.
  *
- * @param tokens of the subject below the API prefix, such as `STREAM`, `INFO`, `ORDERS`
- * @param what the request in words, for the error: `Reading stream ORDERS`
+ * @param tokens Subject tokens after the API prefix, such as `STREAM`, `INFO`, `ORDERS`.
+ * @param what Description of the request for error messages, such as `Reading stream ORDERS`.
  * @throws BackupError `timeout`, `connectionLost`, `permissionDenied`, `jetStreamNotEnabled`, `streamNotFound`,
- * `streamExists`, `invalidOption` for a token that is none, and then nothing is sent, else `serverError`
+ * `streamExists`, `invalidOption` for an invalid token (nothing is sent), otherwise `serverError`
  */
 export async function apiRequest(
   connection: ServerConnection,
@@ -58,7 +58,8 @@ export async function apiRequest(
 }
 
 /**
- * The same for a request that makes, changes or deletes something: where no answer comes, it may have been done.
+ * Sends an API request that creates, updates or deletes something. If no reply arrives, the error warns that the change
+ * may still have been applied.
  *
  * @throws BackupError as {@link apiRequest}
  */
@@ -73,18 +74,18 @@ export async function changeRequest(...request: Parameters<typeof apiRequest>): 
   }
 }
 
-/** An answer that is an error of the JetStream API, as the server words it. */
+/** An error reply from the JetStream API, in the server's wording. */
 export interface Refusal {
-  /** Its err_code, such as 10052. */
+  /** The `err_code`, such as 10052. */
   code: number;
   text: string;
 }
 
 /**
- * Sends a request that is expected to be refused, and resolves with the refusal.
+ * Sends a request that is expected to be rejected, and returns the server's error.
  *
- * @returns undefined for an answer without an error
- * @throws BackupError as {@link apiRequest}, but not for what the server answers
+ * @returns Undefined if the reply is not an error.
+ * @throws BackupError as {@link apiRequest}, except for error replies
  */
 export async function refusalOf(
   connection: ServerConnection,
@@ -114,9 +115,9 @@ async function ask(
 }
 
 /**
- * A reply's JSON.
+ * Parses a reply as JSON.
  *
- * @throws BackupError for a reply with an `error`, and for one that is not JSON
+ * @throws BackupError if the reply contains an `error` or is not JSON
  */
 export function readReply(data: Uint8Array, what: string): JsonObject {
   return withoutError(parseReply(data, what), what);
@@ -160,7 +161,10 @@ function toServerError(error: JsonObject, what: string): BackupError {
   }
 }
 
-/** Under this code a server tells what it met on the way, with the true code at the end of its words: also that the name was taken. */
+/**
+ * Unwraps error 10062, which a server uses for any failure during a restore, including a name conflict. The underlying
+ * code is at the end of the description.
+ */
 function failedRestore(text: string, what: string): BackupError {
   const serverCode = Number(/\((\d{5})\)[^()]*$/.exec(text)?.[1] ?? serverCodes.restoreFailed);
   const message = `${what}: ${text} (${serverCodes.restoreFailed}).`;

@@ -2,21 +2,24 @@ import type { ServerConnection } from '../connection/serverConnection';
 import { changeRequest } from './apiRequest';
 import type { JsonObject } from '../../model';
 
-/** A meta leader answers only when it has found another place for every stream concerned. */
+/** Timeout for removing a peer. The meta leader replies only after it has reassigned every affected stream. */
 const removalMs = 30_000;
 
-/** A leader: of a stream, of a consumer, or without a stream that of the meta group, which only a system account moves. */
+/**
+ * The Raft group of a stream or consumer. Without a stream it is the meta group, whose leader only the system account
+ * can step down.
+ */
 export interface LedGroup {
   stream?: string;
   consumer?: string;
 }
 
 /**
- * Takes a server out of a stream; another one takes its place.
+ * Removes a peer from a stream. Another server replaces it.
  *
- * @param peer name of the server, or its id
- * @throws BackupError as {@link changeRequest}; `serverError` with 10040 where it has no replica, with 10075 where no other
- *   server can take one: up to 2.14 the stream has lost the peer all the same
+ * @param peer Name or ID of the server.
+ * @throws BackupError as {@link changeRequest}; `serverError` with 10040 if the server has no replica of the stream, or
+ * with 10075 if no replacement is available (up to 2.14 the peer is removed anyway)
  */
 export async function removeStreamPeer(connection: ServerConnection, stream: string, peer: string): Promise<void> {
   const what = `Taking ${peer} out of stream ${stream}`;
@@ -24,11 +27,11 @@ export async function removeStreamPeer(connection: ServerConnection, stream: str
 }
 
 /**
- * Takes a server out of the meta group, and so out of every stream of every account. Streams that are there alone come up
- * empty on another one.
+ * Removes a server from the meta group, and therefore from every stream of every account. Streams that exist only on
+ * that server are recreated empty on another one.
  *
- * @param connection of a user of the system account
- * @throws BackupError as {@link changeRequest}; `serverError` with 10044 where it is not in the group
+ * @param connection A system account connection.
+ * @throws BackupError as {@link changeRequest}; `serverError` with 10044 if the server is not in the group
  */
 export async function removeServer(connection: ServerConnection, peer: string, isId: boolean): Promise<void> {
   const body = isId ? { peer: '', peer_id: peer } : { peer };
@@ -36,9 +39,9 @@ export async function removeServer(connection: ServerConnection, peer: string, i
 }
 
 /**
- * Has a leader give up, so that another one is elected.
+ * Makes a leader step down, which triggers an election.
  *
- * @param preferred name of the server that shall lead (2.11+)
+ * @param preferred Name of the preferred new leader (2.11+).
  * @throws BackupError as {@link changeRequest}
  */
 export async function stepDown(

@@ -5,18 +5,18 @@ import { refusalOf, serverCodes, type Refusal } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { listOf, objectOf } from './replies';
 
-/** What a server says to a configuration that it is only asked about. */
+/** The server's validation result for a configuration that is not applied. */
 export type DryRunAnswer = { valid: true } | ({ valid: false } & Refusal);
 
-/** An update of a consumer that is not there. */
+/** Error code for an update of a consumer that does not exist. */
 const noSuchConsumer = 10149;
 
 /**
- * Whether a server takes the configuration of a stream; nothing is made or changed. The request is an update of a stream
- * that nobody has, so that it cannot act whatever the body says: servers (2.9 to 2.15) read the body, check it as for a
- * stream that is made or changed, and only then compare the names. Each question counts as an API error of the account.
+ * Checks whether the server accepts a stream configuration, without creating or changing anything. The request is an
+ * update of a nonexistent stream, so it has no effect regardless of its body. Servers 2.9 to 2.15 validate the body as
+ * for a create or update, and only then compare the names. Each dry run counts as an API error of the account.
  *
- * Not covered: what an update may not change, what other streams hold, the account's limits, placement.
+ * Not checked: immutable fields, conflicts with other streams, account limits and placement.
  *
  * @throws BackupError as `apiRequest`: `permissionDenied`, `timeout`, `connectionLost`
  */
@@ -32,8 +32,9 @@ async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryR
 }
 
 /**
- * 2.10 looks at subject transforms only while it changes the stream, and stops there halfway: the stream then takes
- * subjects that it does not show. The one of `republish` it checks when it is asked, on a mirror by nothing else.
+ * Validates subject transforms on 2.10, which checks them only in the middle of an update. An invalid transform leaves
+ * the update half applied: the stream then listens on subjects that it does not report. A dry run does check the
+ * transform of `republish`, so each transform is sent in that field on a mirror, where no other check applies to it.
  */
 async function askAboutTransforms(api: JetStreamApi, { name, ...config }: StreamConfig): Promise<DryRunAnswer> {
   const feeds = [config.mirror, ...listOf(config.sources)].map(objectOf);
@@ -47,10 +48,10 @@ async function askAboutTransforms(api: JetStreamApi, { name, ...config }: Stream
 }
 
 /**
- * The same for a consumer of a stream that is there. Only for servers that know the `action` of such a request (2.10+):
- * an older one would create the consumer.
+ * Checks whether the server accepts a consumer configuration for an existing stream, without creating anything.
+ * Requires a server that supports the `action` field (2.10+), because an older one would create the consumer.
  *
- * @throws BackupError as {@link askAboutStream}, and `notSupported` where an older server may answer
+ * @throws BackupError as {@link askAboutStream}, or `notSupported` if an older server may handle the request
  */
 export async function askAboutConsumer(
   api: JetStreamApi,
@@ -61,7 +62,7 @@ export async function askAboutConsumer(
   if (!api.rules.consumerActions)
     throw new BackupError('notSupported', `${what}: a server below 2.10 would create it.`);
   const name = unusedName();
-  // Servers below 2.12 refuse a durable consumer whose name is another one: so it stays.
+  // Servers before 2.12 reject a consumer whose name differs from its durable name, so preserve any mismatch.
   const isSame = config.name === undefined || config.name === config.durable_name;
   const durable = { name: isSame ? name : unusedName(), durable_name: name };
   const named = { ...config, ...(config.durable_name === undefined ? { name } : durable) };

@@ -6,22 +6,23 @@ import { parseSubject } from '../connection/subject';
 import { apiRequest, readReply } from './apiRequest';
 import { numberOf, objectOf, textOf } from './replies';
 
-/** In a cluster the leader that counts may change between two questions. */
+/** Maximum attempts. In a cluster, the leader that counts the requests may change between two of them. */
 const attempts = 3;
 
 /**
- * Whether the JetStream behind the context's API prefix is that of another account, which exports its API: requests and
- * answers come through, but the data of a snapshot or of a restore has subjects of its own.
+ * Returns whether the context's API prefix leads to a JetStream API exported by another account. Requests and replies
+ * pass through such an import, but snapshot and restore data use separate subjects.
  *
- * An account has its own JetStream at `$JS.API`, or at `$JS.<domain>.API`. Each request to it, under whatever prefix, adds
- * one to the same count: where it does not, there are two accounts (measured 2.9.10, 2.14.9, 2.15.2).
+ * An account's own JetStream is at `$JS.API` or `$JS.<domain>.API`. Every request to it increments the same counter,
+ * regardless of the prefix. If the counter does not reflect a request, the two prefixes belong to different accounts
+ * (measured on 2.9.10, 2.14.9 and 2.15.2).
  *
- * @returns false also where it cannot be told: for an API that is imported under the very subjects that an account's own
- * has, for a user who may not ask there, and without a connection
+ * @returns False also if this cannot be determined: the API is imported under the same subjects as the account's own,
+ * the user lacks permission for those subjects, or there is no connection.
  */
 export async function isImported(connection: ServerConnection): Promise<boolean> {
   const { apiPrefix } = connection.settings;
-  // A cluster without a leader answers no question, and gives snapshots all the same.
+  // Send no request for the default prefix: a cluster without a leader does not reply but still serves snapshots.
   if (apiPrefix === '$JS.API') return false;
   try {
     const domain = textOf((await account(connection))['domain']);
@@ -39,9 +40,10 @@ export async function isImported(connection: ServerConnection): Promise<boolean>
 }
 
 /**
- * No server takes a restore from another account, though each lets it begin: its data arrives without its end, or torn.
+ * Rejects an imported JetStream API. Every server lets a restore from another account start, but the data arrives
+ * truncated or corrupted, so it always fails.
  *
- * @throws BackupError `notSupported` for a JetStream of another account
+ * @throws BackupError `notSupported` if the JetStream API belongs to another account
  */
 export async function assertOwnAccount(connection: ServerConnection): Promise<void> {
   if (!(await isImported(connection))) return;
@@ -59,7 +61,10 @@ async function account(connection: ServerConnection): Promise<JsonObject> {
   return await apiRequest(connection, ['INFO'], what);
 }
 
-/** An account without a JetStream of its own has no count that could fit. */
+/**
+ * Reads the API request counter of the user's own account. Returns Infinity, which matches no counter, if that account
+ * has no JetStream.
+ */
 async function ownRequests(connection: ServerConnection, prefix: string): Promise<number> {
   try {
     return requestsOf(readReply(await connection.request(parseSubject(`${prefix}.INFO`)), what));

@@ -18,20 +18,20 @@ import { listOf, numberOf, objectOf, textOf, toAccountInfo, toConsumerInfo, toSt
 import { readNames, readPages } from './pages';
 import { serverRules, type ServerRules } from './serverRules';
 
-/** Small requests that a job has under way at once. */
+/** Maximum number of small requests that a job sends concurrently. */
 export const requestsAtOnce = 8;
 
-/** The beginning of a long listing. */
+/** The first page of a long stream listing. */
 export interface FirstStreams {
-  /** Those that a server answered for. */
+  /** The streams for which a server responded. */
   streams: StreamInfo[];
-  /** How many the account has. */
+  /** Total number of streams in the account. */
   total: number;
 }
 
-/** The handful of JetStream requests that jobs and views make of a server. Each fails as {@link apiRequest} does. */
+/** The JetStream API requests that jobs and views use. Each method throws the same errors as {@link apiRequest}. */
 export class JetStreamApi {
-  /** What the connected server said of itself when this was made; known also after the connection has ended. */
+  /** Info of the connected server when this object was created. It remains available after the connection closes. */
   readonly server: ServerFacts;
 
   private constructor(
@@ -46,27 +46,30 @@ export class JetStreamApi {
     return new JetStreamApi(connection, await AnsweringServer.of(connection));
   }
 
-  /** Of the server that answers, which may be another one than the connected one. */
+  /** Version rules of the server that handles the API, which may differ from the connected server. */
   get rules(): ServerRules {
     return serverRules(this.answering.version);
   }
 
-  /** Whether the server that answers is part of a cluster. */
+  /** Whether the server that handles the API is part of a cluster. */
   get clustered(): boolean {
     return this.answering.clustered;
   }
 
-  /** Whether it must be given one restore at a time, and nothing else that makes or deletes a stream; see `ServerRules`. */
+  /** Whether restores must run one at a time, with no concurrent stream creation or deletion. See `ServerRules`. */
   get restoresAlone(): boolean {
     return !this.clustered && this.rules.restoresAlone;
   }
 
-  /** Whether the connected server answers, or its cluster. */
+  /** Whether the API is handled by the connected server or its cluster. */
   get answersItself(): boolean {
     return this.answering.isConnected;
   }
 
-  /** To be called with what was listed where exact versions matter; see {@link AnsweringServer.hearLeaders}. */
+  /**
+   * Detects exact server versions from a stream listing. Call this if exact versions matter. See
+   * {@link AnsweringServer.hearLeaders}.
+   */
   async hearLeaders(streams: readonly StreamInfo[]): Promise<void> {
     await this.answering.hearLeaders(streams);
   }
@@ -76,9 +79,9 @@ export class JetStreamApi {
   }
 
   /**
-   * All streams of the account, sorted by name, also where streams come and go meanwhile.
+   * Lists all streams of the account, sorted by name. Tolerates streams being created and deleted during the listing.
    *
-   * @param onFirst is told of the first page before others are asked for, if there are any
+   * @param onFirst Called with the first page before further pages are requested, if there are any.
    */
   async listStreams(onFirst?: (first: FirstStreams) => void): Promise<StreamListing> {
     const listing = { tokens: ['STREAM', 'LIST'], list: 'streams', what: 'Listing the streams' } as const;
@@ -96,12 +99,15 @@ export class JetStreamApi {
     return [...(await this.allStreamNames()).names].sort(compareNames);
   }
 
-  /** In a cluster a stream without a leader answers with a timeout or another server's error, never with 404. */
+  /**
+   * Reads a stream's info. In a cluster, a stream without a leader causes a timeout or an error from another server,
+   * never a 404.
+   */
   async streamInfo(stream: string): Promise<StreamInfo> {
     return toStreamInfo(await apiRequest(this.connection, ['STREAM', 'INFO', stream], `Reading stream ${stream}`));
   }
 
-  /** Like {@link streamInfo}, with undefined for a stream that is not there. */
+  /** Reads a stream's info like {@link streamInfo}, but returns undefined if the stream does not exist. */
   async findStream(stream: string): Promise<StreamInfo | undefined> {
     try {
       return await this.streamInfo(stream);
@@ -111,12 +117,12 @@ export class JetStreamApi {
     }
   }
 
-  /** All consumers of a stream, sorted by name. */
+  /** Lists all consumers of a stream, sorted by name. */
   async listConsumers(stream: string): Promise<ConsumerInfo[]> {
     return (await this.consumerListing(stream)).consumers;
   }
 
-  /** Also returns the names of consumers that did not answer, except those known to be ephemeral. */
+  /** Lists a stream's consumers and the names of those that did not respond, except those known to be ephemeral. */
   async consumerListing(stream: string): Promise<ConsumerListing> {
     const listing = { list: 'consumers', what: `Listing the consumers of stream ${stream}` } as const;
     const pages = await readPages(this.connection, { tokens: ['CONSUMER', 'LIST', stream], ...listing });
@@ -128,13 +134,16 @@ export class JetStreamApi {
     const offline = listed.filter(({ name }) => name === '').map(({ config }) => config);
     const { entries, missing, unsure } = await this.completed(pages, answered, ({ name }) => name, names, find);
     const silent = withoutEphemeral(missing, offline);
-    // A consumer that is deleted during the listing does not answer either.
+    // A consumer that is deleted during the listing does not respond either.
     const assigned = silent.length === 0 ? undefined : await names().catch(() => undefined);
     const stillMissing = silent.filter((name) => assigned?.names.has(name) ?? true);
     return { consumers: entries, missing: stillMissing, ...(unsure && { unsure }) };
   }
 
-  /** Those that are assigned, also to a stream whose server has nothing of it; none where the servers say that it is not there. */
+  /**
+   * Lists the names of the assigned consumers, even if the stream's server has none of its data. Returns an empty list
+   * if the stream is not found.
+   */
   async consumerNames(stream: string): Promise<string[]> {
     try {
       return [...(await this.allConsumerNames(stream)).names].sort(compareNames);
@@ -144,7 +153,7 @@ export class JetStreamApi {
     }
   }
 
-  /** @returns undefined for a consumer that is not there */
+  /** Reads a consumer's info. Returns undefined if the consumer does not exist. */
   async findConsumer(stream: string, consumer: string): Promise<ConsumerInfo | undefined> {
     const tokens = ['CONSUMER', 'INFO', stream, consumer];
     try {
@@ -155,29 +164,33 @@ export class JetStreamApi {
     }
   }
 
-  /** Fails if the stream exists with another configuration; with the same one the server answers as if it made it. */
+  /**
+   * Creates a stream. Fails if it exists with a different configuration, and succeeds if it exists with the same one.
+   */
   async createStream(config: StreamConfig): Promise<StreamInfo> {
     const tokens = ['STREAM', 'CREATE', config.name];
     return toStreamInfo(await changeRequest(this.connection, tokens, `Creating stream ${config.name}`, config, 20_000));
   }
 
-  /** Replaces the whole configuration: a field that is left out gets its default. */
+  /** Replaces a stream's entire configuration. Omitted fields are reset to their defaults. */
   async updateStream(config: StreamConfig): Promise<StreamInfo> {
     const tokens = ['STREAM', 'UPDATE', config.name];
     return toStreamInfo(await changeRequest(this.connection, tokens, `Updating stream ${config.name}`, config, 20_000));
   }
 
-  /** From 2.10 on it fails if the consumer exists with another configuration; older servers update it then. */
+  /**
+   * Creates a consumer. If it exists with a different configuration, 2.10 and later fail, and older servers update it.
+   */
   async createConsumer(stream: string, config: ConsumerConfig): Promise<ConsumerInfo> {
     return await this.putConsumer(stream, config, 'create');
   }
 
-  /** Replaces the whole configuration: a field that is left out gets its default. */
+  /** Replaces a consumer's entire configuration. Omitted fields are reset to their defaults. */
   async updateConsumer(stream: string, config: ConsumerConfig): Promise<ConsumerInfo> {
     return await this.putConsumer(stream, config, 'update');
   }
 
-  /** Has a consumer go on at a sequence of the stream; only where {@link ServerRules.consumerResets}. */
+  /** Moves a consumer to a stream sequence. Requires {@link ServerRules.consumerResets}. */
   async resetConsumer(stream: string, consumer: string, seq: bigint): Promise<void> {
     const what = `Moving consumer ${consumer} of stream ${stream} to sequence ${seq}`;
     await changeRequest(this.connection, ['CONSUMER', 'RESET', stream, consumer], what, { seq }, 20_000);
@@ -188,11 +201,11 @@ export class JetStreamApi {
   }
 
   /**
-   * Deletes messages of a stream.
+   * Purges messages from a stream.
    *
-   * @param subject only of this one, with `*` and `>` for any
-   * @param before only those with a lower sequence
-   * @returns how many there were
+   * @param subject Subject filter, which may contain the wildcards `*` and `>`.
+   * @param before Purges only messages with a lower sequence.
+   * @returns The number of purged messages.
    */
   async purgeStream(stream: string, { subject, before }: { subject?: string; before?: bigint }): Promise<number> {
     const body = {
@@ -236,9 +249,9 @@ export class JetStreamApi {
   }
 
   /**
-   * The entries of a listing and the names without an answer, all sorted. Of these the meta leader may list some as it
-   * assigned them: they are `offline`. An entry may move from one page to another while they are read: what the names have and
-   * no page had is asked for by itself.
+   * Completes and sorts a listing, and returns it with the names for which no server responded. The meta leader may
+   * list some of those from its assignments; they are returned as `offline`. An entry can move between pages while they
+   * are read, so any name that appears on no page is requested individually.
    */
   private async completed<T>(
     pages: JsonObject[],
@@ -288,7 +301,9 @@ function firstStreams(page: JsonObject): FirstStreams {
   return { streams: listed.filter(({ config }) => !missing.has(config.name)), total: numberOf(page['total']) };
 }
 
-/** Of thousands of entries; other work of the thread has its turn after each page. */
+/**
+ * Converts the entries of all pages. Yields to the event loop between pages, because there can be thousands of entries.
+ */
 async function entriesOf<T>(pages: JsonObject[], list: string, read: (entry: JsonObject) => T): Promise<T[]> {
   const turns = new Turns();
   const entries: T[] = [];
@@ -299,13 +314,16 @@ async function entriesOf<T>(pages: JsonObject[], list: string, read: (entry: Jso
   return entries;
 }
 
-/** Who may list streams with their configurations may not always list their names: then nothing checks the pages. */
+/**
+ * Ignores a permission error. A user who may list streams may lack permission to list their names, in which case the
+ * pages are not cross-checked.
+ */
 function unlessForbidden(error: unknown) {
   if (isBackupError(error) && error.code === 'permissionDenied') return { names: [], settled: false };
   throw error;
 }
 
-/** By code unit, so that every machine sorts alike. */
+/** Compares by code unit, so that the order is the same on every machine. */
 export function compareNames(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }

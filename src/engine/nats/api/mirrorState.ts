@@ -3,17 +3,20 @@ import { apiRequest } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { numberOf, objectOf, toStreamInfo } from './replies';
 
-/** An origin that is there sends a sign twice a second, also without messages. */
+/**
+ * Inactivity after which the origin counts as unreachable. An online origin sends a heartbeat twice per second, even
+ * without messages.
+ */
 const silentAfterNs = 5e9;
 
-/** What a stream says of its mirroring, and of the subjects of its messages. */
+/** A stream's mirror status and the subjects of its messages. */
 export interface MirrorState {
   info: StreamInfo;
-  /** Messages that the mirror knew of, and has not got. */
+  /** Number of messages that the mirror knows about but has not received. */
   lag: number;
-  /** Whether the origin gave a sign in the last seconds. */
+  /** Whether the origin was active within the last few seconds. */
   hearsOrigin: boolean;
-  /** Of its messages; of more than 100,000 some are left out. */
+  /** Subjects of the stream's messages. The list is incomplete if there are more than 100,000. */
   subjects: string[];
 }
 
@@ -27,7 +30,7 @@ export async function readMirror(api: JetStreamApi, stream: string): Promise<Mir
   return {
     info: toStreamInfo(reply),
     lag: numberOf(mirror['lag']),
-    // Negative where it never heard of it.
+    // The value is negative if the mirror has never reached its origin.
     hearsOrigin: silentFor > 0 && silentFor < silentAfterNs,
     subjects: Object.keys(objectOf(objectOf(reply['state'])['subjects'])),
   };

@@ -4,26 +4,29 @@ import type { ServerConnection } from '../connection/serverConnection';
 import { apiRequest } from './apiRequest';
 import { listOf, numberOf, textOf } from './replies';
 
-/** Pages asked for side by side; more would only queue on the server. */
+/** Maximum number of pages requested concurrently. More would only queue on the server. */
 const pagesAtOnce = 4;
 
-/** Two readings that agree are proof; where an account never rests, all that were seen are taken together. */
+/**
+ * Maximum passes over a name listing. Two identical passes confirm it. If the account keeps changing, the union of all
+ * passes is used.
+ */
 const readings = 5;
 
-/** A listing of the JetStream API: its subject below the API prefix, and the member of the answer that has the entries. */
+/** A paged JetStream API listing: its subject after the API prefix, and the reply field that contains the entries. */
 export interface Listing {
   tokens: readonly string[];
   list: 'streams' | 'consumers';
-  /** In words, for errors. */
+  /** Description for error messages. */
   what: string;
 }
 
 /**
- * Reads a paged listing: the first page tells how many entries there are, the others are asked for side by side. Of a
- * listing that changes meanwhile an entry may stand on two pages, or on none: what more than one page has is to be
- * checked with {@link readNames}.
+ * Reads a paged listing. The first page gives the total, and the remaining pages are requested concurrently. If the
+ * listing changes during the read, an entry may appear on two pages or on none, so check a multi-page result with
+ * {@link readNames}.
  *
- * @param onFirst is given the first page, where others follow
+ * @param onFirst Called with the first page if more pages follow.
  */
 export async function readPages(
   connection: ServerConnection,
@@ -32,7 +35,8 @@ export async function readPages(
 ): Promise<JsonObject[]> {
   const page = (offset: number) => apiRequest(connection, tokens, what, { offset }, 20_000);
   const first = await page(0);
-  // A page has fewer where nobody answers for some: each further one would then wait for these again.
+  // Prefer the limit, because a page omits unresponsive entries. With a smaller step, each later page would wait for
+  // them again.
   const size = numberOf(first['limit']) || listOf(first[list]).length;
   const total = numberOf(first['total']);
   if (size === 0 || total <= size) return [first];
@@ -42,8 +46,8 @@ export async function readPages(
 }
 
 /**
- * Reads a listing of names, again until two readings of its pages agree. Where none do, `settled` is false and the names
- * are all that were seen.
+ * Reads a name listing repeatedly until two consecutive passes agree. If none do, returns all names seen, with
+ * `settled` set to false.
  */
 export async function readNames(
   connection: ServerConnection,

@@ -2,31 +2,34 @@ import type { ClusterInfo, StreamInfo } from '../../model';
 import { isSilentReplica } from './silentReplica';
 import { countOf } from '../../util/countOf';
 
-/** What is wrong with a stream's raft group, worst first. */
+/** Kinds of problems in a stream's Raft group, most severe first. */
 export type ReplicaTroubleKind = 'lostQuorum' | 'noLeader' | 'offlineReplica' | 'laggingReplica';
 
 export interface ReplicaTrouble {
   kind: ReplicaTroubleKind;
-  /** In one sentence, for a tooltip. */
+  /** One-sentence description for a tooltip. */
   text: string;
 }
 
-/** Streams that no server answered for when all were listed. */
+/** The problem reported for a stream for which no server responded during a listing. */
 export const unansweredStream: ReplicaTrouble = {
   kind: 'noLeader',
   text: 'No server answers for this stream: it has no leader, its servers are gone, or a restore of it failed.',
 };
 
 /**
- * What speaks for a stream that was left by a restore that failed: it never had a message, nobody reads it, and a replica
- * takes no part. A server that is away looks the same for minutes, so that this is no proof.
+ * Returns whether a stream looks like the leftover of a failed restore: it never had a message, it has no consumers,
+ * and a replica is inactive. This is not conclusive, because an unreachable server looks the same for minutes.
  */
 export function mayBeLeftByRestore({ state, cluster }: StreamInfo): boolean {
   if (state.lastSeq > 0n || state.consumerCount > 0 || cluster?.leader === undefined) return false;
   return cluster.replicas.some((replica) => !replica.offline && isSilentReplica(replica));
 }
 
-/** What is wrong with a stream, as its leader saw it; undefined on a server without a cluster. */
+/**
+ * Returns a stream's replication problem as seen by its leader. Returns undefined for a healthy stream or a standalone
+ * server.
+ */
 export function troubleOfStream(info: StreamInfo): ReplicaTrouble | undefined {
   const { config, cluster } = info;
   if (cluster === undefined) return undefined;
@@ -35,7 +38,7 @@ export function troubleOfStream(info: StreamInfo): ReplicaTrouble | undefined {
   return { ...trouble, text: `${trouble.text} The stream is empty: it may be what a failed restore left.` };
 }
 
-/** @param replicas how many the group should have; the quorum is the smallest majority of them */
+/** @param replicas Configured number of replicas. The quorum is the smallest majority of them. */
 export function troubleOfGroup({ leader, replicas: peers }: ClusterInfo, replicas: number): ReplicaTrouble | undefined {
   const offline = peers.filter((peer) => peer.offline);
   const lagging = peers.filter((peer) => !peer.offline && !peer.current);

@@ -15,7 +15,7 @@ import type {
 } from '../../model';
 import { isObject } from '../../util/isObject';
 
-/** Turns the server's JSON into the engine's data. A field that is absent has its zero value, as in the server's Go. */
+/** Converts the server's JSON into engine types. A missing field gets its zero value, as in the server's Go code. */
 export function toStreamInfo(reply: JsonObject): StreamInfo {
   const cluster = toClusterInfo(reply['cluster']);
   return {
@@ -119,7 +119,10 @@ function toSequencePair(pair: JsonObject): SequencePair {
   return { consumer: bigintOf(pair['consumer_seq']), stream: bigintOf(pair['stream_seq']) };
 }
 
-/** A server without a cluster sends no `cluster` up to 2.9 and one without a name later: both are no cluster. */
+/**
+ * Returns undefined for a standalone server, which sends no `cluster` up to 2.9, and one without a name in later
+ * versions.
+ */
 export function toClusterInfo(value: JsonValue | undefined): ClusterInfo | undefined {
   const cluster = objectOf(value);
   const name = textOf(cluster['name']);

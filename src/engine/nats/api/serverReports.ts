@@ -8,21 +8,21 @@ import { readReply } from './apiRequest';
 import { listOf, numberOf, objectOf, textOf, toClusterInfo, toStreamInfo } from './replies';
 import { isSilentReplica } from './silentReplica';
 
-/** The number of servers is not announced: who has not answered by then does not answer. */
+/** Maximum time to collect replies. A timeout is needed because the number of servers is unknown. */
 const answerWithinMs = 5000;
-/** Where all that are known to be there have answered, others may follow: so long is waited for them. */
+/** Time to wait for further replies after all known online servers have replied. */
 const quietMs = 250;
 
 interface MetaSize {
-  /** How many servers it counts on. */
+  /** Number of servers in the meta group. */
   size: number;
-  /** How many must answer (2.15+). */
+  /** Number of servers required for a quorum (2.15+). */
   needed?: number;
-  /** For some minutes fewer are needed than a majority (2.15+). */
+  /** True while the quorum is lowered below a majority for a few minutes (2.15+). */
   isRescued?: true;
 }
 
-/** What one server says of its JetStream. */
+/** One server's report on its JetStream state. */
 export interface ServerReport {
   name: string;
   id: string;
@@ -30,18 +30,21 @@ export interface ServerReport {
   cluster?: string;
   domain: string;
   tags: string[];
-  /** Bytes of its files, and how many it may have. */
+  /** Used and maximum file storage in bytes. */
   storage: { used: number; limit: number };
-  /** The meta group as this server sees it; absent without a cluster. Up to 2.14 only the leader names the others. */
+  /**
+   * The meta group as this server sees it. Undefined on a standalone server. Up to 2.14 only the leader lists the other
+   * peers.
+   */
   meta?: ClusterInfo & MetaSize;
   /** The server's own replicas, by account. In operator mode `id` is the public key and `name` is only a display name. */
   accounts: { id: string; name: string; streams: StreamInfo[] }[];
 }
 
 /**
- * The account of a user, as servers name it.
+ * Reads the user's account name from the server.
  *
- * @returns undefined where it is not told: before 2.10, and to a user who may not ask
+ * @returns Undefined before 2.10, or if the user lacks permission for the request.
  */
 export async function accountOfUser(connection: ServerConnection): Promise<string | undefined> {
   const what = 'Reading the account of the user';
@@ -54,11 +57,11 @@ export async function accountOfUser(connection: ServerConnection): Promise<strin
 }
 
 /**
- * Asks every server for its JetStream, with one request.
+ * Queries the JetStream state of all servers with a single request.
  *
- * @param connection of a user of the system account
- * @param account whose streams are wanted; all where it is not known
- * @returns an entry for each server that answered and has JetStream; none where nobody answers such questions
+ * @param connection A system account connection.
+ * @param account The account whose streams to include, or undefined for all accounts.
+ * @returns One report per responding JetStream server. Empty if the request has no responders.
  * @throws BackupError `permissionDenied`, `connectionLost`
  */
 export async function readServerReports(
@@ -69,7 +72,7 @@ export async function readServerReports(
 }
 
 /**
- * The same without their streams, but with the names of all accounts that have JetStream.
+ * Queries the JetStream state of all servers, without streams but with the names of all JetStream-enabled accounts.
  *
  * @throws BackupError as {@link readServerReports}
  */
@@ -88,7 +91,7 @@ async function collectReports(connection: ServerConnection, wanted: JsonObject):
   return reports;
 }
 
-/** Whether all servers have answered that a meta leader still hears. */
+/** Returns whether all servers that a meta leader considers active have replied. */
 function isWhole(reports: readonly ServerReport[]): boolean {
   const leading = reports.filter(({ name, meta }) => meta?.leader === name);
   if (leading.length === 0) return reports.length > 0 && reports.every(({ meta }) => meta === undefined);
@@ -139,10 +142,13 @@ function toReplica(detail: JsonObject, server: string): StreamInfo {
   return cluster === undefined ? named : { ...named, cluster: withItself(cluster, server) };
 }
 
-/** A server leaves itself out of a group that has a leader, instead of the leader. */
+/**
+ * Normalizes a group so that its replicas exclude the leader. If the group has a leader, the reporting server omits
+ * itself instead.
+ */
 function withItself({ leader, replicas, ...rest }: ClusterInfo, server: string): ClusterInfo {
   if (leader === undefined) return { ...rest, replicas };
-  // Up to 2.14 only the leader of the meta group names the others.
+  // Up to 2.14 only the meta leader lists the other peers.
   if (leader === server || replicas.length === 0) return { ...rest, leader, replicas };
   const itself = { name: server, current: true, offline: false, active: 0, lag: 0 };
   return { ...rest, leader, replicas: [itself, ...replicas.filter(({ name }) => name !== leader)] };
@@ -177,7 +183,7 @@ export async function* collectReplies(
     for (;;) {
       const message = waiting.shift();
       if (message !== undefined) {
-        // Nobody listens there: this is no system account.
+        // No responders, so this is not the system account.
         if (message.status?.code === 503) return;
         yield objectOf(await parseReplyInSlices(Buffer.from(message.data)));
         continue;

@@ -1,117 +1,143 @@
 import type { ArchiveFormat } from '../../model';
 import { isAtLeast, minorOf } from '../../util/serverVersion';
 
-/** What a transfer must know of the server it talks to. All of it follows from the version, and is decided only here. */
+/**
+ * Version-dependent server behavior that affects transfers. All of it is derived from the server version, and only in
+ * this file.
+ */
 export interface ServerRules {
   version: string;
-  /** The server is 2.minor; 0 for a version that cannot be read. */
+  /** Minor number of the 2.x version, or 0 if the version cannot be parsed. */
   minor: number;
-  /** The format of the snapshots it makes. */
+  /** Format of the snapshots that the server creates. */
   archiveFormat: ArchiveFormat;
-  /** Restores archive V2; every server restores V1. */
+  /** Whether the server can restore V2 archives. Every server restores V1. */
   readsArchiveV2: boolean;
-  /** Snapshot requests may name `window_size`; other servers ignore or refuse it (2.12.5+). */
+  /** Whether snapshot requests may specify `window_size` (2.12.5+). Older servers ignore or reject it. */
   hasWindowSize: boolean;
-  /** Streams in memory can be snapshotted (2.15+). */
+  /** Whether memory streams support snapshots (2.15+). */
   memorySnapshots: boolean;
-  /** Limits and `max_age` remove nothing while a snapshot runs; purges and rollups still do (before 2.10). */
+  /**
+   * Whether limits and `max_age` are suspended during a snapshot (before 2.10). Purges and rollups still remove
+   * messages.
+   */
   snapshotSuspendsLimits: boolean;
-  /** `500` without a text at the end of a snapshot proves nothing: a closed error channel won a race (2.12.5 to 2.14). */
+  /**
+   * Whether a snapshot may end with a spurious `500` status without text, caused by a race on a closed error channel
+   * (2.12.5 to 2.14).
+   */
   bareErrorEndsSnapshot: boolean;
-  /** Understands tombstones in message blocks (2.10+); an older one takes them for messages. */
+  /** Whether the server supports tombstones in message blocks (2.10+). Older servers treat them as messages. */
   readsTombstones: boolean;
   /**
-   * Finds messages behind sequences that a block leaves out (2.9.21+). An older one counts the records from the block's
-   * first, and reads none behind a gap. Servers make such blocks when they compact them: 2.4, and all from 2.10 on.
+   * Whether the server finds messages after a sequence gap in a block (2.9.21+). Older servers count records from the
+   * start of the block and cannot read past a gap. Compaction creates such blocks on 2.4 and on 2.10 and later.
    */
   readsGaps: boolean;
-  /** The newest version of `index.db` in an archive V1 that it takes; 0 where it takes none (before 2.10). */
+  /** Newest `index.db` version that the server accepts in a V1 archive, or 0 if it accepts none (before 2.10). */
   streamIndexVersion: number;
   restoreWindow: RestoreWindow;
-  /** `max_msgs` and `max_bytes` remove nothing that is there already where `discard` is "new" (2.10+). */
+  /** Whether `max_msgs` and `max_bytes` keep all existing messages if `discard` is "new" (2.10+). */
   discardNewKeepsAll: boolean;
   /**
-   * A server without a cluster is given one restore at a time, and nobody may make or delete a stream meanwhile (2.10+). When
-   * a restore begins it goes through the account's streams without a lock; one that is added or removed at that moment, as by
-   * another restore, ends the whole process with `concurrent map iteration and map write` (seen on 2.12.15, 2.14.9 and 2.15.2).
+   * Whether a standalone server needs restores to run one at a time, with no concurrent stream creation or deletion
+   * (2.10+). When a restore starts, the server iterates over the account's streams without a lock. If a stream is added
+   * or removed at that moment, for example by another restore, the server crashes with `concurrent map iteration and
+   * map write` (seen on 2.12.15, 2.14.9 and 2.15.2).
    */
   restoresAlone: boolean;
-  /** It begins only with the first piece (2.15+), so that it can be asked for while another one is under way; before, at once. */
+  /**
+   * Whether a restore starts only with its first chunk (2.15+), so that it can be requested while another is in
+   * progress. On older servers it starts with the request.
+   */
   restoresAskAhead: boolean;
   /**
-   * While an archive V1 comes in, its size counts against the account's limit beside what its own `max_bytes` reserves
-   * (2.10.27+ and 2.11.1+); before, nothing is checked.
+   * Whether the size of an incoming V1 archive counts against the account's limit in addition to the stream's
+   * `max_bytes` reservation (2.10.27+ and 2.11.1+). Older servers do not check.
    */
   restoreCountsMaxBytes: boolean;
-  /** A request for a consumer may say whether it is to be made or changed (2.10+); older servers do either. */
+  /** Whether a consumer request can specify create or update (2.10+). Older servers do whichever applies. */
   consumerActions: boolean;
-  /** A consumer can be put at a sequence without a change of its configuration (2.14+). */
+  /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
   consumerResets: boolean;
-  /** Says of each source of a stream up to which sequence it was read (2.15+). */
+  /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
   tellsSourcePositions: boolean;
   /**
-   * A stream copies a source again from its first message once that is another stream of the same name (2.15+), which it
-   * knows by the time of its creation: archive V2 does not hold it, V1 does.
+   * Whether a stream copies a source again from its first message if the origin was recreated under the same name
+   * (2.15+). The origin is identified by its creation time, which a V1 archive preserves and a V2 archive does not.
    */
   sourcesAreKnownByAge: boolean;
-  /** A source that gets another filter counts as a new one and begins at its `opt_start_seq` (2.10+). */
+  /** Whether a source with a changed filter counts as a new source and starts at its `opt_start_seq` (2.10+). */
   sourcesAreKnownByFilter: boolean;
   /**
-   * A source whose origin goes back gives nothing more up to the sequence that was read (2.12.8+); before, it goes on after
-   * what the origin has when it is read again.
+   * Whether a source whose origin was rolled back skips all messages up to the sequence that it had read (2.12.8+). On
+   * older servers it continues after the origin's last message at the time when it resumes reading.
    */
   sourcesSkipWhatWasRead: boolean;
-  /** A mirror whose origin goes back loses no more than the sequences that it has already (2.14+). */
+  /** Whether a mirror whose origin was rolled back misses only the sequences that it already has (2.14+). */
   mirrorsKeepTheirPlace: boolean;
   /**
-   * Where no server can take a replica, taking its peer out of the stream is refused and changes nothing (2.15+); before, the
-   * stream loses the peer all the same.
+   * Whether a peer removal that is rejected for lack of a replacement leaves the stream unchanged (2.15+). Older
+   * servers remove the peer anyway.
    */
   refusedRemovalKeepsPeer: boolean;
-  /** A server that was removed from the meta group and comes back is taken in again (up to 2.14). */
+  /** Whether a server that was removed from the meta group rejoins it when it comes back online (up to 2.14). */
   removedServersReturn: boolean;
-  /** A mirror becomes a stream of its own by an update that takes its `mirror` away (2.12+); before, none changes that. */
+  /**
+   * Whether an update can promote a mirror by removing its `mirror` field (2.12+). Older servers do not allow changes
+   * to that field.
+   */
   mirrorsBecomeStreams: boolean;
-  /** Who asks a leader to step down may name the next one (2.11+). */
+  /** Whether a step-down request can name the preferred new leader (2.11+). */
   choosesLeader: boolean;
-  /** A meta group that lost its quorum can be told to go on with the servers that are left (2.15+). */
+  /** Whether a meta group that lost its quorum can be forced to continue with the remaining servers (2.15+). */
   rescuesMeta: boolean;
-  /** All streams of a server that still runs can be moved off it with one request (2.15+). */
+  /** Whether a single request can move all streams off a running server (2.15+). */
   evacuatesServers: boolean;
-  /** A restore that fails on the way leaves the part of the stream that has arrived (2.15+). */
+  /** Whether an interrupted restore leaves a partial stream with the data received so far (2.15+). */
   restoresLeaveParts: boolean;
-  /** A restore of a V2 archive does not rebuild the duplicate window (seen on 2.15.2, fixed in 2.15.4 at the latest). */
+  /**
+   * Whether restoring a V2 archive fails to rebuild the duplicate window (seen on 2.15.2, fixed in 2.15.4 at the
+   * latest).
+   */
   v2RestoreForgetsMessageIds: boolean;
-  /** What a running snapshot holds back, as a sentence for people. */
+  /** User-facing description of the operations that a running snapshot blocks. */
   snapshotHoldsBack: string;
 }
 
-/** How much of an upload may be without an acknowledgement. */
+/** Limits on the unacknowledged data of an upload. */
 export interface RestoreWindow {
   chunks: number;
   bytes: number;
-  /** Bytes of one chunk, before the connection's `max_payload` is applied. */
+  /** Chunk size in bytes, before the connection's `max_payload` is applied. */
   chunkSize: number;
 }
 
 /**
- * Below 2.12.6 a failing restore pushes a result for every chunk into a channel of one place; with three chunks on the
- * way the server's read loop hangs for ever, so two is the most. From 2.12.6 on the chunk handler pushes back over TCP.
+ * Upload window for servers before 2.12.6. When a restore fails, they push a result for every chunk into a channel with
+ * a capacity of one. With three chunks in flight, the server's read loop hangs indefinitely, so the maximum is two.
+ * From 2.12.6 on, the chunk handler applies TCP backpressure.
  */
 const oldWindow: RestoreWindow = { chunks: 2, bytes: 2 * 1024 * 1024, chunkSize: 1024 * 1024 };
 const newWindow: RestoreWindow = { chunks: 64, bytes: 4 * 1024 * 1024, chunkSize: 256 * 1024 };
 
-/** 2.minor of the servers that brought a new version of `index.db`, the first one first. */
+/** Minor numbers of the 2.x releases that introduced a new `index.db` version, oldest first. */
 const indexMinors = [10, 11, 12, 14];
 
-/** The oldest server that has an `index.db` of this version; 0 is that before there was one. */
+/**
+ * Returns the oldest server version that uses the given `index.db` version. Version 0 stands for servers without an
+ * index.
+ */
 export function serverOfIndex(indexVersion: number): string {
   return `2.${[9, ...indexMinors][indexVersion] ?? indexMinors.at(-1)}.0`;
 }
 
 let lastRules: ServerRules | undefined;
 
-/** Each of thousands of streams asks, and for the same version. */
+/**
+ * Returns the rules for a server version. The last result is cached, because thousands of streams request the same
+ * version.
+ */
 export function serverRules(version: string): Readonly<ServerRules> {
   if (lastRules?.version !== version) lastRules = rulesOf(version);
   return lastRules;
@@ -156,14 +182,14 @@ function rulesOf(version: string): ServerRules {
 }
 
 /**
- * A chunk size that no server mistakes: below 2.12.5 a negative one ends the whole server and a huge one is honoured.
- * Later servers clamp to 1 KiB … 1 MiB themselves.
+ * Clamps a chunk size to a range that is safe on every server. Before 2.12.5, a negative size crashes the server and a
+ * huge one is used as is. Later servers clamp it to between 1 KiB and 1 MiB themselves.
  */
 export function clampChunkSize(bytes: number): number {
   return Math.min(1024 * 1024, Math.max(1024, Math.trunc(bytes)));
 }
 
-/** The window of 2.12.5 and later: 1 KiB … 32 MiB. */
+/** Clamps a window size to the range that 2.12.5 and later support: 1 KiB to 32 MiB. */
 export function clampWindowSize(bytes: number): number {
   return Math.min(32 * 1024 * 1024, Math.max(1024, Math.trunc(bytes)));
 }

@@ -1,18 +1,27 @@
 import type { ReplicaInfo } from '../../model';
 
-/** A leader hears from each replica every second. Servers call one that was killed offline only after two minutes or more. */
+/**
+ * Inactivity after which a replica counts as unresponsive. A healthy replica contacts its leader every second, but
+ * servers mark a killed replica as offline only after two minutes or more.
+ */
 const silentAfterNs = 10e9;
 
-/** Whether a leader has not heard of a replica for longer than one that is there is silent, or never. */
+/**
+ * Returns whether a replica has been inactive for longer than a healthy one would be, or has never contacted the
+ * leader.
+ */
 export function isSilentReplica({ active, current }: ReplicaInfo): boolean {
-  // One that a new leader has never heard tells no time.
+  // A replica that has never contacted a new leader has an activity time of zero.
   return active > silentAfterNs || (active === 0 && !current);
 }
 
-/** Two in a row may be late. */
+/** Maximum inactivity of a recently active replica. Allows for two late heartbeats in a row. */
 const heardWithinNs = 3e9;
 
-/** Whether a leader has heard of a replica just now: its server runs, also where it does not answer us. */
+/**
+ * Returns whether a replica contacted its leader recently, which shows that its server is running even if it does not
+ * respond to this client.
+ */
 export function isHeardReplica({ offline, active }: ReplicaInfo): boolean {
   return !offline && active > 0 && active < heardWithinNs;
 }

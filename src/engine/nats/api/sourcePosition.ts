@@ -5,17 +5,21 @@ import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, listOf, objectOf, textOf } from './replies';
 import { shortHash } from './streamAge';
 
-/** Of an origin with more subjects only the very last message of the reader is looked at. */
+/**
+ * Maximum number of subjects checked individually. If the origin has more, only the last message of the sourcing stream
+ * is checked.
+ */
 const mostSubjects = 8;
 
 /**
- * Up to which sequence of an origin a stream has read it, also where that origin is gone. `lag` does not tell: it is 0
- * for everyone who has read all. From 2.15 on the server says it. Before, the last message that came from there has it in
- * a header, which is also where those servers go on from.
+ * Returns the last sequence that a stream has read from an origin, even if the origin no longer exists. `lag` cannot be
+ * used, because it is 0 for every stream that has caught up. Servers 2.15 and later report the position. On older
+ * servers it is taken from a header of the last sourced message, which is also where those servers resume.
  *
- * @param source the origin's entry in the reader's `sources`
- * @param subjects of the origin
- * @returns 0 where nothing was read, undefined where it cannot be told: its messages are gone, or have other subjects
+ * @param source The origin's entry in the stream's `sources`.
+ * @param subjects The origin's subjects.
+ * @returns 0 if nothing was read, or undefined if the position is unknown because the sourced messages were deleted or
+ * have other subjects.
  * @throws BackupError as `apiRequest`
  */
 export async function sourcePosition(
@@ -39,7 +43,10 @@ export async function sourcePosition(
   return position;
 }
 
-/** The same for a stream in an archive; undefined where no message of it is there that came from there. */
+/**
+ * Returns the position that an archived stream had reached in a source, or undefined if the archive has no message from
+ * that source.
+ */
 export function positionInArchive(
   { sources = [] }: Pick<ArchiveSummary, 'sources'>,
   source: JsonObject,
@@ -50,14 +57,17 @@ export function positionInArchive(
   return sources.find((position) => known.includes(position.source));
 }
 
-/** What a server tells several sources of one origin apart by (2.10+): the filters, and what becomes of the subjects. */
+/**
+ * Returns the key by which a server distinguishes several sources with the same origin (2.10+): the filters and the
+ * transform destinations.
+ */
 function indexOf(source: JsonObject): string {
   const transforms = listOf(source['subject_transforms']).map(objectOf);
   if (transforms.length === 0) return `${textOf(source['filter_subject']) || '>'} >`;
   return ['src', 'dest'].map((end) => transforms.map((each) => textOf(each[end]) || '>').join('\f')).join(' ');
 }
 
-/** The subjects under which messages of the origin are in the reader. */
+/** Returns the subjects under which the sourcing stream stores the origin's messages. */
 function subjectsInReader(source: JsonObject, subjects: readonly string[]): readonly string[] {
   const transforms = listOf(source['subject_transforms']).map(objectOf);
   const changed = transforms.map(({ src, dest }) => (textOf(dest) || textOf(src)).replace(/\{\{.*?\}\}|\$\d+/g, '*'));
@@ -66,7 +76,7 @@ function subjectsInReader(source: JsonObject, subjects: readonly string[]): read
   return stored.length === 0 || stored.length > mostSubjects ? ['>'] : stored;
 }
 
-/** The header of the last message of a subject that says where it came from. */
+/** Reads the `Nats-Stream-Source` header of the last message on a subject. */
 async function originOfLast(api: JetStreamApi, stream: string, subject: string): Promise<string> {
   const what = `Reading the last message of ${stream}`;
   try {
@@ -81,8 +91,9 @@ async function originOfLast(api: JetStreamApi, stream: string, subject: string):
 }
 
 /**
- * `ORDERS 10 filter destination subject`, up to 2.9 only the first two. A message that came by another source of the same
- * origin is older than this one, which then has read nothing.
+ * Parses the source position from a header such as `ORDERS 10 filter destination subject`. Up to 2.9 the header has
+ * only the first two fields. A message from another source with the same origin predates this source, which therefore
+ * has read nothing.
  */
 function positionIn(header: string, source: JsonObject): bigint | undefined {
   const [name, sequence = '', ...index] = header.split(' ');

@@ -11,7 +11,7 @@ import { bigintOf, objectOf, textOf } from './replies';
 /** A stored message with its exact bytes. */
 export interface RawMessage {
   seq: bigint;
-  /** RFC 3339. */
+  /** Timestamp in RFC 3339 format. */
   time: string;
   subject: string;
   headers: Uint8Array;

@@ -4,11 +4,11 @@ import { parseSubject } from '../connection/subject';
 const advisories = parseSubject('$JS.EVENT.ADVISORY.STREAM');
 
 /**
- * Calls `heard` when the servers tell that a stream of the account was made, changed, deleted or restored, or has another
- * leader or none. A user who may not hear that, or whose JetStream is another account's, hears nothing. Nothing is heard of
- * messages.
+ * Calls `heard` when an advisory reports that a stream of the account was created, updated, deleted or restored, or
+ * changed or lost its leader. Published messages do not trigger it. It is never called if the user lacks permission to
+ * subscribe, or if JetStream is imported from another account.
  *
- * @returns ends it
+ * @returns A function that unsubscribes.
  */
 export function hearStreams(connection: ServerConnection, heard: () => void): () => void {
   return connection.subscribeIfAllowed(advisories, (error) => {

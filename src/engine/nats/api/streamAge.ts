@@ -8,26 +8,27 @@ import { bigintOf, objectOf } from './replies';
 const digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
 
 /**
- * What servers from 2.15 on tell a stream from another one of its name by, also in the headers of what they copy from it.
+ * Returns the ID by which servers 2.15 and later distinguish a stream from another with the same name. It also appears
+ * in the headers of messages sourced from the stream.
  *
- * @param created as a server tells it: RFC 3339, UTC
+ * @param created Creation time as reported by the server: RFC 3339, UTC.
  */
 export function streamIdentity(created: string): string {
   return shortHash(created);
 }
 
-/** The eight characters by which servers shorten a text in what they store. */
+/** Returns the eight-character hash that servers use to abbreviate a string in stored data. */
 export function shortHash(text: string): string {
   const hash = createHash('sha256').update(text).digest().subarray(0, 8);
   return Array.from(hash, (byte) => digits[byte % digits.length]).join('');
 }
 
 /**
- * The sequence of the first message that a stream got at a time or later; the next one where there is none yet. For servers
- * from 2.11 on.
+ * Finds the sequence of the first message at or after a time, or the next sequence if there is no such message yet.
+ * Requires 2.11 or later.
  *
- * @param stream as it was a moment ago: what came since is found
- * @param time RFC 3339
+ * @param stream Recent stream info. Messages published since then are also found.
+ * @param time Timestamp in RFC 3339 format.
  * @throws BackupError as `apiRequest`
  */
 export async function firstSince(api: JetStreamApi, { config, state }: StreamInfo, time: string): Promise<bigint> {

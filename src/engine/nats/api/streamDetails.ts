@@ -4,14 +4,14 @@ import { apiRequest } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, listOf, numberOf, objectOf, textOf } from './replies';
 
-/** The server's err_code for no message at or above a sequence. */
+/** The server's `err_code` if there is no message at or above a sequence. */
 const noMessage = 10037;
 
 /**
- * How many messages each subject of a stream has. Servers send up to 100,000 subjects at a time, so that it is asked in
- * pages; a stream that changes meanwhile may be counted a little wrong.
+ * Counts the messages on each subject of a stream. Servers return up to 100,000 subjects per page, so the counts may be
+ * slightly off if the stream changes between pages.
  *
- * @param goOn called before each page: throws where the run is cancelled
+ * @param goOn Called before each page. Throws if the run is canceled.
  */
 export async function subjectTotals(api: JetStreamApi, stream: string, goOn: () => void): Promise<Map<string, number>> {
   const totals = new Map<string, number>();
@@ -32,14 +32,14 @@ export async function subjectTotals(api: JetStreamApi, stream: string, goOn: () 
   }
 }
 
-/** Whether a stream has messages on a subject. The reply is small whatever the size of those messages. */
+/** Returns whether a stream has messages on a subject. The reply is small regardless of the size of those messages. */
 export async function hasSubject(connection: ServerConnection, stream: string, subject: string): Promise<boolean> {
   const what = `Reading the subjects of stream ${stream}`;
   const reply = await apiRequest(connection, ['STREAM', 'INFO', stream], what, { subjects_filter: subject });
   return Object.keys(objectOf(objectOf(reply['state'])['subjects'])).length > 0;
 }
 
-/** The first message at or above a sequence; undefined where there is none. */
+/** Reads the sequence and time of the first message at or above a sequence. Returns undefined if there is none. */
 export async function messageFrom(
   api: JetStreamApi,
   stream: string,
@@ -61,7 +61,7 @@ export async function messageFrom(
   }
 }
 
-/** Sequences between the first and the last of a stream that hold no message. */
+/** Lists the sequences between a stream's first and last that have no message. */
 export async function deletedSequences(api: JetStreamApi, stream: string): Promise<bigint[]> {
   const what = `Reading the deletes of ${stream}`;
   const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], what, { deleted_details: true }, 30_000);

@@ -10,23 +10,27 @@ import type { DialOptions } from './serverTransport';
 import { prefixesOf } from './subject';
 
 /**
- * `shared`: for the tree; comes back by itself for ever, and notices a dead link within 45 s. `transfer`: never comes
- * back, because chunks may be lost meanwhile, and notices a dead link within 30 s.
+ * The purpose of a connection. A `shared` connection serves the tree view, reconnects indefinitely, and detects a dead
+ * connection within 45 s. A `transfer` connection never reconnects, because chunks could be lost, and detects a dead
+ * connection within 30 s.
  */
 export type ConnectionPurpose = 'shared' | 'transfer';
 
 export interface ConnectOptions {
   purpose: ConnectionPurpose;
-  /** The connection's name in the server's lists. */
+  /** Client name shown in the server's connection lists. */
   name?: string;
-  /** How long each server of the context may take to accept us, in ms; 5 s, as for the command line. */
+  /** Connect timeout for each server of the context, in milliseconds. Default: 5000, as in the NATS CLI. */
   timeoutMs?: number;
-  /** Ends the attempt, or the connection that came of it. */
+  /** Signal that aborts the attempt, or closes the resulting connection. */
   signal?: AbortSignal;
-  /** The signal ends the attempt only: there is something to say to the server after it. */
+  /** Whether the signal aborts only the attempt, so that the connection can still be used after cancellation. */
   outlivesAbort?: boolean;
   onStatus?: (status: ConnectionStatus) => void;
-  /** Time between two pings, in ms; a link is dead when two were not answered. A run has it shorter than its purpose does. */
+  /**
+   * Ping interval in milliseconds. The connection is dead after two unanswered pings. The default depends on the
+   * purpose; runs use a shorter one.
+   */
   pingIntervalMs?: number;
 }
 
@@ -35,16 +39,16 @@ const pingIntervals: Record<ConnectionPurpose, number> = { shared: 15_000, trans
 const maxPingsOut = 2;
 
 /**
- * Connects to the first server of the context that accepts us. With TLS settings nothing secret leaves before the
- * handshake is done.
+ * Connects to the first server of the context that accepts the connection. If TLS is configured, no secrets are sent
+ * before the handshake completes.
  *
  * @throws BackupError `connectionRefused`, `unauthorized`, `tlsFailed`, `timeout`, `invalidContext` for a damaged seed
- * or a prefix that is no subject, `cancelled`
+ * or a prefix that is not a valid subject, `cancelled`
  */
 export async function connectServer(settings: ConnectionSettings, options: ConnectOptions): Promise<ServerConnection> {
   const what = `Connecting to context "${settings.context}"`;
   throwIfAborted(options.signal, what);
-  // The client itself puts the inbox prefix into its subscriptions: it is proved before there is a client.
+  // Validate the prefixes before creating the client, which uses the inbox prefix in its own subscriptions.
   prefixesOf(settings);
   remember(settings);
   const life = new AbortController();
@@ -72,7 +76,10 @@ export async function connectServer(settings: ConnectionSettings, options: Conne
   throw toAllFailedError(failures, settings);
 }
 
-/** From here on the secrets are used, in this thread: what the client and the server say may hold them. */
+/**
+ * Registers the context's secrets for redaction in this thread, because messages from the client and server may contain
+ * them.
+ */
 function remember({ context, servers, credentials, tls }: ConnectionSettings): void {
   const { user, password, token, jwt, seed } = credentials;
   const hosts = servers.flatMap((server) => server.split(/[.:]/));
@@ -91,10 +98,11 @@ function dialOptions(
     name: options.name ?? 'JetStream Backup',
     timeout: options.timeoutMs ?? defaultTimeout,
     ...pingsOf(options),
-    // While this is true, a server that drops us right after the handshake looks like one that does not answer.
+    // With reconnect enabled, a server that disconnects right after the handshake would look like one that does not
+    // respond.
     reconnect: false,
     maxReconnectAttempts: -1,
-    // The client's resolver asks DNS only. The system's knows the hosts file too, as the command line does.
+    // The client's resolver only queries DNS. The system resolver also reads the hosts file, as the NATS CLI does.
     resolve: false,
     noAsyncTraces: true,
     ...(tls === undefined ? {} : { tls }),
@@ -102,14 +110,14 @@ function dialOptions(
   };
 }
 
-/** From here on a lost connection is tried again, at every server of the context and those that they tell of. */
+/** Enables reconnecting to all servers of the context and to those that they advertise. */
 function comeBack(nc: NatsConnection, servers: readonly string[], connected: string): void {
   const { protocol, options } = nc as NatsConnectionImpl;
   for (const server of servers) if (server !== connected) protocol.servers.addServer(server);
   options.reconnect = true;
 }
 
-/** How a dead link is noticed: two pings that nobody answered. */
+/** Returns the ping options. A connection counts as dead after two unanswered pings. */
 export function pingsOf({ purpose, pingIntervalMs }: Pick<ConnectOptions, 'purpose' | 'pingIntervalMs'>) {
   return { pingInterval: pingIntervalMs ?? pingIntervals[purpose], maxPingOut: maxPingsOut };
 }

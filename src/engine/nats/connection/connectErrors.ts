@@ -3,21 +3,21 @@ import { BackupError, isBackupError, messageOf, type ErrorCode } from '../../err
 import type { ConnectionSettings } from '../../model';
 import { expiryOfJwt } from './userJwt';
 
-/** The server, or something in its place, closed the connection before it said who it is. */
+/** The error for a peer that closed the connection before sending its INFO greeting. */
 export class NoGreetingError extends Error {
   constructor() {
     super('the connection was closed before the server said who it is');
   }
 }
 
-/** What a failure comes to: a code, the cause in words, and what to do about it. */
+/** The diagnosis of a failure: an error code, a human-readable cause, and advice. */
 interface Diagnosis {
   code: ErrorCode;
   cause: string;
   next: string;
 }
 
-/** Why a server of a context could not be connected to. The text holds no secret. */
+/** Creates the error for a failed connection attempt to a server of a context. The message contains no secrets. */
 export function toConnectError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   if (isBackupError(error)) return error;
   const { code, cause, next } = diagnose(error, settings);
@@ -25,7 +25,10 @@ export function toConnectError(error: unknown, settings: ConnectionSettings, ser
   return new BackupError(code, message, { cause: error, context: settings.context });
 }
 
-/** Why a connection that worked is gone. `error` is what the client says, often nothing. */
+/**
+ * Creates the error for an established connection that was lost. `error` is the client's error, which is often
+ * undefined.
+ */
 export function toLostError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   const { code, cause, next } =
     error === undefined || error === null
@@ -37,7 +40,7 @@ export function toLostError(error: unknown, settings: ConnectionSettings, server
   return new BackupError(refused === 'timeout' ? 'connectionLost' : refused, message, { cause: error });
 }
 
-/** One error for several servers that all failed: the one that says most leads. */
+/** Combines the failures of all servers into one error, with the most informative first. */
 export function toAllFailedError(failures: readonly BackupError[], settings: ConnectionSettings): BackupError {
   const { context } = settings;
   const telling: ErrorCode[] = ['unauthorized', 'tlsFailed', 'invalidContext', 'timeout'];
@@ -63,7 +66,7 @@ function diagnose(error: unknown, settings: ConnectionSettings): Diagnosis {
   return natsDiagnoses[code]?.(error, settings) ?? systemDiagnosis(code, error, settings);
 }
 
-/** What the client or the server says itself, by the client's code. */
+/** Diagnoses for errors from the NATS client or server, by the client's error code. */
 const natsDiagnoses: Partial<Record<string, (error: unknown, settings: ConnectionSettings) => Diagnosis>> = {
   [NatsCode.AuthorizationViolation]: unauthorized,
   [NatsCode.AuthenticationExpired]: unauthorized,
@@ -92,7 +95,10 @@ const noTls: Diagnosis = {
   next: 'Use a server with TLS, or remove tls://, "ca" and "cert" from the context.',
 };
 
-/** With `tls_first` the greeting came through TLS: a server that offers none cannot have been the other end of it. */
+/**
+ * Diagnosis for TLS terminated in front of the server. With `tls_first` the greeting arrived over TLS, so a server that
+ * offers no TLS cannot be the TLS peer.
+ */
 const tlsEndsBefore: Diagnosis = {
   code: 'tlsFailed',
   cause:
@@ -117,12 +123,12 @@ function unauthorized(error: unknown, settings: ConnectionSettings): Diagnosis {
 function kindOfCredentials({ credentials }: ConnectionSettings): string {
   if (credentials.jwt !== undefined) return 'these credentials';
   if (credentials.seed !== undefined) return 'this NKEY';
-  // Not by its name: people mix up the two, and a token may stand where the user should.
+  // Omit the user name, because a token may have been entered in its place by mistake.
   if (credentials.user !== undefined) return 'the user or the password';
   return credentials.token === undefined ? 'a connection without credentials' : 'this token';
 }
 
-/** What the operating system, the resolver or the TLS library says. */
+/** Diagnoses an error from the operating system, the resolver or the TLS library. */
 function systemDiagnosis(code: string, error: unknown, settings: ConnectionSettings): Diagnosis {
   const text = messageOf(error);
   if (error instanceof NoGreetingError) {
@@ -144,7 +150,8 @@ function systemDiagnosis(code: string, error: unknown, settings: ConnectionSetti
     };
   }
   if (error === undefined || code === 'EPIPE' || code === 'ECONNRESET') {
-    // With TLS 1.3 a server refuses a certificate after the handshake, and its alert may be lost with the connection.
+    // With TLS 1.3, a server rejects a certificate after the handshake, and its alert may be lost when the connection
+    // closes.
     if (settings.tls !== undefined) {
       const cause = 'the server closed the connection during the TLS handshake or right after it';
       return {
@@ -176,7 +183,7 @@ function tlsText(code: string, text: string): string {
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return "the server's certificate is for another name or address";
   if (code === 'CERT_HAS_EXPIRED') return "the server's certificate has expired";
   if (/SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_/.test(code)) return "the server's certificate is not trusted";
-  // OpenSSL puts its source file and line before what it has to say.
+  // OpenSSL prefixes the reason with its source file and line.
   const reason = /SSL alert number|routines:[^:]*:([^:]+)/.exec(text)?.[1] ?? text;
   return `TLS failed (${reason.trim()})`;
 }
@@ -192,13 +199,13 @@ function tlsAdvice(code: string): string {
   return 'Check the address and the TLS fields of the context.';
 }
 
-/** The client passes on what a server says in quotes. */
+/** Returns the server's message in double quotes, replacing the single quotes that the client passes on. */
 function serverText(error: unknown): string {
   return `"${messageOf(error).replace(/^'|'$/g, '')}"`;
 }
 
 function codeOf(error: unknown): string {
-  // The client wraps what the system said; the wrapped error knows more.
+  // The client wraps system errors, and the wrapped error is more specific.
   if (error instanceof NatsError && error.chainedError !== undefined) return codeOf(error.chainedError) || error.code;
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : '';
 }

@@ -11,11 +11,11 @@ import type { Credentials } from '../../model';
 import { ServerTransport, type DialOptions } from './serverTransport';
 
 /**
- * Connects to one server. Of this room only this file and the transport need the whole client library, which costs as much to
- * load as half of all else: they are imported when a server is first connected to.
+ * Connects to one server. In this directory, only this file and the transport need the full client library, which takes
+ * half as long to load as everything else. They are therefore imported lazily on the first connection.
  */
 export async function dial(options: DialOptions, credentials: Credentials): Promise<NatsConnection> {
-  // The client's own connect() sets its own transport, for the whole process; so this is set each time.
+  // Set the factory every time, because the client's own connect() replaces it for the whole process.
   setTransportFactory({ factory: () => new ServerTransport() });
   return await NatsConnectionImpl.connect({ ...options, authenticator: authenticators(credentials) });
 }

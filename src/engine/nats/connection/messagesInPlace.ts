@@ -1,4 +1,4 @@
-/** Of a message: its subject, where an answer goes, and its data, which is good until the return. */
+/** A handler for a message's subject, reply subject and data. The data is valid only until the handler returns. */
 export type TakeInPlace = (subject: string, reply: string | undefined, data: Uint8Array) => void;
 
 interface Message {
@@ -9,44 +9,53 @@ interface Message {
 }
 
 const lineFeed = 0x0a;
-/** More than any server sends at once: its own `max_pending` is 64 MiB. */
+/** Maximum message size. No server sends more at once, because its own `max_pending` is 64 MiB. */
 const mostBytes = 64 * 1024 * 1024;
-/** Of an INFO that names hundreds of servers there are some 10 KiB. */
+/** Maximum length of a protocol line. An INFO line that lists hundreds of servers has about 10 KiB. */
 const longestLine = 1024 * 1024;
 
 /**
- * Takes the messages of some subscriptions out of what a server sends, and passes on all else, as it came. The client copies
- * whatever comes in several pieces more than once, and lets it wait for its turn; a snapshot has gigabytes of that.
+ * Intercepts the messages of selected subscriptions in the incoming byte stream and forwards everything else unchanged.
+ * This bypasses the client library, which copies fragmented messages several times and queues them. A snapshot consists
+ * of gigabytes of such messages.
  */
 export class MessagesInPlace {
   private readonly takers = new Map<string, TakeInPlace>();
-  /** The beginning of a line that has not ended; a copy, as what is written changes afterwards. */
+  /** The start of an incomplete line. It is a copy, because the input buffer is reused. */
   private line: Buffer | undefined;
-  /** Bytes of the data under way that are still to come. */
+  /** Remaining payload bytes of the current message. */
   private left = 0;
-  /** Whose data that is, unless it is passed on. */
+  /** The current message, or undefined if its payload is being forwarded. */
   private message: Message | undefined;
-  /** The next line is the end of a message that was taken. */
+  /** Whether the next line is the terminator of an intercepted message. */
   private atEnd = false;
   private pieces = Buffer.alloc(0);
 
-  /** @param pass is given slices of what is written */
+  /** @param pass Receives the forwarded slices of the input. */
   constructor(private readonly pass: (bytes: Uint8Array) => void) {}
 
-  /** @param id of the subscription, as it was sent to the server */
+  /**
+   * Starts intercepting a subscription's messages.
+   *
+   * @param id Subscription ID as sent to the server.
+   */
   add(id: number, take: TakeInPlace): void {
     this.takers.set(String(id), take);
   }
 
-  /** What still comes for it is passed on. */
+  /** Stops intercepting a subscription. Its later messages are forwarded. */
   delete(id: number): void {
     this.takers.delete(String(id));
   }
 
-  /** @throws Error where something is longer than a server sends it; nothing that follows can be read */
+  /**
+   * Processes bytes received from the server.
+   *
+   * @throws Error if a line or message is longer than any server sends. The remaining input cannot be parsed.
+   */
   write(bytes: Buffer): void {
     let at = 0;
-    /** From here to `at` everything is to be passed on. */
+    /** Start of the range, up to `at`, that still has to be forwarded. */
     let from = 0;
     const passTo = (next: number) => {
       if (from < at) this.pass(bytes.subarray(from, at));
@@ -77,9 +86,9 @@ export class MessagesInPlace {
   }
 
   /**
-   * Reads `MSG subject id [reply] size`, or `HMSG` with the size of the headers before that of all.
+   * Parses `MSG subject id [reply] size`, or `HMSG`, which has the header size before the total size.
    *
-   * @returns whether the line is not passed on
+   * @returns True if the line was consumed and must not be forwarded.
    */
   private takeLine(line: Buffer): boolean {
     if (this.atEnd) {
@@ -88,10 +97,10 @@ export class MessagesInPlace {
     }
     const isPlain = line[0] === 0x4d;
     if (!isPlain && line[0] !== 0x48) return false;
-    // A name may hold other spaces than these.
+    // Split only on these characters, because a name may contain other whitespace.
     const words = line.toString('utf8').match(/[^ \t\r\n]+/g) ?? [];
     const size = Number(words.at(-1));
-    // What is wrong with it is said by the client.
+    // Forward a malformed line, so that the client reports the error.
     if (!Number.isSafeInteger(size) || size < 0) return false;
     this.left = size;
     const [, subject = '', id = ''] = words;

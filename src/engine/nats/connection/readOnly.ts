@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 
-/** Requests of the JetStream API that change nothing, by their first tokens. */
+/** Leading tokens of the read-only JetStream API requests. */
 const reading: readonly (readonly string[])[] = [
   ['INFO'],
   ['STREAM', 'INFO'],
@@ -15,18 +15,22 @@ const reading: readonly (readonly string[])[] = [
   ['DIRECT', 'GET'],
 ];
 
-/** New in each process, so that no stream or consumer can be named alike on purpose. */
+/**
+ * Prefix of unused names. It is random for each process, so that no stream or consumer can deliberately be given a
+ * matching name.
+ */
 const nobodys = `dry-run-${crypto.randomUUID().slice(0, 8)}-`;
 
-/** A name that no stream or consumer has, now or later: what is asked of it cannot act. */
+/** Returns a name that no stream or consumer will ever have, so that a request for it has no effect. */
 export function unusedName(): string {
   return `${nobodys}${crypto.randomUUID()}`;
 }
 
 /**
- * Refuses what could change something in a context that is read-only. Only what is known to change nothing passes.
+ * Rejects a request that could change something in a read-only context. Only requests known to be read-only are
+ * allowed.
  *
- * @param tokens of a request of the JetStream API, without its prefix
+ * @param tokens Subject tokens of a JetStream API request, without the prefix.
  * @throws BackupError `readOnlyContext`
  */
 export function assertReading(context: string, tokens: readonly string[]): void {
@@ -35,12 +39,16 @@ export function assertReading(context: string, tokens: readonly string[]): void 
   throw readOnlyContext(context);
 }
 
-/** Ends what would write before it begins. @throws BackupError `readOnlyContext` */
+/**
+ * Rejects a write operation on a read-only context before it starts.
+ *
+ * @throws BackupError `readOnlyContext`
+ */
 export function assertWritable({ context, readOnly }: ConnectionSettings): void {
   if (readOnly === true) throw readOnlyContext(context);
 }
 
-/** Why nothing is written to a context, and who can change that. */
+/** Creates the error for a write to a read-only context, with advice on how to change the setting. */
 export function readOnlyContext(context: string): BackupError {
   const next = 'Use another context, or take it out of the user setting "jetstream.readOnlyContexts".';
   return new BackupError('readOnlyContext', `Context "${context}" is read-only: nothing is changed there. ${next}`);

@@ -2,13 +2,15 @@ import { ErrorCode as NatsCode, NatsError } from 'nats/lib/nats-base-client/core
 import { BackupError, isBackupError, messageOf } from '../../errors';
 
 /**
- * Why a request, a publish or a subscription failed. `what` names it and begins the text: `Listing streams of context
- * "prod"`. `lost` is the end of the connection, if it has ended: the client then reports requests as timed out.
+ * Converts the failure of a request, publish or subscription into a BackupError.
+ *
+ * @param what Description of the operation, which starts the message, such as `Listing streams of context "prod"`.
+ * @param lost The reason why the connection closed, if it has. The client reports requests as timed out in that case.
  */
 export function toNatsError(error: unknown, what: string, lost?: BackupError): BackupError {
   if (isBackupError(error)) return error;
   if (lost !== undefined) {
-    // `what` names the context already.
+    // `what` already names the context.
     const reason = lost.message.replace(/^Context ".*?": /, '');
     return new BackupError(lost.code, `${what}: ${reason}`, { cause: error });
   }

@@ -9,71 +9,73 @@ import { toNatsError } from './requestErrors';
 import type { ServerTransport } from './serverTransport';
 import { prefixesOf, subjectBelow, type Subject } from './subject';
 
-/** What the server says of itself. After a reconnect it may be another server. */
+/** Information that the server reports about itself. After a reconnect it may describe a different server. */
 export interface ServerFacts {
   serverName: string;
-  /** New at each start. */
+  /** Server ID, which changes at every start. */
   serverId: string;
-  /** As the server writes it: `2.10.24`, `2.15.0-preview.1`. */
+  /** Version as reported by the server, such as `2.10.24` or `2.15.0-preview.1`. */
   version: string;
-  /** The largest message that the server takes, in bytes, headers included. */
+  /** Maximum message size that the server accepts, in bytes, including headers. */
   maxPayload: number;
-  /** Whether the server has JetStream; an account may have none all the same. */
+  /** Whether JetStream is enabled on the server. It may still be disabled for an account. */
   jetstream: boolean;
   clusterName?: string;
   /** The JetStream domain of the server. */
   domain?: string;
   clientIp?: string;
-  /** Id of this connection on the server. */
+  /** ID of this connection on the server. */
   clientId?: number;
   /** Number of client URLs that the cluster advertises. A server may advertise several or none. Absent if there are none. */
   advertisedUrls?: number;
 }
 
-/** What happens to a connection after it was made. */
+/** A status event of an established connection. */
 export type ConnectionStatus =
-  /** The link is gone, with the answers that were on their way; a shared connection is coming back. */
+  /** The client was disconnected, and replies in flight are lost. A shared connection is reconnecting. */
   | { kind: 'disconnected'; error: BackupError }
   | { kind: 'reconnected' }
-  /** The server dropped a publish or a subscription that this user may not do; no request of its own tells. */
+  /**
+   * The server dropped a publish or subscription for lack of permission. There is no request reply that reports this.
+   */
   | { kind: 'refused'; error: BackupError }
-  /** The last event. Without `error` we closed it ourselves. */
+  /** The final event. `error` is undefined if the connection was closed deliberately. */
   | { kind: 'closed'; error?: BackupError };
 
-/** A message as it came. What it names as `reply` is only a text: it must be proved before anything is sent there. */
+/** A received message. Its `reply` is untrusted text and must be validated before anything is published to it. */
 export interface Received {
   subject: string;
   data: Uint8Array;
   reply: string | undefined;
-  /** Of the message's headers, where it has some: 503 says that nobody listens. */
+  /** Status from the message's headers, if it has any. 503 means no responders. */
   status: { code: number; text: string } | undefined;
 }
 
-/** Takes messages on the connection's own thread: while it works the socket is not read. */
+/** A message handler. It runs on the connection's thread, so the socket is not read until it returns. */
 export type Take = (error: Error | null, message: Received) => void;
 
-/** @param subject that may not be published or subscribed to */
+/** @param subject The subject for which the publish or subscription was denied. */
 export type RefusalListener = (error: BackupError, subject: string) => void;
 
 /**
- * A connection to a NATS server, and the memory of who ended it. The client's own connection is nobody else's, so that
- * nothing is sent but to a proved subject.
+ * A connection to a NATS server that records why it was closed. The underlying client is private, so that only
+ * validated subjects can be used.
  */
 export class ServerConnection {
-  /** Resolves when the connection has ended: with the reason, or with nothing if {@link close} ended it. */
+  /** A promise that resolves when the connection closes: with the reason, or with undefined after {@link close}. */
   readonly closed: Promise<BackupError | undefined>;
   private readonly prefixes;
   readonly #client: NatsConnection;
-  /** Subjects that somebody would like to hear of, and does without where the user may not. */
+  /** Subjects of optional subscriptions, whose permission errors are ignored. */
   private readonly optional = new Set<string>();
   private readonly refusalListeners = new Set<RefusalListener>();
-  /** Of requests without an answer yet: ends each of them when the link is gone. */
+  /** Callbacks that fail the pending requests on a disconnect. */
   private readonly unanswered = new Set<() => void>();
   private ended: BackupError | undefined;
   private cancelled: BackupError | undefined;
   private closing = false;
 
-  /** @param life is aborted when the connection ends, and ends a dial that is in progress */
+  /** @param life Aborted when the connection closes, which also stops a dial in progress. */
   constructor(
     client: NatsConnection,
     readonly settings: ConnectionSettings,
@@ -87,7 +89,7 @@ export class ServerConnection {
   }
 
   get info(): ServerFacts {
-    // The client's type leaves out what it does not use itself.
+    // The client's type omits the fields that the client does not use.
     const info: (ServerInfo & { domain?: string }) | undefined = this.#client.info;
     if (info === undefined)
       throw this.lost ?? new BackupError('connectionLost', `Context "${this.settings.context}" is not connected.`);
@@ -105,60 +107,61 @@ export class ServerConnection {
     };
   }
 
-  /** `host:port` of the server that we are, or were, connected to. */
+  /** `host:port` of the current or most recent server. */
   get server(): string {
     return this.#client.getServer();
   }
 
   /**
-   * Why nothing can be asked any more: how the connection was lost, or that its work was cancelled. Undefined while it
-   * is open, and after a {@link close}.
+   * The reason why the connection is unusable: it was lost, or its operation was canceled. Undefined while it is open
+   * and after {@link close}.
    */
   get lost(): BackupError | undefined {
     return this.cancelled ?? this.ended;
   }
 
   /**
-   * The subject of a request of the JetStream API, such as `STREAM`, `INFO`, `ORDERS`.
+   * Builds the subject of a JetStream API request from tokens such as `STREAM`, `INFO`, `ORDERS`.
    *
-   * @throws BackupError `invalidOption`; `readOnlyContext` for one that could change something there
+   * @throws BackupError `invalidOption`; `readOnlyContext` for a request that could change something in a read-only
+   * context
    */
   apiSubject(...tokens: readonly string[]): Subject {
     if (this.settings.readOnly === true) assertReading(this.settings.context, tokens);
     return subjectBelow(this.prefixes.api, ...tokens);
   }
 
-  /** A subject that nobody else uses, for answers. */
+  /** Returns a unique subject for replies. */
   newInbox(): Subject {
     return subjectBelow(this.prefixes.inbox, crypto.randomUUID());
   }
 
-  /** @throws BackupError `connectionLost` once the connection has ended, `limitExceeded` */
+  /** @throws BackupError `connectionLost` if the connection is closed, `limitExceeded` */
   publish(subject: Subject, data: Uint8Array | string = '', reply?: Subject): void {
     this.use(() => this.#client.publish(subject, data, reply === undefined ? {} : { reply }));
   }
 
   /**
-   * The same for much that goes, without the copy that the client makes: `data` must stay as it is.
+   * Publishes bulk data without the copy that the client makes. The caller must not modify `data` afterward.
    *
    * @throws as {@link publish}
    */
   publishInPlace(subject: Subject, data: Uint8Array, reply: Subject): void {
     const { protocol } = this;
     const canGo = protocol.connected && !protocol.isClosed() && data.length <= (protocol.info?.max_payload ?? 0);
-    // What cannot go now is the client's to keep or to refuse.
+    // If the message cannot be sent immediately, let the client buffer or reject it.
     if (!canGo) return this.publish(subject, data, reply);
-    // What the client has not sent yet goes first.
+    // Send the client's buffered data first, to preserve the order.
     if (protocol.outbound.size() > 0) protocol.transport.send(protocol.outbound.drain());
     const head = Buffer.from(`PUB ${subject} ${reply} ${data.length}\r\n`);
     (protocol.transport as ServerTransport).sendParts(head, data, Buffer.from('\r\n'));
   }
 
   /**
-   * Sends a request and resolves with the data of the first answer. It does not wait for one that was lost with the link;
-   * whether the server did what it was asked is not known then.
+   * Sends a request and resolves with the data of the first reply. Fails immediately on a disconnect, in which case it
+   * is unknown whether the server executed the request.
    *
-   * @throws what the client throws
+   * @throws any error of the NATS client
    */
   async request(subject: Subject, data: Uint8Array | string = '', timeoutMs = 5000): Promise<Uint8Array> {
     let onLost = () => {};
@@ -173,14 +176,14 @@ export class ServerConnection {
     }
   }
 
-  /** Subscribes to exactly this subject. The returned function ends it. */
+  /** Subscribes to exactly this subject. Returns a function that unsubscribes. */
   subscribe(subject: Subject, take: Take): () => void {
     return this.listen(subject, take);
   }
 
   /**
-   * Subscribes to exactly this subject, for much that comes: `data` is good until `take` returns. That may be called before
-   * what came earlier for others. The returned function ends it.
+   * Subscribes to exactly this subject for bulk data, without copying. `data` is valid only until `take` returns.
+   * Messages may be delivered before earlier messages of other subscriptions. Returns a function that unsubscribes.
    */
   subscribeInPlace(subject: Subject, take: Take): () => void {
     const subscription = this.listenTo(subject, take);
@@ -193,14 +196,14 @@ export class ServerConnection {
     };
   }
 
-  /** Subscribes to every subject that has one token more than this one. The returned function ends it. */
+  /** Subscribes to `<subject>.*`. Returns a function that unsubscribes. */
   subscribeBelow(subject: Subject, take: Take): () => void {
     return this.listen(`${subject}.*`, take);
   }
 
   /**
-   * Subscribes to all that is below this subject, however deep, where the user may: a refusal is told to nobody. The returned
-   * function ends it.
+   * Subscribes to `<subject>.>` without reporting a permission error to the status listeners. Returns a function that
+   * unsubscribes.
    */
   subscribeIfAllowed(subject: Subject, take: Take): () => void {
     const all = `${subject}.>`;
@@ -208,14 +211,14 @@ export class ServerConnection {
     return this.listen(all, take);
   }
 
-  /** Resolves when the server has seen everything that was sent before. */
+  /** Resolves when the server has received everything sent so far. */
   async flush(): Promise<void> {
     await this.#client.flush();
   }
 
   /**
-   * Calls `listener` for every publish or subscription that the server drops because this user may not do it. The
-   * returned function takes it off.
+   * Calls `listener` for every publish or subscription that the server drops for lack of permission. Returns a function
+   * that removes the listener.
    */
   onRefused(listener: RefusalListener): () => void {
     this.refusalListeners.add(listener);
@@ -223,8 +226,8 @@ export class ServerConnection {
   }
 
   /**
-   * Calls `listener` with what {@link closed} resolves with. The returned function takes it off, so that a connection that many
-   * use one after the other keeps nothing of those that are done.
+   * Calls `listener` with the result of {@link closed}. Returns a function that removes the listener, so that a reused
+   * connection does not retain finished operations.
    */
   onClosed(listener: (cause: BackupError | undefined) => void): () => void {
     let hears: typeof listener | undefined = listener;
@@ -234,16 +237,13 @@ export class ServerConnection {
     };
   }
 
-  /**
-   * Ends the connection for a reason of ours, which every question on it then fails with: those that wait for an answer,
-   * and those to come.
-   */
+  /** Closes the connection and fails all pending and future requests with the given reason. */
   giveUp(reason: BackupError): void {
     this.ended ??= reason;
     void this.close();
   }
 
-  /** Ends the connection at once; what was published and not flushed may be lost. Safe to call twice. */
+  /** Closes the connection immediately. Published data that was not flushed may be lost. Safe to call twice. */
   async close(): Promise<void> {
     this.closing = true;
     this.life.abort();
@@ -251,13 +251,13 @@ export class ServerConnection {
     await this.closed;
   }
 
-  /** Closes the connection because its work was cancelled, which is then the reason why that fails. */
+  /** Closes the connection because its operation was canceled. Requests on it then fail with `cancelled`. */
   async cancel(): Promise<void> {
     this.cancelled ??= new BackupError('cancelled', `Context "${this.settings.context}": it was cancelled.`);
     await this.close();
   }
 
-  /** What the client throws of its own says nothing to a person, nor to who tests codes. */
+  /** Runs a client call and converts its errors, which have no useful message or code, into BackupErrors. */
   private use<T>(body: () => T): T {
     try {
       return body();
@@ -300,7 +300,8 @@ export class ServerConnection {
         this.onStatus({ kind: 'disconnected', error: this.lostError(undefined) });
         break;
       case 'reconnect':
-        // The client forgets no refusal by itself, and gives up for ever at the second one of a kind, however late.
+        // The client never clears its last error, and closes permanently on the second rejection of the same kind,
+        // however much later it occurs.
         delete this.protocol.lastError;
         this.onStatus({ kind: 'reconnected' });
         break;
@@ -322,7 +323,7 @@ export class ServerConnection {
   }
 
   private lostError(error: unknown): BackupError {
-    // The client ends the link on its own after a refusal; the refusal then says more than the end.
+    // The client disconnects after an authentication error, which is more informative than the disconnect.
     const { lastError } = this.protocol;
     return toLostError(lastError?.isAuthError() ? lastError : error, this.settings, this.server);
   }

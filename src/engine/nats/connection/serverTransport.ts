@@ -11,20 +11,20 @@ import { onAbort } from '../../util/abort';
 import { NoGreetingError } from './connectErrors';
 import { MessagesInPlace } from './messagesInPlace';
 
-/** The server left two pings unanswered. */
+/** The error for a server that did not respond to two pings. */
 export class DeadLinkError extends Error {
   constructor() {
     super('the server no longer answers');
   }
 }
 
-/** The options of one connection; the client hands them to each transport that it makes for it. */
+/** Connection options, which the client passes to each transport that it creates for the connection. */
 export interface DialOptions extends ConnectionOptions {
-  /** Ends whatever the transport is doing, a dial in progress included. */
+  /** Signal that destroys the transport, even during a dial. */
   life: AbortSignal;
 }
 
-/** Bytes that are read from a socket at a time. */
+/** Size of the socket read buffer in bytes. */
 const readBytes = 256 * 1024;
 
 interface Endpoint {
@@ -34,12 +34,12 @@ interface Endpoint {
 }
 
 /**
- * The client's own transport, with its dialling replaced, because
- * - a server dialled by IP address has its certificate compared with the name "localhost",
- * - a dial that times out keeps its socket for ever, and one in progress cannot be ended,
- * - where TLS is offered but neither wanted nor required, it insists on it; the command line does not.
+ * The NATS client's transport with its dialing replaced. The original has these problems:
+ * - If a server is dialed by IP address, its certificate is checked against the name "localhost".
+ * - A dial that times out leaks its socket, and a dial in progress cannot be aborted.
+ * - It insists on TLS if the server offers it, even if it is neither requested nor required. The NATS CLI does not.
  *
- * Before the client sees what comes, {@link MessagesInPlace} takes its part.
+ * Incoming data passes through {@link MessagesInPlace} before it reaches the client.
  */
 export class ServerTransport extends NodeTransport {
   readonly inPlace = new MessagesInPlace((bytes) => this.yields.push(new Uint8Array(bytes)));
@@ -52,9 +52,10 @@ export class ServerTransport extends NodeTransport {
     const { life } = options as DialOptions;
     life.throwIfAborted();
     this.forgetLife = onAbort(life, () => this.destroy());
-    // For the client, null means TLS only where the server requires it, and undefined also where it is offered.
+    // With null, the client uses TLS only if the server requires it. With undefined, it also uses TLS if the server
+    // offers it.
     await super.connect(endpoint, { ...options, tls: options.tls ?? null });
-    // A greeting with an odd value, such as "tls_available":1, passes the client's own check without TLS.
+    // A greeting with an unexpected value, such as "tls_available":1, passes the client's own check without TLS.
     if (options.tls && !this.isEncrypted()) {
       this.destroy();
       throw new NatsError('tls', ErrorCode.ServerOptionNotAvailable);
@@ -62,11 +63,11 @@ export class ServerTransport extends NodeTransport {
   }
 
   override async dial(endpoint: Pick<Endpoint, 'hostname' | 'port'>): Promise<Socket> {
-    // One buffer for all that is ever read: a new one for each 64 KiB keeps the garbage collector busy.
+    // Reuse one buffer for all reads. Allocating one for every 64 KiB would keep the garbage collector busy.
     const buffer = Buffer.allocUnsafeSlow(readBytes);
     const callback = (size: number): boolean => {
       const bytes = buffer.subarray(0, size);
-      // Until then the client keeps what it is given.
+      // Copy the bytes until the connection is established, because the client retains them.
       return socket.emit('data', this.connected ? bytes : Buffer.from(bytes)) || true;
     };
     const options = { port: endpoint.port, host: endpoint.hostname, onread: { buffer, callback } };
@@ -83,21 +84,21 @@ export class ServerTransport extends NodeTransport {
     return this.handshake({ socket: this.socket });
   }
 
-  /** From here on the client is to see what the server sends. */
+  /** Installs the handlers that pass incoming data to the client. */
   override setupHandlers(): void {
     super.setupHandlers();
     this.socket.removeAllListeners('data').on('data', (bytes: Buffer) => {
       try {
         this.inPlace.write(bytes);
       } catch (error) {
-        // Else it would end the thread, with all that others have under way there.
+        // An uncaught error would terminate the thread, along with all other transfers on it.
         void this.close(error as Error);
       }
       if (this.yields.length > 0) this.signal.resolve();
     });
   }
 
-  /** Sends the parts of one command in one call to the system, without joining them. */
+  /** Sends the parts of one command in a single system call, without concatenating them. */
   sendParts(...parts: Uint8Array[]): void {
     if (this.isClosed) return;
     this.socket.cork();
@@ -113,12 +114,15 @@ export class ServerTransport extends NodeTransport {
     }
   }
 
-  /** The client calls this before it dials anew. */
+  /** Destroys the sockets. The client calls this before it dials again. */
   override discard(): void {
     this.destroy();
   }
 
-  /** The client calls this when pings stay unanswered, and when the server says that the credentials have expired. */
+  /**
+   * Closes a dead connection. The client calls this after unanswered pings, and when the server reports expired
+   * credentials.
+   */
   override disconnect(): void {
     void this.close(new DeadLinkError());
   }
@@ -136,7 +140,7 @@ export class ServerTransport extends NodeTransport {
       ...(ca === undefined ? {} : { ca }),
       ...(cert === undefined ? {} : { cert }),
       ...(key === undefined ? {} : { key }),
-      // An IP address may not be sent as the server's name, but it is what the certificate must hold.
+      // An IP address is not allowed as the SNI name, but the certificate must still match it.
       ...(isIP(name) === 0 ? { servername: name } : {}),
       checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
       rejectUnauthorized: true,
@@ -157,7 +161,10 @@ export class ServerTransport extends NodeTransport {
   }
 }
 
-/** Waits for the event; a socket that fails or closes before it rejects with the reason. Leaves no listener behind. */
+/**
+ * Waits for a socket event. Rejects with the reason if the socket fails or closes first. Removes its listeners in
+ * either case.
+ */
 function settled<T extends Socket>(socket: T, event: 'connect' | 'secureConnect'): Promise<T> {
   return new Promise((resolve, reject) => {
     let reason = new Error('the connection was closed');

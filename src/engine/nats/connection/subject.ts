@@ -5,18 +5,26 @@ import { tokenProblem } from '../../util/token';
 declare const proved: unique symbol;
 
 /**
- * A subject without wildcards, the only thing that a connection publishes to, asks or subscribes to. It is made nowhere
- * but here, token by token: a name with a line break would else end the protocol's line, and what follows in it would be
- * a command of its own, with the user's rights.
+ * A validated subject without wildcards. A connection accepts only this type for publishes, requests and subscriptions.
+ * Only this file creates it, validating each token: a name with a line break would otherwise end the protocol line and
+ * inject a command with the user's permissions.
  */
 export type Subject = string & { readonly [proved]: true };
 
-/** The subject with these tokens below another one. @throws BackupError `invalidOption` for a text that is not one token */
+/**
+ * Appends tokens to a subject.
+ *
+ * @throws BackupError `invalidOption` if a string is not a single valid token
+ */
 export function subjectBelow(prefix: Subject, ...tokens: readonly string[]): Subject {
   return joined([prefix, ...tokens.map(provedToken)]);
 }
 
-/** A subject that came as a whole. @throws BackupError `invalidOption` */
+/**
+ * Validates a complete subject.
+ *
+ * @throws BackupError `invalidOption`
+ */
 export function parseSubject(text: string): Subject {
   return joined(text.split('.').map(provedToken));
 }
@@ -33,11 +41,11 @@ function provedToken(token: string): string {
   throw new BackupError('invalidOption', text);
 }
 
-/** What the subjects of one context begin with. */
+/** The subject prefixes of a context. */
 export interface SubjectPrefixes {
-  /** Requests of the JetStream API. */
+  /** Prefix of JetStream API requests. */
   api: Subject;
-  /** Answers to us. */
+  /** Prefix of reply inboxes. */
   inbox: Subject;
 }
 
@@ -58,11 +66,11 @@ export function prefixesOf({ context, apiPrefix, inboxPrefix }: ConnectionSettin
 }
 
 /**
- * Where a server wants chunks or their acknowledgements. Whoever answers may be another account's program, so that it is
- * not believed: an empty message to a subject of the JetStream API would delete a stream. Between clusters that are
- * joined by gateways `_GR_` and two tokens come before it.
+ * Validates the subject that a server specifies for chunks or their acknowledgments. The reply is untrusted, because it
+ * may come from a program in another account, and an empty message to a JetStream API subject could delete a stream.
+ * Across gateways, the subject is prefixed with `_GR_` and two more tokens.
  *
- * @throws BackupError `serverError` for anything but a subject of the snapshots' own
+ * @throws BackupError `serverError` if it is not a snapshot subject
  */
 export function snapshotSubject(text: string, kind: 'ACK' | 'RESTORE', what: string): Subject {
   const own = text.replace(/^_GR_\.[^.]+\.[^.]+\./, '');

@@ -2,16 +2,19 @@ import type { JsonObject } from '../../model';
 import { isObject } from '../../util/isObject';
 import { parseJson } from '../../util/json/losslessJson';
 
-/** When a user JWT ends, or undefined if it does not or cannot be read. Its signature is not looked at. */
+/**
+ * Returns the expiration time of a user JWT, or undefined if it has none or cannot be parsed. The signature is not
+ * verified.
+ */
 export function expiryOfJwt(jwt: string): Date | undefined {
   const { exp } = claimsOf(jwt);
   return typeof exp === 'number' && exp > 0 ? new Date(exp * 1000) : undefined;
 }
 
-/** The public key of the account that a user JWT is for, or undefined if it cannot be read. */
+/** Returns the public key of the account of a user JWT, or undefined if the JWT cannot be parsed. */
 export function accountOfJwt(jwt: string): string | undefined {
   const { iss, nats } = claimsOf(jwt);
-  // An account may sign with other keys than its own, and is named beside them then.
+  // If the JWT was signed with a signing key, the account is in `issuer_account`.
   const account = (isObject(nats) && nats['issuer_account']) || iss;
   return typeof account === 'string' ? account : undefined;
 }

@@ -2,8 +2,8 @@ import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 
 /**
- * Why the snapshot of a stream of another account does not come through: the API is exported and imported, but the data
- * goes to an inbox, and its acknowledgements to subjects of their own.
+ * Creates the error for a snapshot from another account whose data does not arrive. The API is exported and imported,
+ * but the data goes to an inbox and the acknowledgments go to separate subjects.
  */
 export function missingExports(stream: string, { apiPrefix, inboxPrefix = '_INBOX' }: ConnectionSettings): BackupError {
   const cause = `the JetStream API ${apiPrefix} is imported from another account, and the data of the snapshot does not come through whole`;

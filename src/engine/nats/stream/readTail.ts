@@ -2,11 +2,17 @@ import { BackupError } from '../../errors';
 import { throwIfAborted } from '../../util/abort';
 import type { RawMessage } from '../api/storedMessages';
 
-/** Requests in flight. The server drops its whole API queue, for all clients, at 10,000 waiting requests. */
+/**
+ * Bounds on the number of requests in flight. The server drops its whole API queue, for all clients, at 10,000 waiting
+ * requests.
+ */
 const [minWindow, maxWindow] = [16, 1024];
-/** Bytes in flight, estimated from the largest message so far. The server disconnects a client that is 64 MiB behind. */
+/**
+ * Maximum bytes in flight, estimated from the largest message so far. The server disconnects a client that is 64 MiB
+ * behind.
+ */
 const maxWindowBytes = 8 * 1024 * 1024;
-/** How often a round must reach the end of the stream if each of them skipped messages; see {@link readTail}. */
+/** Number of rounds that must reach the end of the stream if each of them skipped messages. See {@link readTail}. */
 const endsToConfirm = 3;
 
 export interface TailRequest {
@@ -19,13 +25,16 @@ export interface TailRequest {
 }
 
 /**
- * Reads the messages that follow a snapshot until the server reports no next message. At that moment the current message of
- * every subject has been read. A fixed end would not do: a key can be overwritten again before it is reached.
+ * Reads the messages that follow a snapshot until the server reports no next message. At that moment the current
+ * message of every subject has been read. A fixed end sequence is not sufficient, because a key can be overwritten
+ * again before it is reached.
  *
- * A cluster may answer the requests of one round out of order. "No next message" is therefore conclusive only if the round
- * skipped no sequence, since a skipped message may have been replaced after that answer. Otherwise further rounds confirm it.
+ * A cluster may reply to the requests of one round out of order. "No next message" is therefore conclusive only if the
+ * round skipped no sequence, since a skipped message may have been replaced after that reply. Otherwise further rounds
+ * confirm it.
  *
- * @throws BackupError `timeout` if the stream is written faster than it can be read, `cancelled`, and whatever `nextMessage` throws
+ * @throws BackupError `timeout` if the stream is written faster than it can be read, `cancelled`, and any error of
+ * `nextMessage`
  */
 export async function* readTail(request: TailRequest, signal: AbortSignal): AsyncGenerator<RawMessage[], void> {
   const deadline = performance.now() + request.timeLimitMs;
@@ -51,7 +60,10 @@ export async function* readTail(request: TailRequest, signal: AbortSignal): Asyn
   }
 }
 
-/** Every request within a gap returns the same message, of which only one copy is held. */
+/**
+ * Requests `size` consecutive sequences concurrently. All requests within a gap return the same message, so only one
+ * copy of it is kept.
+ */
 async function readRound(
   { nextMessage }: TailRequest,
   start: bigint,

@@ -13,67 +13,90 @@ import { UploadWindow } from './uploadWindow';
 
 export interface RestoreUpload {
   stream: string;
-  /** The configuration that the restored stream gets. */
+  /** Configuration of the restored stream. */
   config: JsonObject;
-  /** As announced by the snapshot; servers look at it only to mark a restore. */
+  /** Stream state announced by the snapshot. Servers use it only to mark a restore. */
   state: JsonObject;
-  /** How long the server may acknowledge nothing while chunks are on their way, in milliseconds; 30 s unless told. */
+  /** Timeout for an acknowledgment while chunks are in flight, in milliseconds. Default: 30,000. */
   idleTimeoutMs?: number;
-  /** How long the server may take to answer a restore that is given up, in milliseconds; 1 s unless told. */
+  /** Timeout for the server's reply to an aborted restore, in milliseconds. Default: 1000. */
   farewellMs?: number;
 }
 
-/** Where the bytes come from. */
+/** The source of the data to upload. */
 export interface UploadSource {
   /**
-   * The next piece of 1 … `chunkSize` bytes, undefined at the end. The bytes stay as they are until they are
-   * acknowledged. A piece that takes long to read is bridged: {@link restoreStream} keeps some back
-   * to keep the server from giving up.
+   * Returns the next chunk of 1 to `chunkSize` bytes, or undefined at the end. The bytes must stay unchanged until they
+   * are acknowledged. To bridge a slow read, {@link restoreStream} holds some data back, so that the server does not
+   * time out.
    */
   next(): Promise<Uint8Array | undefined>;
-  /** Called when all was read and before the last piece is sent: throws if it is not what was verified. */
+  /**
+   * Throws if the data that was read differs from what was verified. Called after all reads, before the last chunk is
+   * sent.
+   */
   checkSent(): void;
-  /** After so many bytes the server makes the stream, while the others still come; absent where only the last one does it. */
+  /**
+   * Number of bytes after which the server creates the stream, while the upload continues. Undefined if only the last
+   * chunk creates it.
+   */
   readonly madeAfter?: number | undefined;
-  /** For a cluster: bytes that may stand before the first piece any number of times; see {@link UploadWindow.untilTaken}. */
+  /**
+   * For a cluster: bytes that can safely be sent any number of times before the first chunk. See
+   * {@link UploadWindow.untilTaken}.
+   */
   readonly probe?: Uint8Array | undefined;
 }
 
 /**
- * How far a restore came. Each step is told before it is taken, so that the server never has more than was told: it was
- * `asked`; it `accepted`; it was sent enough to have `made` the stream; it was sent the `last` piece. From 2.12.6 on the
- * stream is whole then and stays, whether or not the end follows.
+ * The progress of a restore. Each step is reported before it is taken, so the server is never further along than
+ * reported:
+ * - `asked`: the request was sent.
+ * - `accepted`: the server accepted it.
+ * - `made`: enough data was sent for the server to create the stream.
+ * - `last`: the last chunk was sent. From 2.12.6 on, the stream is then complete and is kept even if no end marker
+ *   follows.
  */
 export type RestoreStep = 'asked' | 'accepted' | 'made' | 'last';
 
 export interface RestoreListener {
   reached(step: RestoreStep): void;
-  /** The server acknowledged so many bytes. */
+  /** Called with the total bytes and chunks that the server has acknowledged. */
   uploaded(bytes: number, chunks: number): void;
-  /** What the server said to a restore that was given up: its own reason, which may be older than ours. */
+  /**
+   * Called with the server's error reply to an aborted restore. Its cause may predate the local reason for the abort.
+   */
   refused(error: BackupError): void;
-  /** Resolves when no other restore is under way that the server cannot have beside this one; absent where it can. */
+  /** Resolves when no conflicting restore is in progress. Undefined if the server supports concurrent restores. */
   turn?(): Promise<void>;
 }
 
-/** The server answers the end only when it has recovered the stream; natscli waits as long. */
+/**
+ * Timeout for the reply to the end marker, which the server sends only after it has recovered the stream. The NATS CLI
+ * waits equally long.
+ */
 const recoverTimeoutMs = 60 * 60_000;
 const requestTimeoutMs = 60_000;
-/** How long the server may acknowledge nothing while chunks are on their way. */
+/** Default timeout for an acknowledgment while chunks are in flight. */
 const defaultIdleTimeoutMs = 30_000;
-/** The server notices by itself after 5 s that an upload is given up. */
+/** Default timeout for the reply to an abort. The server detects an abandoned upload by itself after 5 s. */
 const farewellTimeoutMs = 1000;
-/** A restore that was asked for ahead, and whose turn came later than this, is asked for again for the same reason. */
+/**
+ * Maximum wait for the lock after an early restore request. After a longer wait the request is repeated, because the
+ * server drops an idle restore after 5 s.
+ */
 const aheadMs = 2500;
 
 /**
- * Restores one stream over a connection that does not reconnect: the server takes chunks from one connection in order and
- * cannot tell a lost one. Others may be on their way over it.
+ * Restores one stream. The connection must not reconnect, because the server expects the chunks in order from one
+ * connection and cannot detect a lost one. Other transfers may share the connection.
  *
- * The last piece is held back until all is proved: with it the stream is there. The end follows it at once.
+ * The last chunk completes the stream, so it is held back until all data is verified. The end marker follows
+ * immediately.
  *
- * @returns the state that the server answers with, and its time where it tells one (2.10+)
- * @throws BackupError, `cancelled` on abort. What the server then holds follows from what the listener was told.
+ * @returns The stream state from the server's reply, and the server's time if it reports one (2.10+).
+ * @throws BackupError, `cancelled` on abort. The steps reported to the listener determine what may remain on the
+ * server.
  */
 export async function restoreStream(
   connection: ServerConnection,
@@ -142,11 +165,12 @@ export async function restoreStream(
 }
 
 /**
- * Without a farewell the server would wait 5 s for the next chunk. One without a reply subject ends a restore at once,
- * and tells nothing. An early end does the same where the stream is made by now, and there the answer tells whether it
- * was made by this restore. After the last piece the end is all that is missing.
+ * Aborts a restore, so that the server does not wait 5 s for the next chunk. A chunk without a reply subject ends the
+ * restore immediately but yields no reply. If the stream may already have been created, an early end marker is sent
+ * instead, whose reply shows whether this restore created it. After the last chunk, only the regular end marker is
+ * missing.
  *
- * @returns what the server answers to an early end
+ * @returns The server's error reply to an early end marker.
  */
 async function giveUp(
   connection: ServerConnection,
@@ -164,15 +188,15 @@ async function giveUp(
     else connection.publish(subject, Uint8Array.of(0));
     await withTimeout(connection.flush(), withinMs, () => new BackupError('timeout', 'The server is busy.'));
   } catch (error) {
-    // Else the connection is gone, or the server: it ends the restore by itself.
+    // Any other error means that the connection or the server is down. The server then ends the restore itself.
     if (isBackupError(error) && error.serverCode !== undefined) return error;
   }
   return undefined;
 }
 
 /**
- * A restore that is given up before its answer came is begun all the same, and a cluster keeps the name for it: only the
- * answer tells whose that is.
+ * Waits for the reply to a restore request that was aborted before the reply arrived. The server starts the restore
+ * anyway, and a cluster reserves the name for it. Only the reply shows whether the reservation belongs to this restore.
  */
 async function lateAnswer(
   answer: Promise<Subject>,
@@ -187,14 +211,17 @@ async function lateAnswer(
   }
 }
 
-/** Bytes of one piece: what the server that answers takes at once, and the connected one lets through. */
+/**
+ * Returns the upload chunk size in bytes, limited by the restoring server's chunk size and the connected server's
+ * `max_payload`.
+ */
 export function uploadChunkSize({ info }: ServerConnection, { restoreWindow }: ServerRules): number {
   return Math.min(restoreWindow.chunkSize, info.maxPayload);
 }
 
 /**
- * A dedicated inbox takes the answer: in a cluster the meta leader may send an error to it after the stream's leader has
- * sent the upload subject.
+ * Requests a restore and resolves with the upload subject. Uses a dedicated inbox, because in a cluster the meta leader
+ * may send an error to it after the stream's leader has sent the upload subject.
  */
 function requestRestore(
   connection: ServerConnection,
@@ -232,7 +259,11 @@ function unanswered(what: string): BackupError {
   return new BackupError('timeout', text);
 }
 
-/** @returns the last piece, once all others are acknowledged; undefined for an empty archive */
+/**
+ * Sends all chunks except the last and waits for their acknowledgments.
+ *
+ * @returns The last chunk, or undefined for an empty archive.
+ */
 async function sendAllButLast(
   window: UploadWindow,
   subject: Subject,
@@ -263,7 +294,7 @@ async function sendAllButLast(
   return held === undefined ? undefined : { piece: held, acknowledged };
 }
 
-/** The first of: abort, the end of the connection, a late error of the server. */
+/** Tracks the first failure of a restore: cancellation, a closed connection, or a late error from the server. */
 class Failure {
   private readonly cleanUps: (() => void)[] = [];
   private readonly waiting = new Set<(error: BackupError) => void>();
@@ -274,7 +305,7 @@ class Failure {
     this.atEnd(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was cancelled.`))));
     this.atEnd(
       connection.onRefused((refusal, subject) => {
-        // Other streams may be on their way over the same connection.
+        // Other transfers may share the connection.
         if (!this.own.has(subject)) return;
         this.fail(new BackupError('permissionDenied', `${what}: ${refusal.message}`, { cause: refusal }));
       }),
@@ -287,7 +318,7 @@ class Failure {
     );
   }
 
-  /** A refusal of one of these is this restore's own. */
+  /** Registers subjects whose permission errors fail this restore. */
   ownSubjects(...subjects: readonly string[]): void {
     for (const subject of subjects) this.own.add(subject);
   }
@@ -298,8 +329,8 @@ class Failure {
   }
 
   /**
-   * Each race has a promise of its own to lose against: one that all of them share would remember every race, and with
-   * it every chunk, until the end.
+   * Races `work` against a failure. Each race uses its own promise, because a shared one would retain every race, and
+   * with it every chunk, until the restore ends.
    */
   async race<T>(work: Promise<T>): Promise<T> {
     let lose: (error: BackupError) => void = () => undefined;
@@ -322,7 +353,7 @@ class Failure {
   }
 }
 
-/** Words for what a server says of an archive or of a configuration only while it restores. */
+/** Adds advice to the errors about an archive or configuration that a server reports only during a restore. */
 function explainRestoreError(error: BackupError, stream: string): BackupError {
   if (error.code !== 'serverError') return error;
   const { serverCode, message, cause } = error;

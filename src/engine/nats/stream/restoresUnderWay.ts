@@ -2,15 +2,18 @@ import { BackupError } from '../../errors';
 import type { ServerConnection } from '../connection/serverConnection';
 import { parseSubject, subjectBelow } from '../connection/subject';
 
-/** Tells of which streams a piece of a restore was sent since it began to listen. */
+/** Reports the streams for which a restore chunk has been seen since monitoring started. */
 export interface RestoresUnderWay {
   isUnderWay(stream: string): boolean;
-  /** @throws BackupError `permissionDenied` where this user may not listen, so that nothing is known */
+  /** @throws BackupError `permissionDenied` if the user may not subscribe, in which case the results are meaningless */
   assertHeard(): void;
   stop(): void;
 }
 
-/** Whoever restores a stream sends its pieces to subjects that others of the account may listen to as well. */
+/**
+ * Monitors restores of the given streams. Any client that restores a stream publishes its chunks to subjects that other
+ * clients of the account can also subscribe to.
+ */
 export function listenForRestores(connection: ServerConnection, streams: readonly string[]): RestoresUnderWay {
   const heard = new Set<string>();
   let refusal: Error | undefined;
@@ -19,7 +22,7 @@ export function listenForRestores(connection: ServerConnection, streams: readonl
     const end = connection.subscribeBelow(subject, (error) => {
       if (error !== null) refusal = error;
       else heard.add(stream);
-      // One piece tells, and they are big.
+      // Unsubscribe immediately: one chunk is enough, and chunks are large.
       end();
     });
     return end;

@@ -14,54 +14,59 @@ import { Standstill } from './standstill';
 
 export interface SnapshotRequest {
   stream: string;
-  /** Leave the consumers out. */
+  /** Whether to exclude consumers. */
   noConsumers: boolean;
-  /** The server proves every record before it sends the first; slow and silent until then. */
+  /** Whether the server verifies every record first. This is slow, and the server sends nothing until it is done. */
   checkMessages: boolean;
-  /** Bytes; brought into the range that every server honours. */
+  /** Chunk size in bytes. It is clamped to the range that every server supports. */
   chunkSize: number;
-  /** Bytes; sent only to servers that know it. */
+  /** Window size in bytes. It is sent only to servers that support it. */
   windowSize?: number;
-  /** How long the server may be silent in the middle, in milliseconds. */
+  /** Inactivity timeout during the transfer, in milliseconds. */
   idleTimeoutMs: number;
-  /** The API is another account's: what comes of a snapshot has to be exported and imported by itself. */
+  /**
+   * Whether the API is imported from another account, in which case the snapshot data needs its own export and import.
+   */
   imported?: boolean;
 }
 
-/** What the server announced before the first chunk: the two members of `backup.json`, as it sent them. */
+/** The server's reply to the snapshot request: the two fields of `backup.json`, unmodified. */
 export interface SnapshotAnnouncement {
   config: StreamConfig;
   state: JsonObject;
 }
 
-/** Takes what comes, and tells by `waiting` and `room` how fast that may be. */
+/** Receives the snapshot data, and controls the rate through `waiting` and `room`. */
 export interface SnapshotSink extends Taker {
   announce(announcement: SnapshotAnnouncement): void;
   /**
-   * Called on the connection's own thread: while it works the socket is not read. The bytes are good until it returns. What it
-   * throws ends the snapshot.
+   * Handles one chunk. Runs on the connection's thread, so the socket is not read until it returns. The bytes are valid
+   * only during the call. Throwing aborts the snapshot.
    */
   chunk(bytes: Uint8Array): void;
-  /** Resolves with what goes wrong between two chunks, which ends the snapshot too. */
+  /** A promise that resolves with an error that occurs between chunks, which also aborts the snapshot. */
   readonly failed: Promise<BackupError>;
 }
 
-/** Before the first reply: a busy server, and minutes more when it proves the records first. */
+/**
+ * Timeout for the first reply. It allows for a busy server, and is several minutes longer if the server verifies the
+ * records first.
+ */
 const firstReplyTimeoutMs = 60_000;
 const checkMessagesTimeoutMs = 15 * 60_000;
-/** In the middle, where it is doubtful whether anything can come. */
+/** Inactivity timeout for an imported API, where missing exports may keep the data from ever arriving. */
 const importedTimeoutMs = 10_000;
 
 /**
- * Takes one snapshot over a connection that does not reconnect. It resolves when the server said that it is done, which
- * proves nothing: the archive must prove itself.
+ * Takes one snapshot over a connection that does not reconnect. Resolves when the server reports the end. That does not
+ * guarantee an intact archive, so the archive must be verified separately.
  *
- * The subscription is exact and made before the request: only an exact one counts as interest for the server, which
- * else waits 2 s before the first chunk and cannot notice that we left. Reply and chunks are taken in the callbacks of
- * one socket, and handed on at once.
+ * The subscription uses a literal subject and is created before the request. Only a literal subscription counts as
+ * interest: without one, the server waits 2 s before the first chunk and cannot detect that the client has left. The
+ * reply and the chunks are handled in the callbacks of one socket and passed on immediately.
  *
- * @returns the number of chunks
- * @throws BackupError, `cancelled` on abort; what the sink throws
+ * @returns The number of chunks.
+ * @throws BackupError, `cancelled` on abort; any error of the sink
  */
 export async function takeSnapshot(
   connection: ServerConnection,
@@ -86,7 +91,7 @@ export async function takeSnapshot(
 class SnapshotReceiver {
   readonly finished: Promise<number>;
   private readonly stream: string;
-  /** Each ends one thing that is heard of. */
+  /** Functions that each remove one subscription or listener. */
   private readonly subscriptions: (() => void)[] = [];
   private resolve: (chunks: number) => void = () => undefined;
   private reject: (error: BackupError) => void = () => undefined;
@@ -94,7 +99,7 @@ class SnapshotReceiver {
   private announced = false;
   private complete = false;
   private chunks = 0;
-  /** What the subjects of this snapshot's acknowledgements begin with. */
+  /** Subject prefix of this snapshot's acknowledgments. */
   private acknowledges = '';
   private lastHeard = performance.now();
   private watch: NodeJS.Timeout | undefined;
@@ -124,10 +129,10 @@ class SnapshotReceiver {
     this.listen(deliver, (message) => this.takeChunk(message), true);
     this.subscriptions.push(this.connection.onClosed((cause) => this.fail(this.lost(cause))));
     void this.sink.failed.then((error) => this.fail(error));
-    // A request or an acknowledgement that may not be published gets no reply: the server tells it apart.
+    // A request or acknowledgment that is denied gets no reply. The server reports the permission error separately.
     const own: string[] = [request, reply, deliver];
     const refused = this.connection.onRefused((refusal, subject) => {
-      // Other streams may be on their way over the same connection.
+      // Other transfers may share the connection.
       const isOwn = own.includes(subject) || (this.acknowledges !== '' && subject.startsWith(this.acknowledges));
       if (isOwn) this.fail(this.refused(refusal));
     });
@@ -192,7 +197,7 @@ class SnapshotReceiver {
     this.checkOrder(message.reply);
     this.standstill.look();
     this.sink.chunk(message.data);
-    // It may have waited for the disk.
+    // The sink may have blocked on the disk, which does not count as a suspension.
     this.standstill.forget();
     // The last, short chunk has no reply subject and must not be acknowledged.
     if (message.reply) this.pace.took(this.acknowledgement(message.reply), message.data.length);
@@ -214,7 +219,10 @@ class SnapshotReceiver {
     );
   }
 
-  /** Without a header the end says nothing; 204 is the good end; anything else tells why the server gave up. */
+  /**
+   * Handles the end marker. No status is inconclusive, 204 means success, and any other status is the reason why the
+   * server aborted.
+   */
   private takeEnd(message: Received): void {
     const code = message.status?.code ?? 0;
     const text = message.status?.text ?? '';
@@ -223,7 +231,10 @@ class SnapshotReceiver {
     this.finishIfWhole();
   }
 
-  /** The server sends reply and data from two queues: of a small stream the reply may come last (seen on 2.9.10). */
+  /**
+   * Finishes when both the reply and the end marker have arrived. The server sends them from separate queues, so for a
+   * small stream the reply may arrive last (seen on 2.9.10).
+   */
   private finishIfWhole(): void {
     if (!this.announced || !this.complete || this.ended) return;
     this.ended = true;
@@ -243,18 +254,21 @@ class SnapshotReceiver {
     return new BackupError('serverError', `Stream ${this.stream}: the server gave up the snapshot: ${code} ${text}.`);
   }
 
-  /** From another account no more came than is sent without an acknowledgement, and none was held back here. */
+  /**
+   * Returns whether acknowledgments appear not to reach the exporting account: at most one window of data arrived,
+   * although no acknowledgment was delayed locally.
+   */
   private isUnheard(): boolean {
     const { chunk, bytes } = sendingWindow(this.rules, this.request);
     const sentLittle = this.chunks * chunk <= bytes + chunk;
     return this.request.imported === true && sentLittle && this.pace.secondsBehind < 2;
   }
 
-  /** What held up the acknowledgements, as far as this side can tell. */
+  /** Returns the likely cause of late acknowledgments, based on local observations. */
   private whyLate(): string {
     const slept = this.slept();
     if (slept !== undefined) return slept;
-    // Less is no reason for a server to give up.
+    // A delay of less than 2 s does not make a server abort.
     const behind = Math.round(this.pace.secondsBehind);
     return behind < 2
       ? 'Is the link slow?'
@@ -267,7 +281,7 @@ class SnapshotReceiver {
   }
 
   private checkIdle(): void {
-    // What came while this thread stood still is heard only now.
+    // Data that arrived while this thread was suspended has not been processed yet.
     if (this.standstill.look()) this.lastHeard = performance.now();
     const { checkMessages, idleTimeoutMs } = this.request;
     const first = checkMessages ? checkMessagesTimeoutMs : firstReplyTimeoutMs;

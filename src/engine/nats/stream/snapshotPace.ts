@@ -1,32 +1,38 @@
 import type { Subject } from '../connection/subject';
 import { clampChunkSize, clampWindowSize, type ServerRules } from '../api/serverRules';
 
-/** What takes the chunks, as far as the pace depends on it. */
+/** The buffer state of the component that processes the chunks, which controls the pace. */
 export interface Taker {
-  /** Bytes that were taken and not yet worked off. */
+  /** Bytes received but not yet processed. */
   readonly waiting: number;
-  /** Bytes that can be taken before anybody has to wait. */
+  /** Bytes that can be received without blocking. */
   readonly room: number;
 }
 
-/** Bytes that may be acknowledged and still wait: work for while the server hears that it may send on. */
+/**
+ * Bytes that may be acknowledged before they are processed. This backlog keeps the receiver busy while the
+ * acknowledgment travels to the server.
+ */
 const easyBytes = 4 * 1024 * 1024;
-/** Without an acknowledgement servers give up after 5 s; 2.10.12 to 2.12.4 after 2 s. */
+/** Maximum interval between acknowledgments. Servers abort after 5 s without one, and 2.10.12 to 2.12.4 after 2 s. */
 const slowestMs = 1000;
-/** How often is looked whether something was worked off. */
+/** Interval for polling the receiver's progress. */
 const lookMs = 5;
-/** Chunks that are taken one a second while the taker does nothing. */
+/** Number of chunks that can be accepted, at one per second, while the receiver is stalled. */
 const slowChunks = 45;
-/** Of every server that cannot be told another. */
+/** Window size in bytes of servers that do not support `window_size`. */
 const defaultWindow = 8 * 1024 * 1024;
 
-/** How much a server sends ahead of the acknowledgements. */
+/** How much data a server sends ahead of the acknowledgments. */
 export interface SendingWindow {
-  /** Bytes of one chunk. */
+  /** Chunk size in bytes. */
   chunk: number;
-  /** Bytes that may be without an acknowledgement. */
+  /** Maximum unacknowledged bytes. */
   bytes: number;
-  /** The server adds up bytes and waits to be below the window; later ones (2.12.5+) send a chunk for each acknowledgement. */
+  /**
+   * Whether the server counts bytes and waits until the total is below the window. Later servers (2.12.5+) send one
+   * chunk per acknowledgment.
+   */
   countsBytes: boolean;
 }
 
@@ -40,16 +46,17 @@ export function sendingWindow(
 }
 
 /**
- * Bytes that can come while nothing is worked off, until the server must be left to give up. One that counts bytes first
- * sends as much again as its window.
+ * Returns how many bytes can arrive while the receiver is stalled, before the server must be allowed to time out. A
+ * server that counts bytes first sends one additional window.
  */
 export function bytesAhead({ chunk, bytes, countsBytes }: SendingWindow): number {
   return easyBytes + bytes * (countsBytes ? 2 : 1) + slowChunks * chunk;
 }
 
 /**
- * Acknowledges chunks: at once while the taker keeps up, else as they are worked off, but about one a second at least. That
- * keeps the server, which gives up when it sees none, and lets it send hardly more than is worked off.
+ * Acknowledges chunks immediately while the receiver keeps up. Otherwise acknowledges them as they are processed, but
+ * at least about once per second. This prevents the server from timing out while keeping it close to the processing
+ * rate.
  */
 export class SnapshotPace {
   private readonly owed: { subject: Subject; bytes: number }[] = [];
@@ -65,16 +72,17 @@ export class SnapshotPace {
     private readonly send: (subject: Subject) => void,
   ) {}
 
-  /** Seconds for which the taker has worked off nothing. */
+  /** Seconds since the receiver last made progress, or 0 if it is keeping up. */
   get secondsBehind(): number {
     return this.owed.length === 0 ? 0 : (performance.now() - this.lastEasy) / 1000;
   }
 
-  /** A chunk was taken: it is acknowledged now or later. */
+  /** Records a received chunk, to be acknowledged now or later. */
   took(subject: Subject, bytes: number): void {
     this.owed.push({ subject, bytes });
     this.owedBytes += bytes;
-    // What has come together is answered together: each answer by itself would cost as much as its chunk.
+    // Acknowledge chunks that arrive together in one batch. A separate write for each would cost as much as receiving
+    // the chunk.
     if (this.owedBytes >= this.window.bytes / 4) this.acknowledge();
     else this.soon ??= setImmediate(() => this.acknowledge());
   }
@@ -88,7 +96,7 @@ export class SnapshotPace {
   private acknowledge(): void {
     clearImmediate(this.soon);
     this.soon = undefined;
-    // What is owed came last, so it is the last to be worked off.
+    // Unacknowledged chunks arrived last, so they are processed last.
     while (this.owed.length > 0 && this.taker.waiting - this.owedBytes <= easyBytes) {
       this.acknowledgeOne();
       this.lastEasy = this.lastSent;
@@ -101,7 +109,10 @@ export class SnapshotPace {
     if (this.owed.length > 0) this.timer = setTimeout(() => this.acknowledge(), lookMs);
   }
 
-  /** Where the next chunk would have no room beside those on the way, the server is left to give up. */
+  /**
+   * Returns whether a keep-alive acknowledgment is due. If there is no space for another chunk in addition to those in
+   * flight, the server is left to time out.
+   */
   private isTime(): boolean {
     if (this.owed.length === 0 || performance.now() - this.lastSent < slowestMs) return false;
     const onTheWay = Math.max(0, this.window.bytes - this.owedBytes);

@@ -1,9 +1,9 @@
-/** Less is a busy machine. */
+/** Minimum gap that counts as a suspension. A shorter gap is attributed to a busy machine. */
 const noticedMs = 2000;
 
 /**
- * Notices that this thread did not run for a while, as in a laptop that slept: nothing could be heard meanwhile, and the
- * server may have given up. To be asked regularly. The system's time is what goes on during sleep.
+ * Detects that this thread was suspended, for example while a laptop was asleep. Nothing is received during that time,
+ * so the server may have timed out. Must be polled regularly. Uses the system time, which keeps advancing during sleep.
  */
 export class Standstill {
   private last: number;
@@ -13,7 +13,7 @@ export class Standstill {
     this.last = now();
   }
 
-  /** @returns whether the thread stood still since the last look */
+  /** Returns whether the thread was suspended since the last check. */
   look(): boolean {
     const gap = this.now() - this.last;
     this.last += gap;
@@ -22,12 +22,12 @@ export class Standstill {
     return true;
   }
 
-  /** The time since the last look was spent at work. */
+  /** Discards the time since the last check, because it was spent working. */
   forget(): void {
     this.last = this.now();
   }
 
-  /** The longest in seconds, whole ones; 0 if there was none. */
+  /** Length of the longest suspension in whole seconds, or 0 if there was none. */
   get seconds(): number {
     this.look();
     return Math.round(this.longest / 1000);

@@ -7,16 +7,17 @@ import type { Received, ServerConnection } from '../connection/serverConnection'
 import type { RestoreWindow } from '../api/serverRules';
 import { subjectBelow, type Subject } from '../connection/subject';
 
-/** What the server's version allows, and how long it may be silent while chunks are on their way. */
+/** The window that the server's version allows, and the timeout for an acknowledgment while chunks are in flight. */
 export interface UploadLimit extends Pick<RestoreWindow, 'chunks' | 'bytes'> {
   idleTimeoutMs: number;
 }
 
-/** What a server says of a chunk is here soon after it took no other one. */
+/** Time to wait for the server's error about an earlier chunk after it has stopped accepting chunks. */
 const lastWordsMs = 2000;
 /**
- * A probe is sent again so long after nobody took it, or nobody answered. A server waits for its first chunk for `waitsMs`:
- * where the window has room for only two, the second one is kept until `latestMs`.
+ * Probe timing. A probe is resent `afterRefusalMs` after a "no responders" status, or after `afterSilenceMs` without a
+ * reply. A server waits `waitsMs` for its first chunk, so if the window allows only two chunks, the second probe is
+ * delayed until `latestMs`.
  */
 const probes = { afterRefusalMs: 20, afterSilenceMs: 1000, latestMs: 3500, waitsMs: 5000 };
 
@@ -26,8 +27,8 @@ interface Waiting {
 }
 
 /**
- * Chunks on their way to the server, each with a reply subject of its own under one wildcard inbox, never more of them
- * than the window allows. The first answer that is not an empty acknowledgement ends the upload: nothing more is sent.
+ * Limits the chunks in flight to the upload window. Each chunk has its own reply subject under one wildcard inbox. The
+ * first reply that is not an empty acknowledgment ends the upload, and nothing more is sent.
  */
 export class UploadWindow {
   private readonly inbox: Subject;
@@ -41,7 +42,10 @@ export class UploadWindow {
   private failure: BackupError | undefined;
   private changed: () => void = () => undefined;
   private takeEnd: ((data: Uint8Array) => void) | undefined;
-  /** Runs when nobody took a chunk, or the end, although those before it are not answered yet. Nothing is sent meanwhile. */
+  /**
+   * Timer that runs if a chunk or the end marker had no responders while earlier chunks are still unacknowledged.
+   * Nothing is sent while it runs.
+   */
   private lastWords: NodeJS.Timeout | undefined;
 
   constructor(
@@ -54,17 +58,17 @@ export class UploadWindow {
     this.watch = setInterval(() => this.checkIdle(), Math.min(500, limit.idleTimeoutMs));
   }
 
-  /** What it is subscribed to. */
+  /** The wildcard subject of the reply subscription. */
   get answers(): string {
     return `${this.inbox}.*`;
   }
 
   /**
-   * Sends `probe` until the server acknowledges it. In a cluster the answer that names the subject comes by the route of the system
-   * account, and may overtake the interest in that subject: until then the connected server drops chunks, without a word where
-   * anybody else listens to them.
+   * Sends `probe` until the server acknowledges it. In a cluster, the reply with the upload subject travels over the
+   * system account's route and may arrive before the interest in that subject has propagated. Until then the connected
+   * server drops chunks, silently if another client subscribes to them.
    *
-   * @param probe bytes that change nothing, however often they arrive
+   * @param probe Bytes that have no effect, however often they arrive.
    */
   async untilTaken(subject: Subject, probe: Uint8Array): Promise<void> {
     const begin = performance.now();
@@ -95,7 +99,7 @@ export class UploadWindow {
     return this.until(() => this.waiting.size === 0);
   }
 
-  /** Sends the end, behind what is on its way, and resolves with the server's answer. */
+  /** Sends the end marker after the chunks in flight, and resolves with the server's reply. */
   async sendEnd(subject: Subject, timeoutMs: number): Promise<Uint8Array> {
     const answer = new Promise<Uint8Array>((resolve) => (this.takeEnd = resolve));
     this.connection.publish(subject, new Uint8Array(0), subjectBelow(this.inbox, 'end'));
@@ -106,7 +110,7 @@ export class UploadWindow {
     return withTimeout(Promise.race([answer, this.failed()]), timeoutMs, late);
   }
 
-  /** Whatever still waits for room is never sent. */
+  /** Fails the upload. Chunks that are waiting for space in the window are never sent. */
   stop(error: BackupError): void {
     this.fail(error);
   }
@@ -133,15 +137,15 @@ export class UploadWindow {
     this.acknowledge(token);
   }
 
-  /** The answer to the end is one to all before it. */
+  /** Handles the reply to the end marker, which also acknowledges all earlier chunks. */
   private ended(data: Uint8Array): void {
     for (const token of [...this.waiting.keys()]) this.acknowledge(token);
     this.takeEnd?.(data);
   }
 
   /**
-   * A server that refuses a chunk takes no other one from then on, nor the end, and says so at once; why it refused it comes
-   * by a slower way.
+   * Handles a "no responders" status. After a server rejects a chunk, later chunks and the end marker get this status
+   * immediately, but the reason for the rejection arrives by a slower path.
    */
   private notTaken(token: string): void {
     const [oldest = token] = this.waiting.keys();
@@ -157,7 +161,10 @@ export class UploadWindow {
     this.forget(token);
   }
 
-  /** What the restoring server takes it answers in order: probes before one that has an answer were dropped. */
+  /**
+   * Discards earlier probes. The restoring server replies in order, so any probe before one that has a reply was
+   * dropped.
+   */
   private forgetBefore(token: string): void {
     for (const each of this.waiting.keys()) if (Number(each) < Number(token)) this.forget(each);
   }
@@ -188,7 +195,10 @@ export class UploadWindow {
     );
   }
 
-  /** Servers up to 2.12.5 answer with a bare `-ERR '…'` and then with JSON on the same subject; others with JSON. */
+  /**
+   * Converts an error reply to a chunk. Servers up to 2.12.5 send a plain `-ERR '…'` and then JSON on the same subject.
+   * Later servers send only JSON.
+   */
   private refused(data: Uint8Array): BackupError {
     const text = new TextDecoder().decode(data);
     if (text.startsWith('-ERR')) {
@@ -207,7 +217,7 @@ export class UploadWindow {
     for (;;) await this.until(() => false);
   }
 
-  /** Waits until `condition` holds; one waiter at a time. */
+  /** Waits until `condition` is true. Supports only one waiter at a time. */
   private async until(condition: () => boolean): Promise<void> {
     while (!condition()) {
       if (this.failure !== undefined) throw this.failure;
