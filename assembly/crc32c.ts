@@ -3,18 +3,21 @@ import { foldedAt, foldedEndAt, tablesAt } from './layout';
 const polynomial: u32 = 0x82f63b78;
 
 /**
- * x^5275 = x^4508 + x^2751 + 1 for the polynomial of CRC-32C, and the same for each power of two, so also in whole bytes: a
- * byte may be taken away where it is added to the three that come 767, 2524 and 5275 bytes later. That needs no table, and
- * goes 16 bytes at a time.
+ * Folding distances in bytes. Modulo the CRC-32C polynomial, x^5275 = x^4508 + x^2751 + 1. The identity also holds if
+ * the exponents are multiplied by a power of two, and therefore for whole bytes: a byte can be dropped if it is XORed
+ * into the bytes 767, 2524 and 5275 positions later. This needs no table and processes 16 bytes at a time.
  */
 const near: u32 = 767;
 const middle: u32 = 2524;
 const far: u32 = 5275;
-/** Bytes of what was folded last that are still needed, and bytes that are folded between two moves of them. */
+/**
+ * Number of recently folded bytes that must be retained. `stretch` is the number of bytes folded before that window is
+ * moved.
+ */
 const kept: u32 = 5280;
 const stretch: u32 = 8192;
 
-/** To be called once. */
+/** Builds the lookup tables. Call once at startup. */
 export function makeTables(): void {
   for (let byte: u32 = 0; byte < 256; byte++) {
     let crc = byte;
@@ -27,17 +30,20 @@ export function makeTables(): void {
   }
 }
 
-/** CRC-32C of `size` bytes. */
+/** Computes the CRC-32C of the `size` bytes at `at`. */
 export function crc32c(at: u32, size: u32): u32 {
   if (size < 2 * kept) return ~byTables(-1, at, size);
   return ~byTables(0, foldedEndAt, fold(at, size));
 }
 
-/** Leaves bytes at `foldedEndAt` whose CRC is that of all, where it begins with 0 instead of -1. Gives their number. */
+/**
+ * Folds the input into a shorter sequence at `foldedEndAt` and returns its length. With an initial value of 0 instead
+ * of -1, the CRC of that sequence equals the CRC of the input.
+ */
 function fold(at: u32, size: u32): u32 {
   const folded = (size - far) & ~15;
   memory.fill(foldedAt, 0, kept);
-  // The CRC begins with ones, which is the same as if the first four bytes were inverted.
+  // An initial CRC of all ones is equivalent to inverting the first four bytes.
   let first = i32x4(-1, 0, 0, 0);
   let to = foldedAt + kept;
   for (const end = at + folded; at < end; at += 16) {
@@ -49,7 +55,7 @@ function fold(at: u32, size: u32): u32 {
     first = i32x4.splat(0);
     to += 16;
   }
-  // The rest takes what is added to it, and gives nothing on.
+  // The tail receives the folded bytes, but is not folded any further.
   const left = size - folded;
   memory.fill(to, 0, left + 16);
   for (let done: u32 = 0; done < left; done += 16) v128.store(foldedEndAt + done, foldedInto(at + done, to + done));
@@ -61,7 +67,7 @@ function foldedInto(at: u32, to: u32): v128 {
   return v128.xor(nearer, v128.xor(v128.load(to - middle), v128.load(to - far)));
 }
 
-/** The running CRC, not yet inverted. */
+/** Updates a running CRC with the lookup tables. The result is not yet inverted. */
 function byTables(crc: u32, at: u32, size: u32): u32 {
   const end = at + size;
   for (; at + 8 <= end; at += 8) {

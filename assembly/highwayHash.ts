@@ -1,11 +1,11 @@
 import { keyAt, masksAt, resultsAt, stateAt } from './layout';
 
-/** To be called once. */
+/** Initializes the byte masks. Call once at startup. */
 export function makeMasks(): void {
   v128.store(masksAt, i8x16.splat(-1));
 }
 
-/** Makes the state that a hash begins with from the key at `keyAt`. */
+/** Initializes the hash state from the key at `keyAt`. */
 export function beginHash(): void {
   const keyLow = v128.load(keyAt);
   const keyHigh = v128.load(keyAt, 16);
@@ -23,20 +23,22 @@ export function beginHash(): void {
   v128.store(stateAt, bHigh, 112);
 }
 
-/** Adds bytes, a multiple of 32, to the state. */
+/** Adds `size` bytes to the hash state. `size` must be a multiple of 32. */
 export function addToHash(at: u32, size: u32): void {
   hash(at, size, false);
 }
 
-/** Gives HighwayHash-64 of what was added and then `size` bytes as the result. */
+/** Finishes the HighwayHash-64 with `size` final bytes, and stores it at `resultsAt`. */
 export function endHash(at: u32, size: u32): void {
   store<u64>(resultsAt, hash(at, size, true));
 }
 
 /**
- * HighwayHash-64 of what the state has seen and then `size` bytes. Up to 16 bytes beyond them are read.
+ * Returns the HighwayHash-64 of the bytes already in the state followed by the `size` bytes at `at`. May read up to 16
+ * bytes past the end of the input.
  *
- * @param isLast false only adds the bytes, a multiple of 32, to the state; what is returned then means nothing
+ * @param isLast If false, only adds the bytes to the state. `size` must then be a multiple of 32, and the return value
+ * is meaningless.
  */
 export function hash(at: u32, size: u32, isLast: bool): u64 {
   let v0Low = v128.load(stateAt);
@@ -63,7 +65,7 @@ export function hash(at: u32, size: u32, isLast: bool): u64 {
       v0High = i64x2.add(v0High, count);
       v1Low = turned(v1Low, rest);
       v1High = turned(v1High, rest);
-      // Whole words, then the last bytes at a place of their own.
+      // Pad the remainder as HighwayHash specifies: whole words first, and the trailing bytes in a separate lane.
       if (rest >= 16) {
         low = v128.load(at);
         high = i32x4.replace_lane(firstBytes(at + 16, (rest - 16) & ~3), 3, load<u32>(at + rest - 4));
@@ -111,7 +113,7 @@ export function hash(at: u32, size: u32, isLast: bool): u64 {
   return i64x2.extract_lane(i64x2.add(i64x2.add(v0Low, v1Low), i64x2.add(aLow, bLow)), 0);
 }
 
-/** Of each 64 bits the lower half of one times the upper half of the other. */
+/** Multiplies, in each 64-bit lane, the lower half of `one` by the upper half of `other`. */
 function lowTimesHigh(one: v128, other: v128): v128 {
   return i64x2.extmul_low_i32x4_u(v128.shuffle<u32>(one, one, 0, 2, 0, 2), v128.shuffle<u32>(other, other, 1, 3, 1, 3));
 }
@@ -124,12 +126,12 @@ function halvesSwapped(v: v128): v128 {
   return v128.shuffle<u32>(v, v, 1, 0, 3, 2);
 }
 
-/** Each 32 bits rotated to the left. */
+/** Rotates each 32-bit lane left by `bits`. */
 function turned(v: v128, bits: u32): v128 {
   return v128.or(i32x4.shl(v, bits), i32x4.shr_u(v, 32 - bits));
 }
 
-/** The first bytes from there, then zeros. */
+/** Loads the first `count` bytes at `at`, and zeroes the remaining lanes. */
 export function firstBytes(at: u32, count: u32): v128 {
   return v128.and(v128.load(at), v128.load(masksAt + 16 - count));
 }

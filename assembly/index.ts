@@ -1,6 +1,6 @@
 /**
- * What costs most of a byte, on bytes that are in the module's own memory: S2 blocks, their checksums, and the records and
- * entries in them. Written in AssemblyScript; `npm run wasm` makes `src/engine/archive/bytes/wasmCode.ts` of it.
+ * Performance-critical routines that operate on the module's own memory: S2 block decoding, checksums, and parsing of
+ * records and entries. Written in AssemblyScript; `npm run wasm` compiles it to `src/engine/archive/bytes/wasmCode.ts`.
  */
 import { makeTables } from './crc32c';
 import { makeMasks } from './highwayHash';

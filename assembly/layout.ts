@@ -1,27 +1,33 @@
 /**
- * Where everything is in the memory, which has a fixed size: pages that nobody touches take no room. What JavaScript has to
- * know is exported by `index.ts`.
+ * Layout of the module's memory. The size is fixed, but untouched pages use no physical memory. `index.ts` exports the
+ * values that JavaScript needs.
  */
 
-/** Words that a function gives back beside its result. */
+/** Address of the words that a function outputs in addition to its return value. */
 export const resultsAt: u32 = 64;
-/** The 32 bytes of a key, in front of the state that comes of it. */
+/** Address of the 32-byte hash key, which is followed by the hash state. */
 export const keyAt: u32 = 256;
 export const stateAt: u32 = 288;
 export const stateBytes: u32 = 128;
-/** 16 bytes of ones, then 16 of zeros: a mask for the first `n` bytes begins `n` before the zeros. */
+/**
+ * Address of 16 bytes of ones followed by 16 zero bytes. A mask for the first `n` bytes starts `n` bytes before the
+ * zeros.
+ */
 export const masksAt: u32 = 512;
 
-/** Eight tables of 256 words for CRC-32C. */
+/** Address of the eight 256-word CRC-32C lookup tables. */
 export const tablesAt: u32 = 4096;
-/** What is folded of a CRC-32C, and what is left of it at the end. */
+/** Address of the CRC-32C folding window. `foldedEndAt` holds the bytes that remain after folding. */
 export const foldedAt: u32 = 16384;
 export const foldedEndAt: u32 = 40960;
 
-/** Room for the content of one block, and what copies of 16 bytes write or read beyond it. */
+/**
+ * Address of the output buffer for one block. It is followed by slack for 16-byte copies that read or write past its
+ * end.
+ */
 export const plainAt: u32 = 65536;
 export const plainBytes: u32 = 4 * 1024 * 1024;
 export const slack: u32 = 65536;
-/** Room for whatever is brought here to be looked at: a compressed block, or one record. */
+/** Address of the input buffer for data copied in from JavaScript, such as a compressed block or one record. */
 export const broughtAt: u32 = plainAt + plainBytes + slack;
 export const broughtBytes: u32 = 32 * 1024 * 1024;

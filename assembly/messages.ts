@@ -1,10 +1,13 @@
 import { firstBytes, hash } from './highwayHash';
 import { resultsAt } from './layout';
 
-/** What {@link record} and {@link entry} say of a message. */
+/** Message flags returned by {@link record} and {@link entry}. */
 const hasOddForm = 1;
 const hasTtl = 2;
-/** Only {@link entry}: its numbers are there; subject and headers are too. */
+/**
+ * Flags returned only by {@link entry}: `found` if the header numbers are complete, and `isSeen` if the subject and
+ * headers are too.
+ */
 const found = 4;
 const isSeen = 8;
 
@@ -17,12 +20,12 @@ const headSize: u32 = 22;
 const hashSize: u32 = 8;
 
 /**
- * Looks at the record of a message block at `at`, all of which is there, and compares its hash with that of the key at `keyAt`. The results are its
- * sequence and its time, in two halves each, the places of its subject and of its headers, each with its end, and the two
- * halves of the hash.
+ * Parses the complete block record at `at`, and verifies its hash with the key at `keyAt`. Stores these results at
+ * `resultsAt`: the sequence and the timestamp as two halves each, the start and end addresses of the subject and of the
+ * headers, and the two halves of the hash.
  *
- * The hash is over sequence and time, subject, headers and body, without the length fields between them. These are closed up
- * in place: the record is not what it was then.
+ * The hash covers the sequence, timestamp, subject, headers and body, but not the length fields between them. The
+ * hashed fields are moved together in place, so the record is modified.
  */
 export function record(at: u32): i32 {
   const word = load<u32>(at);
@@ -57,10 +60,11 @@ export function record(at: u32): i32 {
 }
 
 /**
- * Looks at what an entry of NATSARC1 begins with, at `at`, as far as `end`. The results are the number of bytes of its five
- * numbers, then these numbers, in two halves each: bytes of the name, time, sequence, bytes of headers, bytes of the payload.
+ * Parses the start of the NATSARC1 entry at `at`, reading no further than `end`. Stores these results at `resultsAt`:
+ * the encoded size of the five header numbers, then the numbers as two halves each (name size, timestamp, sequence,
+ * header size and payload size).
  *
- * @returns 0 where it ends before the numbers do
+ * @returns Message flags, a negative error code, or 0 if the input ends within the header numbers.
  */
 export function entry(at: u32, end: u32, longestHeaders: u32): i32 {
   let p = at;
@@ -80,7 +84,7 @@ export function entry(at: u32, end: u32, longestHeaders: u32): i32 {
   const headersSize = load<u64>(resultsAt, 32);
   const looksInto = headersSize <= <u64>longestHeaders;
   const left = <u64>(end - p);
-  // One after the other, as a sum of both may pass 64 bits.
+  // Compare the sizes separately, because their sum could overflow 64 bits.
   if (nameSize > left || (looksInto && headersSize > left - nameSize)) return found;
   const name = <u32>nameSize;
   let flags = found | isSeen | (breaksLine(p, name) ? hasOddForm : 0);
@@ -88,12 +92,12 @@ export function entry(at: u32, end: u32, longestHeaders: u32): i32 {
   return flags;
 }
 
-/** Moves bytes by four, those in front of them too. */
+/** Moves `size` bytes up by four. Up to 15 preceding bytes are moved as well. */
 function moveUp(at: u32, size: u32): void {
   for (let end = size; end > 0; end = end > 16 ? end - 16 : 0) v128.store(at + end - 12, v128.load(at + end - 16));
 }
 
-/** Whether no line of the protocol could name these bytes as a subject, because it would end in it. */
+/** Checks whether a subject contains a space, tab or line break, so that it could not be sent in a protocol line. */
 function breaksLine(at: u32, size: u32): bool {
   for (let done: u32 = 0; done < size; done += 16) {
     const text = size - done >= 16 ? v128.load(at + done) : firstBytes(at + done, size - done);
@@ -106,14 +110,14 @@ function breaksLine(at: u32, size: u32): bool {
 
 const version: u64 = 0x302e_312f_5354_414e;
 const emptyLine: u32 = 0x0a0d_0a0d;
-/** A line break, then "Nats-TTL:". */
+/** CRLF followed by "Nats-TTL:", as two overlapping little-endian words. */
 const ttlBegins: u64 = 0x542d_7374_614e_0a0d;
 const ttlEnds: u32 = 0x3a4c_5454;
 
 /**
- * What there is to say of headers. They have the form that client libraries give them where they begin with the version, and
- * end with an empty line, the only one. Servers take anything for headers, so others can be what somebody published. They can
- * also be a body or a piece of it: where one ends and the other begins is behind no checksum of a record.
+ * Returns the flags for a header block. Headers from client libraries start with the version and end with their only
+ * empty line. The server accepts any bytes as headers, so another form may be what a client published. It may also
+ * indicate a shifted boundary between headers and body, which the record checksum does not cover.
  */
 function formOfHeaders(at: u32, size: u32): i32 {
   let firstEmpty: u32 = size;

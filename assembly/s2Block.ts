@@ -1,20 +1,21 @@
 import { resultsAt } from './layout';
 
-/** What {@link decode} gives back. */
+/** Return codes of {@link decode}. */
 const whole = 0;
 const badLiteral = 1;
 const badCopy = 2;
 const badLength = 3;
 
 /**
- * Decodes the elements of an S2 block, which are at `source` up to `end`, into exactly `length` bytes at `target`. Up to 16
- * bytes after either are read, and up to 64 after the target written. Where it fails, the first result is how far it came.
+ * Decodes the S2 block elements from `source` up to `end` into exactly `length` bytes at `target`. May read up to 16
+ * bytes past either range, and write up to 64 bytes past the target. On failure, the first word at `resultsAt` is the
+ * number of bytes decoded.
  */
 export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
   const targetEnd = target + length;
   let s = source;
   let d = target;
-  // 0 is no offset: a block may not begin with a repeat.
+  // An offset of 0 is invalid, so a repeat before the first copy fails.
   let offset: u32 = 0;
   let failure = whole;
   while (s < end) {
@@ -27,7 +28,7 @@ export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
         size = number(s, bytes);
         s += bytes;
       }
-      // Compared before one is added, as it may be the highest number that there is.
+      // Compare before adding one, because the size could be the maximum u32 and overflow.
       if (s > end || size >= end - s || size >= targetEnd - d) {
         failure = badLiteral;
         break;
@@ -44,7 +45,7 @@ export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
       size &= 7;
       if (given !== 0) offset = given;
       else if (size >= 5) {
-        // A repeat of the last offset with its length in one to three bytes of its own.
+        // A repeat of the previous offset, with its length in one to three extra bytes.
         const bytes = size - 4;
         size = number(s, bytes) + (bytes === 1 ? 4 : bytes === 2 ? 1 << 8 : 1 << 16);
         s += bytes;
@@ -71,19 +72,21 @@ export function decode(source: u32, end: u32, target: u32, length: u32): i32 {
   return failure;
 }
 
-/** From here on a call of the machine's own copy is faster than a loop. */
+/** Length in bytes above which `memory.copy` is faster than a loop. */
 const longCopy: u32 = 512;
 
-/** Copies what lies `offset` bytes back. A copy that overlaps itself repeats what it has just written. */
+/**
+ * Copies `size` bytes from `offset` bytes before `d`. An overlapping copy repeats the bytes that it has just written.
+ */
 function repeat(d: u32, offset: u32, size: u32): void {
   const from = d - offset;
   const end = d + size;
-  // What is there doubles with each copy, until 16 bytes can be taken at once.
+  // Each copy doubles the pattern, until it is long enough to copy 16 bytes at a time.
   for (; d - from < 16 && d < end; d += d - from) v128.store(d, v128.load(from));
   for (let s = from; d < end; d += 16, s += 16) v128.store(d, v128.load(s));
 }
 
-/** Little-endian, of one to four bytes. */
+/** Reads a little-endian integer of one to four bytes. */
 function number(at: u32, bytes: u32): u32 {
   return load<u32>(at) & (0xffff_ffff >>> (32 - 8 * bytes));
 }

@@ -1,7 +1,7 @@
 // Written by `npm run wasm` from assembly/. Do not edit.
 
 /** SHA-256 of that source. */
-export const wasmSource = '99a6784de0ff218429ffa8e1398cc559909a20c35c1c36148892a143a9873654';
+export const wasmSource = '8131a6c56354a8ab1596b121360bf26710269b9229d1cfa846160efa69b329b2';
 
 /** The module, in base64. */
 export const wasmCode =
