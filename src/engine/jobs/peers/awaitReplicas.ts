@@ -8,8 +8,8 @@ import { ServerWatch } from '../run/serverWatch';
 import { followReplicas, notSeen } from './followReplicas';
 
 /**
- * Waits until streams have all of the replicas that they are to have, current. They were changed before: what cannot be
- * looked at, also after a cancel, is no failure of that, and told in the result.
+ * Waits until the streams have all their configured replicas and each replica is current. The streams have already been
+ * changed, so a failure to check them, including a cancellation, is reported in the result instead of thrown.
  */
 export function awaitReplicas(
   { settings, streams }: { settings: ConnectionSettings; streams: readonly string[] },

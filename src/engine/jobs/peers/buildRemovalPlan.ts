@@ -5,9 +5,9 @@ import type { RecoveryReport, StreamRecovery } from '../../recoveryResults';
 import { isOffline, quorumOf } from '../recovery/conditions';
 
 export interface ServerRemoval {
-  /** Name of the server, or its id where no server knows its name any more. */
+  /** Name of the server, or its ID if no server knows its name anymore. */
   peer: string;
-  /** Also where it answers. */
+  /** Whether the server may be removed even if it is online. Default: false. */
   force?: boolean;
   /** All accounts that have JetStream on the cluster, spelled like the `account` of the reports. */
   accounts: readonly string[];
@@ -20,11 +20,11 @@ const omittedAccountsWarning =
   'In operator mode, an account that used only this server may be unknown to the others. Its streams would lose all their messages.';
 
 /**
- * Works out which streams lose data and which recover if a server is removed from the meta group. Sends no requests.
+ * Determines which streams lose data and which recover if a server is removed from the meta group. Sends no requests.
  *
- * @param report assessment of the main context, made with a system context
- * @param others assessments of further contexts on the same servers
- * @throws BackupError `invalidOption` if the server is not in the group; `notSupported` if it must not be removed
+ * @param report Recovery assessment of the main context, created with a system context.
+ * @param others Assessments of other contexts on the same servers.
+ * @throws BackupError `invalidOption` if the server is not in the group; `notSupported` if it must not be removed.
  */
 export function buildRemovalPlan(
   report: RecoveryReport,
@@ -45,7 +45,8 @@ export function buildRemovalPlan(
   const answering = peers.filter((each) => !isOffline(each)).length;
   const left = answering - (online ? 1 : 0);
   const needed = quorumOf(size - 1);
-  // Without one that is gone already there are as many as before, also in a group that was rescued.
+  // Removing an offline server does not reduce the number of online servers, so it needs no quorum check, even in a
+  // rescued group.
   if (online && left < needed) {
     const text = `${peer} is not removed: without ${peer} ${left} of ${size - 1} servers would answer, and ${needed} are needed.`;
     throw new BackupError('notSupported', `${text} Start the others first, or remove one that is gone.`);
@@ -68,7 +69,11 @@ export function buildRemovalPlan(
   };
 }
 
-/** @throws BackupError `notSupported` where nothing can be removed; `invalidOption` without a system account */
+/**
+ * Returns the size and peers of the meta group.
+ *
+ * @throws BackupError `notSupported` if no server can be removed; `invalidOption` without a system account.
+ */
 function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
   const refuse = (text: string) => new BackupError('notSupported', `No server is removed: ${text}`);
   if (!clustered || meta === undefined) throw refuse('there is no cluster.');
@@ -119,7 +124,7 @@ function atStake(context: string, stream: StreamRecovery, peer: string): StreamA
   return left < quorumOf(peers.length) ? lost('newest') : undefined;
 }
 
-/** Warns about every account that no context is known to belong to. */
+/** Returns warnings about the accounts that none of the contexts is known to belong to. */
 function notSeen(reports: readonly RecoveryReport[], accounts: readonly string[]): string[] {
   const unchecked = accounts.filter((name) => reports.every(({ account }) => account !== name));
   if (unchecked.length === 0) return [];

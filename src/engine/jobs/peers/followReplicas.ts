@@ -13,35 +13,38 @@ import type { ServerWatch } from '../run/serverWatch';
 import { countOf } from '../../util/countOf';
 
 const pauseMs = 1000;
-/** A stream in which nothing changes for so long is not waited for. 2.9.10 begins to move one after half a minute. */
+/**
+ * Time without progress after which a stream is no longer awaited. nats-server 2.9.10 takes 30 seconds to start moving
+ * a stream.
+ */
 const stillMs = 60_000;
-/** More than these are read as the account's listing. */
+/** Maximum number of streams that are requested individually. Above this, the account's stream list is read instead. */
 const askedByName = 16;
 
 interface Seen {
   outcome: ReplicaOutcome;
-  /** All that it still lacks is a server that takes a replica. */
+  /** True if the stream is only waiting for a server to host a missing replica. */
   lacksServer?: boolean;
 }
 
-/** What is seen of one stream, over and over. */
+/** The latest polled status of a stream, with its serialized form and the time of its last change. */
 interface Followed extends Seen {
   seen: string;
   since: number;
 }
 
-/** What is waited for. */
+/** The streams to wait for. */
 export interface ReplicaGoal {
   names: readonly string[];
-  /** A server that is not counted where the streams still name it. */
+  /** A removed server, which is ignored if a stream still lists it as a peer. */
   removed?: string;
-  /** Those of them that no other server can take: they are through when the replicas that are left are current. */
+  /** Streams for which no other server can host a replica. They are done once their remaining replicas are current. */
   stuck?: readonly string[];
 }
 
 /**
- * Waits until each stream has all of its replicas, and all of these are current. What does not go on is left, and told; so
- * is a cancel.
+ * Polls until each stream has all its replicas and every replica is current. If progress stalls or the signal is
+ * aborted, returns the last known state of each stream.
  */
 export async function followReplicas(
   api: JetStreamApi,
@@ -63,7 +66,7 @@ export async function followReplicas(
     });
   };
   for (;;) {
-    // Leaders are elected anew meanwhile: who does not answer now does so in a moment.
+    // Leader elections can be in progress, so a request that fails is likely to succeed on the next poll.
     const failure = await watch.ask(look).then(() => undefined, toBackupError);
     const all = names.map((name): Seen & { since: number } => {
       return followed.get(name) ?? { outcome: notSeen(name, failure), since: begin };
@@ -85,7 +88,7 @@ export async function followReplicas(
   }
 }
 
-/** Of a stream that was changed, and could not be looked at since. */
+/** Returns the outcome for a stream that was changed but could not be checked afterward. */
 export function notSeen(name: string, failure?: BackupError): ReplicaOutcome {
   const why = failure === undefined ? 'It was not looked at.' : `It could not be looked at. ${failure.message}`;
   return { name, outcome: 'waiting', replicas: 0, current: 0, why };
@@ -121,14 +124,17 @@ function seeReplicas(name: string, info: StreamInfo | undefined, removed: string
   return { outcome: { name, outcome: 'waiting', replicas, current, why: other }, lacksServer };
 }
 
-/** Of two replicas 2.9.10 sometimes leaves the one that has the messages waiting for a leader that was removed, for ever. */
+/**
+ * Returns advice for a stream without a leader. With two replicas, 2.9.10 sometimes leaves the replica that has the
+ * messages waiting indefinitely for a leader that was removed.
+ */
 function howToGetLeader(peers: readonly RecoveryPeer[]): string {
   const holder = peers.find(({ state }) => state === 'current');
   if (holder === undefined) return '';
   return ` If it stays so, restart ${holder.server}, which has its messages: it may be waiting for a server that is gone.`;
 }
 
-/** What the replicas that it has wait for; undefined where all of them are current. */
+/** Returns the reason why the existing replicas are not ready, or undefined if all are current. */
 function whyWaiting(
   peers: readonly RecoveryPeer[],
   { leader, change }: NonNullable<StreamInfo['cluster']>,

@@ -14,9 +14,9 @@ export interface ServerRemovalRequest extends AccountRequest {
   systemSettings: ConnectionSettings;
   /** Contexts of other accounts on the same servers, whose streams are checked too. */
   others?: readonly AccountRequest[];
-  /** Name of the server, or its id if no server knows its name anymore. */
+  /** Name of the server, or its ID if no server knows its name anymore. */
   peer: string;
-  /** Allows removing a server that is online. Default: false. */
+  /** Whether the server may be removed even if it is online. Default: false. */
   force?: boolean;
   /** An earlier plan that the user confirmed. Planning fails if the consequences have changed since. */
   confirmed?: ServerRemovalPlan;
@@ -36,7 +36,8 @@ export async function planServerRemoval(
   const cluster = await serverAccounts(request, signal);
   const assess = async (each: AccountRequest, { account }: ServerAccounts): Promise<RecoveryReport> => {
     const report = await follow(assessRecovery({ ...each, systemSettings }, signal), () => undefined);
-    // Recovery may have guessed the account from stream names. A guess must not suppress the warning about an account.
+    // The recovery assessment may have guessed the account from stream names. A guess must not suppress the warning
+    // about an unchecked account.
     delete report.account;
     return account === undefined ? report : { ...report, account };
   };
@@ -49,7 +50,10 @@ export async function planServerRemoval(
   return plan;
 }
 
-/** Rejects a context of another cluster, where an account of the same name would hide the one that is at risk. */
+/**
+ * Rejects a context of another cluster, because an account of the same name on that cluster would hide the account that
+ * is at risk.
+ */
 async function verifySameCluster(
   request: ServerRemovalRequest,
   { serverIds }: ServerAccounts,

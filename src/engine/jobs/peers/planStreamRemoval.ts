@@ -3,12 +3,12 @@ import { serverRules } from '../../nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../recoveryResults';
 import { isOffline, namesOf } from '../recovery/conditions';
 
-/** A server that is to be taken out of a stream, or the reason why it is not. */
+/** The planned removal of a peer from one stream, or the error that prevents it. */
 export interface StreamRemoval {
   name: string;
-  /** What a person has to know before. */
+  /** Warnings that the user must see before the removal. */
   cautions: string[];
-  /** The server is there, and is taken out all the same. */
+  /** True if the peer is online and is removed anyway. */
   answers?: true;
   /** Creation time of the planned stream, which distinguishes it from a stream of the same name on another cluster. */
   created?: string;
@@ -16,9 +16,10 @@ export interface StreamRemoval {
 }
 
 /**
- * Judges for each stream whether a server can be taken out of it without a loss. Nobody is asked.
+ * Determines for each stream whether a peer can be removed without data loss. Sends no requests.
  *
- * @param force also where it answers, and where nobody knows whether another one can take its place
+ * @param force Allows the removal even if the peer is online, or if it is unknown whether another server can replace
+ * it.
  */
 export function planStreamRemoval(
   report: RecoveryReport,
@@ -66,7 +67,7 @@ function whyNot(
   if (freeServer.state === 'met') return undefined;
   const instead = 'Add a server to the cluster, or give the stream fewer replicas.';
   if (freeServer.state === 'notMet') return refuse(`no other server can take its place. ${freeServer.seen} ${instead}`);
-  // Up to 2.14 a removal that fails for want of a server costs the replica all the same.
+  // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
   const loses = 'Without a free one the stream loses this replica for good.';
   const next = 'Name a context of the system account, or use the option "force".';

@@ -16,17 +16,18 @@ import type { StreamRemoval } from './planStreamRemoval';
 
 export interface RemovePeerRequest {
   settings: ConnectionSettings;
-  /** Name of the server, or its id where no server knows its name any more. */
+  /** Name of the server, or its ID if no server knows its name anymore. */
   peer: string;
-  /** As planned by `planStreamRemoval`. */
+  /** The removals returned by `planStreamRemoval`. */
   streams: readonly StreamRemoval[];
 }
 
 /**
- * Takes a server out of streams, and waits until another one has its place and everything that belongs there. Other streams
- * of that server are left as they are.
+ * Removes a peer from the given streams and waits until a replacement replica has caught up. Other streams on that
+ * server are unchanged.
  *
- * @throws BackupError where the server cannot be reached; what becomes of a stream is in the result, also after a cancel
+ * @throws BackupError if the server is unreachable. The outcome of each stream is in the result, even after
+ * cancellation.
  */
 export function removePeer(
   request: RemovePeerRequest,
@@ -40,9 +41,9 @@ export function removePeer(
     try {
       const api = await JetStreamApi.open(watch.connection);
       const failures = new Map<string, ReplicaOutcome>();
-      // These may be through all the same: then their replicas tell.
+      // Removals that timed out. They may still have taken effect, in which case the replica state shows it.
       const unanswered = new Map<string, ReplicaOutcome>();
-      // One after the other: each gives the cluster copying to do.
+      // Remove sequentially, because each removal makes the cluster copy data.
       for (const planned of streams) {
         const { name, error, cautions } = planned;
         for (const text of cautions) emit({ kind: 'message', level: 'warning', text });
@@ -88,14 +89,14 @@ async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: 
   }
   if (answers) return;
   const { leader, replicas = [] } = info.cluster ?? {};
-  // Without a leader nobody hears the others.
+  // Only a leader knows whether the other replicas are online.
   if (leader === undefined) return;
   if (leader !== peer && !replicas.some((replica) => serverNameOf(replica) === peer && isHeardReplica(replica))) return;
   const text = `${peer} answers again, and was left in stream ${stream}. Assess the recovery anew.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
-/** Whether the stream has lost the replica although its removal failed. */
+/** Returns whether the stream lost the replica even though the removal failed. */
 function isShrunk({ serverCode }: PlainError, { rules }: JetStreamApi): boolean {
   return serverCode === serverCodes.peerRemapFailed && !rules.refusedRemovalKeepsPeer;
 }

@@ -15,19 +15,19 @@ import { ServerWatch } from '../run/serverWatch';
 import { followReplicas } from './followReplicas';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 
-/** A server's clock and this machine's may differ so much. */
+/** Tolerated difference between the clocks of a server and this machine. */
 const clocksDifferMs = 2000;
 
 export interface RemoveServerRequest extends PairedSettings {
-  /** As a person agreed to. */
+  /** The plan that the user confirmed. */
   plan: ServerRemovalPlan;
 }
 
 /**
- * Takes a server out of the cluster for good, and waits until the streams of the context that had a replica there have
- * another one. What was on it alone is empty from then on.
+ * Permanently removes a server from the cluster, then waits until the context's streams that had a replica on it have a
+ * replacement. Streams that existed only on that server are empty afterward.
  *
- * @throws BackupError where nothing was removed: `changedMeanwhile`, `readOnlyContext`, what the server refuses
+ * @throws BackupError if nothing was removed: `changedMeanwhile`, `readOnlyContext`, or the server's rejection.
  */
 export function removeServer(
   request: RemoveServerRequest,
@@ -61,7 +61,10 @@ export function removeServer(
   });
 }
 
-/** Whether a stream has nothing from before: publishers may fill it again at once. */
+/**
+ * Returns whether a stream has no messages from before the removal. Checking for an empty stream is not enough, because
+ * publishers can refill it immediately.
+ */
 async function beginsAnew(api: JetStreamApi, stream: string, since: number): Promise<boolean> {
   const { state } = (await api.findStream(stream).catch(() => undefined)) ?? {};
   if (state === undefined) return false;
@@ -73,7 +76,10 @@ function emptied({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
   return { name, outcome: 'empty', replicas, current, why };
 }
 
-/** Sends the removal if the cluster is still the planned one. Returns when it was sent, in milliseconds since 1970. */
+/**
+ * Sends the removal request if the cluster still matches the plan. Returns the time of sending, in milliseconds since
+ * the Unix epoch.
+ */
 async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal): Promise<number> {
   const { peer, online, serverIds } = request.plan;
   return await withSystemConnection(request, signal, async (connection, { own: servers, reports }) => {
@@ -94,21 +100,24 @@ async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal
     throwIfAborted(signal, `Removing ${peer}`);
     const sentAt = Date.now();
     await askToRemove(connection, peer, isId).catch(async (error: unknown) => {
-      // An answer may be lost; the group tells.
+      // The reply may have been lost, so check whether the meta group still includes the server.
       if (!isBackupError(error) || error.code !== 'timeout' || !(await isRemoved(connection, peer))) throw error;
     });
     return sentAt;
   });
 }
 
-/** A server that is too busy to answer in time is still heard by the leader of its group, and has all of its streams. */
+/**
+ * Returns whether a server is online. A server that is too busy to reply in time still has all its streams, so it
+ * counts as online if the meta leader is in contact with it.
+ */
 export function isThere(servers: readonly ServerReport[], peer: string): boolean {
   const isHeard = ({ name, meta }: ServerReport) =>
     meta?.leader === name && meta.replicas.some((each) => serverNameOf(each) === peer && isHeardReplica(each));
   return servers.some((server) => server.name === peer || server.id === peer || isHeard(server));
 }
 
-/** Whether a leader of the meta group leads, and does not count on the server any more. */
+/** Returns whether the meta group has a leader that no longer lists the server as a peer. */
 async function isRemoved(connection: ServerConnection, peer: string): Promise<boolean> {
   const servers = await readServers(connection).catch(() => []);
   const leader = servers.find(({ name, meta }) => meta?.leader === name);

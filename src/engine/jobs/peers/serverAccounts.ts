@@ -5,13 +5,14 @@ const accountPublicKey = /^A[A-Z2-7]{55}$/;
 
 /** The servers that hold the streams of a context, and their accounts. */
 export interface ServerAccounts {
-  /** Ids of the servers that replied. */
+  /** IDs of the servers that replied. */
   serverIds: string[];
   /** Unique labels of all accounts that have JetStream on these servers, sorted. */
   accounts: string[];
   /**
-   * Whether further accounts may exist. In operator mode, 2.9 loads every account that has a stream in the cluster. Newer
-   * servers (2.14.9, 2.15.2) load an account only on demand, so the remaining servers may not list one of a lost server.
+   * Whether more accounts may exist. In operator mode, 2.9 loads every account that has a stream in the cluster. Newer
+   * servers (2.14.9, 2.15.2) load an account only on demand, so the remaining servers may not list an account that used
+   * only a lost server.
    */
   mayOmitAccounts: boolean;
   /** Label of the context's account. Undefined if no server confirms it. */
@@ -25,7 +26,7 @@ export interface ServerAccounts {
  */
 export async function serverAccounts(paired: PairedSettings, signal: AbortSignal): Promise<ServerAccounts> {
   return await withSystemConnection(paired, signal, (_, { own, account }) => {
-    // In operator mode the id is a public key, and several accounts can have the same name.
+    // In operator mode the ID is a public key, and several accounts can have the same name.
     const labels = new Map(
       own.flatMap(({ accounts }) => accounts).map(({ id, name }) => [id, id === name ? name : `${name} (${id})`]),
     );

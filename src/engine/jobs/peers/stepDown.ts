@@ -12,7 +12,7 @@ import { groupsOf, nameOfGroup } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';
 
-/** An election takes up to ten seconds where nobody is in a hurry. */
+/** Time to wait for a new leader. An election that is not expedited can take up to 10 seconds. */
 const electedWithinMs = 15_000;
 const pauseMs = 250;
 
@@ -20,14 +20,15 @@ export interface StepDownRequest extends LedGroup {
   settings: ConnectionSettings;
   /** System context that sends the request for the meta group. Default: `settings`. */
   systemSettings?: ConnectionSettings;
-  /** Name of the server that shall lead (2.11+). */
+  /** Name of the preferred new leader. Requires nats-server 2.11 or later. */
   preferred?: string;
 }
 
 /**
- * Has the leader of a stream, of a consumer or of the meta group give up, and waits for the next one.
+ * Makes the leader of a stream, a consumer or the meta group step down, and waits for the next leader.
  *
- * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContext`, `timeout` where nobody leads, what the server refuses
+ * @throws BackupError `invalidOption`, `notSupported`, `readOnlyContext`, `timeout` if there is no leader, or the
+ * server's rejection.
  */
 export async function stepDown(request: StepDownRequest, signal: AbortSignal): Promise<StepDownResult> {
   const { settings, systemSettings = settings, preferred } = request;
@@ -94,7 +95,11 @@ function metaGroup(reports: readonly ServerReport[], preferred?: string): Cluste
   return leading?.meta;
 }
 
-/** @returns who leads now */
+/**
+ * Checks that the leader can step down as requested.
+ *
+ * @returns The name of the current leader.
+ */
 function assertMovable(group: ClusterInfo | undefined, { stream, consumer, preferred }: StepDownRequest): string {
   const what =
     consumer !== undefined ? `Consumer ${consumer}` : stream !== undefined ? `Stream ${stream}` : 'The meta group';

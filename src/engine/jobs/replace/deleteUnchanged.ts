@@ -22,10 +22,12 @@ type Emit = (event: RunEvent<never>) => void;
 const settleDelayMs = 250;
 
 /**
- * Stops intake and deletes a stream if it still matches `before`. If the stream is not deleted, the caller must resume intake.
+ * Pauses intake and deletes a stream if it still matches `before`. If the stream is not deleted, the caller must resume
+ * intake.
  *
- * @returns false if the stream has changed
- * @throws BackupError if the stream still exists, {@link DeletionUnknown} if that is unknown; never once it is deleted
+ * @returns False if the stream has changed.
+ * @throws BackupError if the stream still exists, or {@link DeletionUnknown} if that is unknown. Never throws once the
+ * deletion is confirmed.
  */
 export async function deleteUnchanged(
   target: Target,
@@ -36,7 +38,7 @@ export async function deleteUnchanged(
 ): Promise<boolean> {
   const { name } = before.info.config;
   return await withDeleteLock(target, name, emit, signal, async (api) => {
-    // The swap sends the whole configuration, so it would undo a change made since the backup.
+    // Swapping the subjects sends the entire configuration, so it would undo any change made since the backup.
     if (!isSameStream(before.info, await api.streamInfo(name))) return false;
     throwIfAborted(signal, `Deleting stream ${name}`);
     await pause.start(api);
@@ -53,7 +55,10 @@ export async function deleteUnchanged(
   });
 }
 
-/** Runs `work` on a new connection, while no other process of this machine restores a stream on a standalone server. */
+/**
+ * Runs `work` on a new connection. On a standalone server, holds the lock that keeps other processes on this machine
+ * from restoring a stream concurrently.
+ */
 export async function withDeleteLock<T>(
   target: Target,
   stream: string,
@@ -71,9 +76,10 @@ export async function withDeleteLock<T>(
 }
 
 /**
- * Deletes a stream. A request without a reply may have taken effect, so the server is then polled, even after a cancel.
+ * Deletes a stream. A request that gets no reply may still have taken effect, so the server is then polled, even after
+ * cancellation.
  *
- * @throws BackupError if the stream still exists, {@link DeletionUnknown} if that is unknown
+ * @throws BackupError if the stream still exists, or {@link DeletionUnknown} if that is unknown.
  */
 export async function deleteStream(api: JetStreamApi, target: Target, stream: string, emit: Emit): Promise<void> {
   try {

@@ -1,7 +1,10 @@
 import { BackupError } from '../../errors';
 
-/** A delete was sent, and it is not known whether it took effect. */
+/** Thrown if a delete request was sent but it is unknown whether it took effect. */
 export class DeletionUnknown extends BackupError {}
 
-/** A cluster did not reply to a delete. The stream still exists, but the request may yet take effect. */
+/**
+ * Thrown if a cluster did not reply to a delete request. The stream still exists, but the request may take effect
+ * later.
+ */
 export class DeletionPending extends DeletionUnknown {}

@@ -5,11 +5,11 @@ import { removeRecord } from './record/recordedOperation';
 import { withApi } from './withApi';
 
 /**
- * Removes the record of an interrupted operation and leaves the server as it is. An unreachable server does not prevent
- * this, because it may no longer exist.
+ * Removes the record of an interrupted operation without changing the server. Succeeds even if the server is
+ * unreachable, because the server may no longer exist.
  *
- * @param settings undefined if the operation's context no longer exists
- * @throws BackupError if the operation is still running, or the stream's subjects are still swapped
+ * @param settings Undefined if the operation's context no longer exists.
+ * @throws BackupError if the operation is still running, or if the stream's subjects are still swapped.
  */
 export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
   const { stream, original } = await readInterrupted(folder);

@@ -11,22 +11,26 @@ import {
 } from '../restore/streamAvailability';
 import { DeletionUnknown } from './deletionErrors';
 
-/** The grounds on which a stream may be deleted without a safety backup. By default the cluster must report it as lost. */
+/**
+ * The justification for deleting a stream without a safety backup. By default the cluster must report the stream as
+ * lost.
+ */
 export interface LossBasis {
-  /** Evidence that a plan found after waiting for an election, and that the user accepted. */
+  /** Evidence of the loss that the plan found after waiting for an election, and that the user accepted. */
   lossEvidence?: LossEvidence;
-  /** Whether the user accepts any stream that has no leader after the wait. */
+  /** Whether the user agreed to treat the stream as lost if it still has no leader after the wait. */
   isAssumedLost?: boolean;
 }
 
 /**
- * Deletes a lost stream without a safety backup, after checking again that it is lost. The cluster removes the assignment
- * immediately, but the server that would reply is offline (measured on 2.9.10 and 2.14.9), so the stream names show the
- * result. Cancellation is ignored once the request is sent.
+ * Deletes a lost stream without a safety backup, after checking again that it is lost. The cluster removes the
+ * assignment immediately, but the server that would reply is offline (measured on 2.9.10 and 2.14.9), so the deletion
+ * is confirmed by polling the stream names. Cancellation is ignored once the request is sent.
  *
- * @throws BackupError before anything is deleted: `changedMeanwhile` if the stream is available again, `streamExists` if its
- * server keeps it offline, `confirmationRequired` if the evidence is weaker than the user accepted, `cancelled`
- * @throws DeletionUnknown if the request was sent and its effect could not be confirmed
+ * @throws BackupError before anything is deleted: `changedMeanwhile` if the stream is available again, `streamExists`
+ * if its server keeps it offline, `confirmationRequired` if the evidence is weaker than the user accepted, or
+ * `cancelled`.
+ * @throws DeletionUnknown if the request was sent and its effect could not be confirmed.
  */
 export async function giveUp(
   api: JetStreamApi,
@@ -48,7 +52,10 @@ export async function giveUp(
   });
 }
 
-/** Waits for an election, unless the plan has waited and the cluster still reports all peers offline. */
+/**
+ * Returns the stream's availability. Waits for an election first, unless planning already waited and the cluster still
+ * reports all peers offline.
+ */
 async function checkAgain(
   api: JetStreamApi,
   stream: string,

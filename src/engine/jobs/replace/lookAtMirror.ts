@@ -14,7 +14,7 @@ import { assigned } from '../run/unanswered';
 
 export interface MirrorRequest {
   settings: ConnectionSettings;
-  /** The mirror. */
+  /** Name of the mirror. */
   stream: string;
 }
 
@@ -22,9 +22,9 @@ export interface MirrorRequest {
 export type MirrorOnServer = SeenMirror & { server?: KnownServer };
 
 /**
- * Finds out what has to be known before a mirror takes the place of its origin. Nothing is changed.
+ * Collects the information needed to promote a mirror. Changes nothing.
  *
- * @throws BackupError `invalidOption` where the stream is no mirror, and why it cannot be read
+ * @throws BackupError `invalidOption` if the stream is not a mirror, or the error that prevented reading it.
  */
 export function lookAtMirror(
   request: MirrorRequest,
@@ -42,7 +42,7 @@ export function lookAtMirror(
   });
 }
 
-/** The same on a connection that is there. */
+/** Collects the information needed to promote a mirror, using an existing connection and stream listing. */
 export async function seeMirror(api: JetStreamApi, stream: string, listing: StreamListing): Promise<SeenMirror> {
   const { info, lag, hearsOrigin, subjects: ofMessages } = await readMirror(api, stream);
   const { mirror } = info.config;
@@ -52,10 +52,10 @@ export async function seeMirror(api: JetStreamApi, stream: string, listing: Stre
   }
   const origin = textOf(mirror['name']);
   const isElsewhere = mirror['external'] !== undefined;
-  // One that is kept offline by a server that is too old for it has lost nothing.
+  // An origin that is kept offline because its server is too old for it has not lost any data.
   const isKept = !isElsewhere && listing.keptOffline?.[origin] !== undefined;
   const isLost = !isElsewhere && !isKept && listing.missing.includes(origin);
-  // A listing may have the configuration also of one that nobody answers for.
+  // The listing can include the configuration of a stream even if none of its servers responds.
   const live = isElsewhere ? undefined : assigned(listing).find(({ config }) => config.name === origin);
   const others = await streamsBeside(listing, isElsewhere ? [] : [origin]);
   const isTaken = (subject: string) => others.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
@@ -75,7 +75,7 @@ export async function seeMirror(api: JetStreamApi, stream: string, listing: Stre
   };
 }
 
-/** The streams of an account but these. */
+/** Returns the account's streams, excluding those in `names`. */
 export async function streamsBeside(listing: StreamListing, names: readonly string[]): Promise<AccountStreams> {
   return await AccountStreams.ofMany(
     assigned(listing).flatMap(({ config }) => (names.includes(config.name) ? [] : [config])),

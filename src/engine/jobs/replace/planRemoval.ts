@@ -6,20 +6,22 @@ import { findOperationWarnings } from './record/operationWarnings';
 import type { RemoveRequest } from './removeFromStreams';
 
 export interface RemovalPlan {
-  /** Pass this to `removeFromStreams`, which then deletes nothing on any other server. */
+  /**
+   * The server that the plan applies to. Pass it to `removeFromStreams` so that nothing is deleted on any other server.
+   */
   server: KnownServer;
-  /** By stream name. */
+  /** Warnings by stream name. */
   warnings: Map<string, string[]>;
 }
 
-/** Returns what the user must know before confirming a deletion. Changes nothing. */
+/** Returns the warnings that the user must see before confirming a deletion. Changes nothing. */
 export async function planRemoval(
   api: JetStreamApi,
   request: Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'safetyFolder'>,
 ): Promise<RemovalPlan> {
   const { streams, removal, backUpFirst, safetyFolder } = request;
   const unfinished = await findOperationWarnings(safetyFolder, api.connection.settings.context);
-  // A stream that cannot be read fails by itself when the plan runs, without stopping the others.
+  // A stream that cannot be read fails separately when the plan runs, without stopping the others.
   const found = await inParallel(streams, requestsAtOnce, (name) => api.streamInfo(name).catch(() => undefined));
   const live = found.filter((info) => info !== undefined);
   const pausesIntake = removal.kind === 'stream' && backUpFirst;

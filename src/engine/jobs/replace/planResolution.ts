@@ -24,14 +24,14 @@ export interface ResolutionRequest extends Omit<SaveRequest, 'server'> {
   resolution: Resolution;
 }
 
-/** What it takes to finish or roll back an operation, given the current state of its stream. */
+/** The steps needed to finish or roll back an operation, given the current state of its stream. */
 export interface ResolutionPlan {
   operation: UnfinishedOperation;
   /** Present if the original stream still exists. Its subjects are restored first if they are swapped. */
   original?: { server: KnownServer; isPaused: boolean };
-  /** Present if a backup is restored. It has no plan yet if a leftover of the interrupted upload must be deleted first. */
+  /** The restore to run, if any. `plan` is undefined if a leftover of the interrupted upload must be deleted first. */
   restore?: { request: RestoreRequest; plan?: RestorePlan };
-  /** True if the stream that is on the server now is deleted, which needs confirmation. */
+  /** True if the resolution deletes the existing stream, which requires confirmation. */
   deletesStream: boolean;
   warnings: string[];
 }
@@ -44,7 +44,8 @@ export function resolutionsOf({ original }: UnfinishedOperation): Resolution[] {
 /**
  * Plans how to resolve an unfinished operation. Changes nothing.
  *
- * @throws BackupError if the operation is still running, the context leads to another server, or the restore is rejected
+ * @throws BackupError if the operation is still running, the context connects to a different server, or the restore is
+ * rejected.
  */
 export function planResolution(
   request: ResolutionRequest,
@@ -77,11 +78,11 @@ export function planResolution(
   });
 }
 
-/** Checks the server, and returns the original stream if the operation did not delete it. */
+/** Verifies the server's identity, and returns the original stream if the operation did not delete it. */
 async function findOriginal(api: JetStreamApi, { kind, stream, server, original, isDeleted }: UnfinishedOperation) {
   const live = original === undefined || isDeleted ? undefined : await findLedStream(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
-  // The unique subject proves that this is the right server, even if all its other streams have been recreated.
+  // The unique subject identifies the server, even if all its other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: withoutStream(server, stream) }, api);
   // Another operation has swapped the subjects, and has to be resolved first.
   if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);

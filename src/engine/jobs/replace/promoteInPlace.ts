@@ -16,10 +16,10 @@ import { withApi, type Target } from './withApi';
 type PromoteRequest = MirrorRequest & WantedPromotion & Target;
 
 /**
- * Makes a mirror a stream of its own that takes the subjects of its origin, by an update (2.12+). All is looked at once more
- * before. An origin that no server answers for is given up, as it would keep its subjects.
+ * Promotes a mirror by updating it into a regular stream that listens on its origin's subjects (2.12+). Repeats all
+ * checks first. A lost origin is deleted, because it would otherwise keep its subjects.
  *
- * @throws BackupError as `decidePromotion`, and why the server refuses it; then the mirror is as it was
+ * @throws BackupError as `decidePromotion`, or the server's rejection. The mirror is then unchanged.
  */
 export function promoteInPlace(
   request: PromoteRequest,
@@ -59,7 +59,10 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
   return { streams: [result], seconds: (performance.now() - begin) / 1000 };
 }
 
-/** No cancel is heard between the two steps: with the origin given up, and a mirror still, nobody could publish. */
+/**
+ * Deletes the lost origin, then updates the mirror. Ignores cancellation between the two steps, because clients could
+ * not publish while the origin is deleted and the mirror is not yet promoted.
+ */
 async function replaceLost(
   api: JetStreamApi,
   origin: string,
@@ -73,12 +76,16 @@ async function replaceLost(
   } catch (thrown) {
     const { code, message } = toBackupError(thrown);
     const text = `${origin} was given up, and ${config.name} may still be a mirror. Try again. ${message}`;
-    // The end of a run that was cancelled is shown to nobody.
+    // Change the error code, because the error of a canceled run is not shown to the user.
     throw new BackupError(code === 'cancelled' ? 'connectionLost' : code, text, { cause: thrown });
   }
 }
 
-/** Once the origin is given up there must be nothing left to refuse. @throws BackupError `serverError` */
+/**
+ * Checks that the server accepts the new configuration, so that the update is not rejected after the origin is deleted.
+ *
+ * @throws BackupError `serverError`
+ */
 async function assertTaken(api: JetStreamApi, config: StreamConfig): Promise<void> {
   const answer = await askAboutStream(api, config);
   if (answer.valid) return;

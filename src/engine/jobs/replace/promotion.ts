@@ -5,39 +5,40 @@ import type { SeenMirror } from '../../recoveryResults';
 import type { PlannedStream, RestoreRequest } from '../restore/restorePlan';
 import { groupDigits } from '../../util/groupDigits';
 
-/** What somebody wants of a mirror. */
+/** Options for promoting a mirror. */
 export interface WantedPromotion {
-  /** The name under which its messages go on: that of its origin, or its own. */
+  /** Name of the promoted stream: either the origin's name or the mirror's own. */
   as: string;
-  /** Instead of those that the origin takes, as far as that is seen. */
+  /** Subjects of the promoted stream. Default: the origin's subjects, as far as they can be determined. */
   subjects?: string[];
-  /** Names that were typed, or repeated: of what is given up, and of the mirror where that itself is changed. */
+  /** Stream names that the user confirmed: the lost origin if it is deleted, and the mirror if it is changed. */
   confirmed: string[];
   /** Streams that may be deleted although the cluster does not report them as lost. */
   assumeLost?: string[];
 }
 
-/** How a mirror takes the place of its origin. */
+/** How a mirror replaces its origin. */
 export type Promotion =
-  /** It is updated, and a stream of its own at once. */
+  /** The mirror is updated in place and immediately becomes a regular stream. */
   | { way: 'update'; subjects: string[] }
-  /** It is backed up, and restored so. */
+  /** The mirror is backed up, then restored with these options. */
   | { way: 'copy'; restore: RestoreOfCopy };
 
 type RestoreOfCopy = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
   existing: 'fail' | 'replace';
 };
 
-/** The names under which work can go on; the first one costs others the least. */
+/** Returns the names that the promoted stream can have. The first is the least disruptive for clients. */
 export function namesToGoOn({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
   const canBeItself = originIs !== 'lost' || serverRules(serverVersion).mirrorsBecomeStreams;
   return [...new Set([origin, ...(canBeItself ? [name] : [])])];
 }
 
 /**
- * Decides by what was seen. Asks nobody.
+ * Decides how to promote a mirror, based on its inspected state. Sends no requests.
  *
- * @throws BackupError where nothing is lost, or something would be; `confirmationRequired` for a name that is not confirmed
+ * @throws BackupError if the origin is not lost or the promotion would lose messages; `confirmationRequired` if a name
+ * is not confirmed.
  */
 export function decidePromotion(seen: SeenMirror, wanted: WantedPromotion): Promotion {
   const { name, origin, originIs, serverVersion: version } = seen;
@@ -74,9 +75,9 @@ export function decidePromotion(seen: SeenMirror, wanted: WantedPromotion): Prom
 }
 
 /**
- * To be asked of the plan of a copy that nobody looks at before it is carried out.
+ * Checks that the origin is still lost. Call this on a copy's restore plan if the plan runs without review.
  *
- * @throws BackupError `changedMeanwhile` where the lost origin answers by now, and would be replaced as any other stream
+ * @throws BackupError `changedMeanwhile` if the origin is available again and would be replaced like any other stream.
  */
 export function assertStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
   const answers = planned.some(
@@ -86,12 +87,12 @@ export function assertStillLost({ originIs, origin }: SeenMirror, planned: reado
   throw new BackupError('changedMeanwhile', `Stream ${origin} answers again, and was left as it is. Look at it first.`);
 }
 
-/** What is otherwise in the configuration of a mirror once it is a stream of its own; null takes a field away. */
+/** Returns the configuration overrides that turn a mirror into a regular stream. A null value removes the field. */
 export function ofItsOwn({ isDirect, origin }: SeenMirror, subjects: string[]): JsonObject {
   return {
     ...{ mirror: null, mirror_direct: null, subjects },
     ...(isDirect ? { allow_direct: true } : {}),
-    // Clients of a bucket purge with a header that a mirror need not allow.
+    // Bucket clients purge with a rollup header, which a mirror does not necessarily allow.
     ...(/^(KV|OBJ)_/.test(origin) ? { allow_rollup_hdrs: true } : {}),
   };
 }

@@ -11,21 +11,23 @@ import { SafeDeletion } from './safeDeletion';
 import type { SaveRequest } from './saveFirst';
 import { withApi } from './withApi';
 
-/** What of a stream is to go: all of it, its messages, one of them, or a consumer. */
+/** The data to delete: an entire stream, its messages, a single message, or a consumer. */
 export type Removal = { kind: 'stream' } | RemovalWithin;
 
 export interface RemoveRequest extends SaveRequest {
   streams: string[];
   removal: Removal;
-  /** Of each stream a verified backup is made first, and where that cannot be done nothing of it is deleted. */
+  /**
+   * Whether to create a verified backup of each stream first. If the backup fails, nothing is deleted from that stream.
+   */
   backUpFirst: boolean;
 }
 
 type Emit = (event: RunEvent<never>) => void;
 
 /**
- * Deletes streams, or something in them, one after the other. Messages that came after the backup of their stream stay, and so
- * does a stream that is changed each time it is saved. One that fails does not stop the others.
+ * Deletes streams, or data in them, one stream at a time. Keeps messages that arrive after the safety backup, and keeps
+ * a stream that changes during every backup attempt. A failure in one stream does not stop the others.
  */
 export function removeFromStreams(
   request: RemoveRequest,
@@ -57,7 +59,7 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
     }
     if (!backUpFirst) {
       await withDeleteLock(request, name, emit, signal, async (api) => {
-        // Reading it also keeps a stream that does not exist from counting as deleted.
+        // This request also prevents a nonexistent stream from being reported as deleted.
         const info = await api.streamInfo(name);
         if (request.server !== undefined) assertSameStream(request.server, info);
         await deleteStream(api, request, name, emit);
@@ -80,7 +82,9 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
   }
 }
 
-/** What cannot be saved may still be deleted, by who knows that nobody needs it. */
+/**
+ * Returns a note that nothing was deleted. If the stream cannot be backed up, suggests deleting it without a backup.
+ */
 function asItWas(stream: string, code: ErrorCode): string {
   if (code === 'streamNotFound') return 'Nothing was deleted.';
   const next = code === 'notSupported' ? ' Delete without a backup if nobody needs what is there.' : '';

@@ -9,29 +9,33 @@ import { save, type SaveRequest } from './saveFirst';
 import { assertWayBack } from './wayBack';
 import { withApi } from './withApi';
 
-/** What is to go of a stream that stays. */
+/** The data to delete from a stream that is itself kept. */
 export type RemovalWithin =
-  /** @param subject only of this one, with `*` and `>` for any */
+  /** @param subject Restricts the purge to this subject, which may contain the wildcards `*` and `>`. */
   | { kind: 'messages'; subject?: string }
-  /** @param time of the message that somebody saw: a stream that was made anew has another one at that sequence */
+  /**
+   * @param time Timestamp of the message that the user saw. A recreated stream has a different message at the same
+   * sequence.
+   */
   | { kind: 'message'; seq: bigint; time?: string }
   | { kind: 'consumer'; consumer: string };
 
-/** What is known before a backup. */
+/** State of the data to delete, read before the backup. */
 interface Found {
   lastSeq: bigint;
-  /** Differs once the removal would take something that the backup may lack. */
+  /** A value that changes if the removal would delete data that the backup may not contain. */
   stamp: string;
 }
 
-/** A request that ends so was sent, and may have been carried out. */
+/** Error codes that mean a request was sent and may have taken effect. */
 const unanswered: readonly ErrorCode[] = ['timeout', 'connectionLost', 'cancelled'];
 
 /**
- * Deletes something in a stream; after a backup only what was there before it.
+ * Deletes messages or a consumer from a stream. If a backup is created first, deletes only data that existed before the
+ * backup.
  *
- * @param saved told the folder of the backup
- * @throws BackupError where nothing was deleted, {@link DeletionUnknown} where nobody can tell
+ * @param saved Called with the backup's folder.
+ * @throws BackupError if nothing was deleted, or {@link DeletionUnknown} if that is unknown.
  */
 export async function removeWithin(
   request: SaveRequest & { removal: RemovalWithin; backUpFirst: boolean },
@@ -63,7 +67,11 @@ export async function removeWithin(
   });
 }
 
-/** @throws BackupError where what is to go is not there */
+/**
+ * Reads the current state of the data to delete.
+ *
+ * @throws BackupError if the stream, consumer or message does not exist.
+ */
 async function find(api: JetStreamApi, stream: string, removal: RemovalWithin): Promise<Found> {
   const { created, config, state } = await api.streamInfo(stream);
   const found = (...parts: unknown[]) => ({ lastSeq: state.lastSeq, stamp: stringifyJson([created, ...parts]) });
@@ -74,7 +82,7 @@ async function find(api: JetStreamApi, stream: string, removal: RemovalWithin): 
       const text = `Stream ${stream} has no consumer ${removal.consumer}.`;
       throw new BackupError('invalidOption', text, { option: 'consumer' });
     }
-    // With a consumer of an interest stream go the messages that only it was waiting for.
+    // Deleting a consumer of an interest stream also deletes the messages that only this consumer was waiting for.
     return found(consumer.created, consumer.config, config.retention === 'interest' ? state.lastSeq : 0);
   }
   const { seq, time } = removal;
@@ -87,7 +95,11 @@ async function find(api: JetStreamApi, stream: string, removal: RemovalWithin): 
   throw new BackupError('changedMeanwhile', text);
 }
 
-/** @param lastSeq no later message is purged */
+/**
+ * Sends the purge or delete request.
+ *
+ * @param lastSeq The highest sequence to purge.
+ */
 async function remove(
   api: JetStreamApi,
   stream: string,
@@ -96,7 +108,7 @@ async function remove(
 ): Promise<{ messages?: number }> {
   switch (removal.kind) {
     case 'messages': {
-      // Asked to purge what is before sequence 1, nats-server 2.9 purges everything.
+      // nats-server 2.9 purges all messages if the request is to purge those before sequence 1.
       if (lastSeq === 0n) return { messages: 0 };
       const before = lastSeq === undefined ? {} : { before: lastSeq + 1n };
       return { messages: await api.purgeStream(stream, { ...removal, ...before }) };

@@ -21,11 +21,11 @@ export type ReplaceRequest = RestoreRequest & Omit<SaveRequest, 'server'>;
 type Emit = (event: RunEvent<RestoreResult>) => void;
 
 /**
- * Carries out a plan, also where streams of the backup replace those that are there. Each of these is backed up and
- * verified, deleted, and restored from the plan's backup. Where that fails, it is restored from the backup that was just
- * made: at every moment the stream is on the server or in a verified backup that the result names.
+ * Runs a restore plan that can replace existing streams. Each existing stream is backed up, verified, deleted and then
+ * restored from the plan's backup. If that restore fails, the stream is rolled back to its safety backup. At all times
+ * the stream is either on the server or in a verified backup that the result names.
  *
- * Only streams are replaced whose names the request confirms (`cleanUp`).
+ * Replaces only the streams whose names the request confirms in `cleanUp`.
  *
  * @throws BackupError as {@link restore}
  */
@@ -34,7 +34,7 @@ export function replaceStreams(
   plan: RestorePlan,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  // What is deleted on the way may be in this backup alone.
+  // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
   return runEvents((emit) => whileRead(plan.source, () => carryOut(request, plan, emit, signal), signal));
 }
 
@@ -47,7 +47,7 @@ async function carryOut(
   const begin = performance.now();
   const streams: StreamRestoreResult[] = [];
   let { server } = plan;
-  // In the plan's order, so that origins are there before what reads them.
+  // Follow the plan's order, so that origins exist before the streams that mirror or source them.
   for (const part of partsOf(plan.streams)) {
     const [first] = part;
     if (first?.action !== 'replace') {
@@ -61,7 +61,10 @@ async function carryOut(
   return { streams, seconds: (performance.now() - begin) / 1000 };
 }
 
-/** Each stream that replaces one by itself, the others together as they follow each other. */
+/**
+ * Splits the streams into batches, in order. Each replacement is a separate batch, and consecutive other streams share
+ * one.
+ */
 function partsOf(streams: readonly PlannedStream[]): PlannedStream[][] {
   const parts: PlannedStream[][] = [];
   for (const planned of streams) {
@@ -122,7 +125,9 @@ async function replaceOne(
   return { ...result, replaced: { savedIn: plan.source, ...replaced('onlyInBackup') } };
 }
 
-/** Returns what is needed to plan the restore of this stream again. A plan can combine streams of several sources. */
+/**
+ * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
+ */
 function replacementOf({ source }: RestorePlan, planned: PlannedStream): Replacement {
   const { name, renamedFrom = name, upload } = planned;
   if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };

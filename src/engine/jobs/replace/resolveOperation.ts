@@ -22,11 +22,11 @@ export interface ResolutionResult {
 }
 
 /**
- * Finishes or rolls back an operation as planned, and removes its record. A stream that is in the way is
- * replaced or deleted like any other, with a safety backup of its own.
+ * Finishes or rolls back an operation as planned, and removes its record. An existing stream of the same name is
+ * replaced or deleted like any other, with its own safety backup.
  *
- * @param request.confirmed must contain the stream's name if the plan deletes it
- * @throws BackupError `confirmationRequired`, or the reason why the subjects could not be restored
+ * @param request.confirmed Must contain the stream's name if the plan deletes it.
+ * @throws BackupError `confirmationRequired`, or the error that prevented restoring the subjects.
  */
 export function resolveOperation(
   request: Omit<ResolutionRequest, 'folder' | 'resolution'> & { confirmed: readonly string[] },

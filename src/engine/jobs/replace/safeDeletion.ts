@@ -26,11 +26,11 @@ const maxAttempts = 3;
  */
 export class SafeDeletion {
   readonly steps: ReplacementStep[] = [];
-  /** The fields that the operation's result gets from the deletion. */
+  /** The fields that the deletion contributes to the operation's result. */
   readonly report: Pick<ReplacedStream, 'savedIn' | 'warnings' | 'unfinished'> = {};
   private operation: RecordedOperation | undefined;
 
-  /** @param replacement the backup that is restored afterward, if any */
+  /** @param replacement The backup that is restored afterward, if any. */
   constructor(
     private readonly request: SaveRequest & { server: KnownServer },
     private readonly stream: string,
@@ -39,13 +39,14 @@ export class SafeDeletion {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** Takes a safety backup, stops intake and deletes the stream. Starts again if the stream changed after the backup. */
+  /** Creates a safety backup, pauses intake and deletes the stream. Retries if the stream changed after the backup. */
   async backUpAndDelete(): Promise<void> {
     const { request, stream, emit, signal } = this;
     for (let attempt = 1; ; attempt += 1) {
       throwIfAborted(signal, `Deleting stream ${stream}`);
       const before = await withApi(request, signal, (api) => readFingerprint(api, stream));
-      // The replicas of a restored stream report different creation times (2.15.2), and the safety backup covers a mistake.
+      // Check only unreplicated streams. The replicas of a restored stream report different creation times (2.15.2),
+      // and the safety backup protects against deleting the wrong stream.
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
       if (isPaused(before.info.config)) throw pausedStreamError(stream);
       const savedIn = await this.step('backUp', async () => {
@@ -55,7 +56,7 @@ export class SafeDeletion {
         return set;
       });
       if (await this.step('delete', () => this.deleteBackedUp(before, savedIn))) return;
-      // The backup is outdated, and a busy stream would leave several.
+      // Remove the outdated backup, because a busy stream would otherwise leave several behind.
       await removeSet(savedIn).catch(() => undefined);
       delete this.report.savedIn;
       if (attempt === maxAttempts) throw keepsChanging(stream);
@@ -136,7 +137,11 @@ export class SafeDeletion {
     return true;
   }
 
-  /** Restores the subjects, even after a cancel. @param failure the reason why the stream was not deleted */
+  /**
+   * Restores the subjects, even after cancellation.
+   *
+   * @param failure The error that prevented the deletion.
+   */
   private async rollBack(pause: IntakePause, failure?: BackupError): Promise<void> {
     const isDeletePending = failure instanceof DeletionPending;
     if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
@@ -146,7 +151,8 @@ export class SafeDeletion {
     const { server, ...anyServer } = target;
     const resume = () =>
       withApi(anyServer, never, async (api) => {
-        // The unique subject identifies the server. Only its absence means nothing unless the server is the planned one.
+        // If the unique subject is present, it identifies the server. Its absence is meaningful only on the planned
+        // server, so verify the server in that case.
         if (await resumeIntake(api, pause.original, pause.subject)) return true;
         await assertSameServer({ server }, api);
         return false;

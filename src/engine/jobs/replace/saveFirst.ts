@@ -8,16 +8,20 @@ import { follow } from '../run/follow';
 import { notReplaced } from './wayBack';
 import type { Target } from './withApi';
 
-/** What is needed to save a stream before something of it is deleted. */
+/** Options for the safety backup that precedes a deletion. */
 export interface SaveRequest extends Target, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
-  /** Absolute path of the folder that gets the backup. */
+  /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
   toolVersion: string;
 }
 
 type Emit = (event: RunEvent<never>) => void;
 
-/** @throws BackupError where anything of the stream is not in the backup, or where that is not known */
+/**
+ * Creates and verifies a safety backup of a stream, and returns its folder.
+ *
+ * @throws BackupError if the backup is incomplete or its completeness cannot be confirmed.
+ */
 export async function save(request: SaveRequest, stream: string, emit: Emit, signal: AbortSignal): Promise<string> {
   const { settings, safetyFolder: backupFolder, parallel, workerFile, toolVersion } = request;
   const whole = { data: true, consumers: true, checkMessages: false, keepPartial: false };

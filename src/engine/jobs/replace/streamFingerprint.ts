@@ -6,7 +6,7 @@ import { stringifyJson } from '../../util/json/losslessJson';
 /** The parts of a stream that must not change between its safety backup and its deletion. */
 export interface StreamFingerprint {
   info: StreamInfo;
-  /** The configurations of its durable consumers. */
+  /** The serialized configurations of the stream's durable consumers. */
   consumers: string;
 }
 
@@ -19,7 +19,7 @@ export async function readFingerprint(api: JetStreamApi, stream: string): Promis
   return { info, consumers: [...durable.sort(), ...missing].join('\n') };
 }
 
-/** Returns whether both describe the same stream, with the same configuration and last sequence. */
+/** Returns whether `a` and `b` describe the same stream, with the same configuration and last sequence. */
 export function isSameStream(a: StreamInfo, b: StreamInfo): boolean {
   return (
     a.created === b.created &&

@@ -4,11 +4,11 @@ import { serverCodes } from '../../nats/api/apiRequest';
 import type { RunEvent } from '../../progress';
 import type { RestoreRequest } from '../restore/restorePlan';
 
-/** Time for a server to start again, also one that has much to recover. */
+/** Time to wait for a server to restart, including one that has a lot of data to recover. */
 const awayForMs = 60_000;
 const pauseMs = 500;
 
-/** What a server that is away, or has just started, is the cause of. */
+/** Error codes caused by a server that is unreachable or has just started. */
 const passing = new Set<ErrorCode>([
   'connectionRefused',
   'connectionLost',
@@ -18,10 +18,10 @@ const passing = new Set<ErrorCode>([
 ]);
 
 /**
- * Does something that must not be left undone because the server is away for a while.
+ * Runs an essential operation, and retries it while the server is temporarily unavailable.
  *
- * @param what it is, as a sentence that "as soon as the server answers" ends
- * @throws BackupError of the last attempt
+ * @param what Description of the operation, phrased so that "as soon as the server answers" completes the sentence.
+ * @throws BackupError from the last attempt.
  */
 export async function untilAnswered<T>(
   { serverAwayMs = awayForMs }: Pick<RestoreRequest, 'serverAwayMs'>,

@@ -8,7 +8,7 @@ import { describeLeftByRestore } from '../recovery/leftByRestores';
 import { follow } from '../run/follow';
 import { withApi, type Target } from './withApi';
 
-/** Returns the plan's warning if a stream is such a leftover. Changes nothing. */
+/** Returns the plan's warning if a stream is the leftover of an interrupted upload. Changes nothing. */
 export async function describeLeftover(
   target: Target,
   stream: string,
@@ -19,13 +19,13 @@ export async function describeLeftover(
     const warning = `The leftover of the interrupted upload will be deleted without a safety backup.`;
     return left && `${warning} ${describeLeftByRestore(stream, left)}`;
   } catch (error) {
-    // The user may not subscribe to uploads, so a leftover cannot be distinguished from a restore in progress.
+    // Without permission to subscribe to uploads, a leftover cannot be distinguished from a restore in progress.
     if (toBackupError(error).code === 'permissionDenied') return undefined;
     throw error;
   }
 }
 
-/** Deletes a stream if it still is such a leftover. */
+/** Deletes a stream if it is still the leftover of an interrupted upload. */
 export async function deleteLeftover(target: Target, stream: string, signal: AbortSignal): Promise<void> {
   const result = await withApi(target, signal, () => cleanUp(target, stream, [stream], signal));
   if (result?.error !== undefined) throw fromPlainError(result.error);

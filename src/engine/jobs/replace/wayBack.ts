@@ -7,12 +7,17 @@ import { follow } from '../run/follow';
 import { untilAnswered } from './untilAnswered';
 import type { Target } from './withApi';
 
-/** How a stream gets to its server. */
+/** Connection and upload options for a rollback. */
 type WayBackRequest = Target & Pick<RestoreRequest, 'parallel' | 'workerFile'>;
 
 type Emit = (event: RunEvent<never>) => void;
 
-/** An archive can be whole, and no server takes it: that has to be known while the stream is there. @throws BackupError */
+/**
+ * Checks that the safety backup can be restored. A server can reject even an intact archive, and that must be detected
+ * while the stream still exists.
+ *
+ * @throws BackupError if the restore would fail.
+ */
 export async function assertWayBack(
   request: WayBackRequest,
   savedIn: string,
@@ -31,8 +36,8 @@ export function notReplaced(stream: string, why: string, because = ''): BackupEr
 }
 
 /**
- * Restores what was saved of a stream that is deleted by now. Also after a cancel: nobody wants to be without the stream.
- * A server that went away has time to come back.
+ * Restores a deleted stream from its safety backup. Ignores cancellation, so that the user is not left without the
+ * stream, and waits for an unreachable server to return.
  */
 export async function putBack(request: WayBackRequest, source: string, stream: string, emit: Emit): Promise<void> {
   const never = new AbortController().signal;
@@ -47,7 +52,7 @@ export async function putBack(request: WayBackRequest, source: string, stream: s
   });
 }
 
-/** The restore of what was saved, as it was. */
+/** Returns a request that restores a stream from its safety backup without overrides. */
 export function wayBack(
   { settings, parallel, workerFile }: WayBackRequest,
   source: string,

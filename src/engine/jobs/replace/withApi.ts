@@ -12,7 +12,7 @@ export interface Target extends Pick<RestoreRequest, 'settings' | 'serverAwayMs'
 /**
  * Runs `work` on a new connection.
  *
- * @throws BackupError `changedMeanwhile` if the connection does not lead to the planned server; `work` is then not run
+ * @throws BackupError `changedMeanwhile`, without running `work`, if the connection does not reach the planned server.
  */
 export async function withApi<T>(
   target: Target,

@@ -3,22 +3,22 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { untilAborted } from '../../util/abort';
 import { withTimeout } from '../../util/withTimeout';
 
-/** How long a server that can be reached is asked again. */
+/** Maximum time to keep retrying while the server is reachable. */
 const askForMs = 60_000;
-/** How long one that cannot be reached is waited for, unless it matters more. */
+/** Default time to wait for an unreachable server. */
 const usuallyAwayMs = 5_000;
 const pauseMs = 500;
 const pongWithinMs = 2000;
 
-/** Asking again brings the same answer. */
+/** Error codes for which a retry would give the same result. */
 const final = new Set<ErrorCode>(['permissionDenied', 'unauthorized', 'streamNotFound', 'cancelled', 'internal']);
 
 /**
- * Repeats a question until it is answered: for a minute in which the server can be reached, and for no more than five
- * seconds in a row in which it cannot.
+ * Retries a request until it succeeds: for up to 60 seconds while the server is reachable, and for up to 5 consecutive
+ * seconds while it is not.
  *
- * @param awayForMs instead of these five seconds; the end of the connection ends it anyway
- * @throws BackupError of the last attempt; `cancelled` at once when the signal is aborted
+ * @param awayForMs Overrides the 5-second limit. A permanently lost connection always ends the retries.
+ * @throws BackupError from the last attempt, or `cancelled` as soon as the signal is aborted.
  */
 export async function askPatiently<T>(
   connection: ServerConnection,

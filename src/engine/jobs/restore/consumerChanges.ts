@@ -6,9 +6,9 @@ import type { PlannedUpload } from './restorePlan';
 const maxNamed = 5;
 
 /**
- * Returns the plan's warnings about what a replace does to the consumers of the existing stream.
+ * Returns the plan's warnings about how a replace affects the consumers of the existing stream.
  *
- * @param hasReusedSequences whether the same sequence is a different message in the stream and in the backup
+ * @param hasReusedSequences Whether the same sequence refers to different messages in the stream and in the backup.
  */
 export function describeConsumerChanges(
   { consumers, missing }: ConsumerListing,
@@ -57,12 +57,18 @@ function describeMove({ name, position }: ConsumerInfo, backedUp: ConsumerSnapsh
   return [`Consumer ${name} moves back ${move}${effect}.`];
 }
 
-/** One stuck message holds the ack floor back while later ones are acknowledged. */
+/**
+ * Returns the highest stream sequence that may have been acknowledged. One unacknowledged message holds the ack floor
+ * back while later messages are acknowledged.
+ */
 function lastAcknowledged({ delivered, ackFloor, ackPending }: ConsumerPosition): bigint {
   return delivered.consumer - ackFloor.consumer > ackPending ? delivered.stream : ackFloor.stream;
 }
 
-/** The live ack floor refers to other messages, so any of the backup's unacknowledged messages may have been processed. */
+/**
+ * Describes a consumer's reset on a stream that reused sequences. The live ack floor refers to different messages, so
+ * any of the backup's unacknowledged messages may already have been processed.
+ */
 function describeReset({ name, position }: ConsumerInfo, backedUp: ConsumerSnapshot, archive: Archive): string[] {
   const to = backedUp.position.ackFloor.stream;
   const pending = countBetween(archive, to, archive.lastSeq);

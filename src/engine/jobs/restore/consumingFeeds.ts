@@ -19,7 +19,11 @@ export function describeConsumingFeed({ name }: StreamConfig, feed: JsonObject):
     : `${name} still reads the work queue ${originOf(feed)} and may remove messages from it.`;
 }
 
-/** @param feeds objects of `config` itself */
+/**
+ * Returns the configuration without the given mirror or sources.
+ *
+ * @param feeds Objects taken from `config`, because they are compared by identity.
+ */
 export function withoutFeeds(config: StreamConfig, feeds: readonly JsonObject[]): StreamConfig {
   if (feeds.length === 0) return config;
   const kept = feedsOf(config).filter((feed) => !feeds.includes(feed));

@@ -1,18 +1,27 @@
-/** A stream that is restored, one that reads it, and the last sequence that the backup gives the first. */
+/**
+ * A restored stream (`origin`), a stream that mirrors or sources it (`reader`), and the origin's last sequence in the
+ * backup (`end`).
+ */
 export interface Reading {
   origin: string;
   reader: string;
   end: bigint;
 }
 
-/** @param loses nothing else than what it names */
+/**
+ * Describes the new messages that a reader will miss because it has read past the end of the backup.
+ *
+ * @param exactly Whether the reader misses only the sequences that the text names.
+ */
 export function goesOnAfter(reading: Reading, position: bigint, exactly: boolean): string {
   const { origin, reader } = reading;
   const more = exactly ? '' : ', and more may be missing there';
   return `${hasRead(reading, position)}: what ${origin} gets next as ${missed(reading, position)} never reaches ${reader}${more}.`;
 }
 
-/** For a server that goes on after what the origin has by then. */
+/**
+ * Returns the warning for servers on which a reader resumes after the origin's last sequence at the time it reconnects.
+ */
 export function waitForReader(reading: Reading, position: bigint): string {
   const { origin, reader } = reading;
   const next = `Let nobody publish to ${origin} until then.`;
@@ -36,12 +45,12 @@ export function copiesAgain({ origin, reader }: Reading, version: string): strin
   return `${reader} copies all of ${origin} again, because nats-server ${version} takes a restored stream for a new one.`;
 }
 
-/** For a reader that cannot be told to begin elsewhere. */
+/** Returns advice for a reader whose start position cannot be changed. */
 export function createAgain({ reader }: Reading): string {
   return `Back up ${reader} if it has what you need, delete it, and create it again after the restore.`;
 }
 
-/** For a server that goes by the filter of a source. */
+/** Returns advice for servers that identify a source by its filter subject. */
 export function startAnew({ origin, reader, end }: Reading): string {
   return `Before the restore, give the source ${origin} of ${reader} opt_start_seq ${end + 1n} and another filter_subject for the same messages.`;
 }
@@ -50,7 +59,7 @@ export function startAt({ origin, reader }: Reading, sequence: bigint): string {
   return `To have each message once, give the source ${origin} of ${reader} opt_start_seq ${sequence} before the restore.`;
 }
 
-/** The same for a reader that is restored with its origin. */
+/** Returns advice on resetting the start of a source, for a reader that is restored together with its origin. */
 export function startAnewAfterwards({ origin, reader, end }: Reading): string {
   return `Let nobody publish to ${origin} before you have given the source ${origin} of ${reader} opt_start_seq ${end + 1n} and another filter_subject for the same messages.`;
 }
@@ -59,7 +68,11 @@ export function absentOrigin(origin: string, reader: string): string {
   return `${reader} reads ${origin}, which is not there yet. Restore ${origin} before ${reader} or with it: ${reader} would else copy all of it again.`;
 }
 
-/** @param position up to which it was read, where that is known */
+/**
+ * Returns the warning for an origin in another account or domain.
+ *
+ * @param position The last sequence that the reader has read, if known.
+ */
 export function farOrigin(origin: string, reader: string, position: bigint | undefined): string {
   const text = `${reader} reads ${origin} of another account or domain. If ${origin} is restored from a backup too, ${reader} copies all of it again.`;
   if (position === undefined) return text;

@@ -20,17 +20,17 @@ import { ofOtherOrigins, ofRestoredReader, reads, sourcesFrom } from './restored
 import { countOf } from '../../util/countOf';
 import { Turns } from '../../util/turns';
 
-/** Of so many mirrors and sourcing streams each is told; the others are counted. */
+/** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
 const mostTold = 5;
 
 /**
- * Warns of what a restore does to the mirrors and sourcing streams of what it restores. They go on after the last sequence
- * that they have read, whatever the origin holds by then: what it gets below that never reaches them, without an error.
- * Those of other accounts and domains cannot be seen.
+ * Adds warnings about how a restore affects the streams that mirror or source the restored streams. These readers
+ * resume after the last sequence they read, whatever the origin contains by then, so they silently miss new messages up
+ * to that sequence. Readers in other accounts and domains are not visible.
  *
- * @param before what is restored together with these streams, from other backups
- * @param live the streams that the server has
- * @returns the same streams
+ * @param before Streams from other backups that are restored in the same run.
+ * @param live The streams that exist on the server.
+ * @returns The planned streams with the warnings added.
  */
 export async function warnOfDependents(
   api: JetStreamApi,
@@ -39,7 +39,7 @@ export async function warnOfDependents(
   live: readonly StreamInfo[],
 ): Promise<PlannedStream[]> {
   const [earlier, now] = [uploadsOf(before), uploadsOf(planned)];
-  // Few do, and each is looked at for every origin.
+  // Filter once, because few streams are readers and each reader is checked against every origin.
   const [restoredReaders, liveReaders] = [readersOf([...earlier, ...now]), readersOf(live)];
   const there = new Set([...earlier, ...now, ...live].map(({ config }) => config.name));
   const thread = new Turns();
@@ -97,7 +97,10 @@ async function ofLiveSources(api: JetStreamApi, origin: PlannedUpload, reader: S
   return [...new Set(warnings.flat())];
 }
 
-/** A reader without a leader, or whose messages this user may not read, is no reason for having no plan. */
+/**
+ * Returns how far a reader has read a source, or undefined if that cannot be determined. A reader without a leader, or
+ * a missing permission to read its messages, must not prevent planning.
+ */
 async function positionIn(api: JetStreamApi, ...asked: [StreamInfo, JsonObject, readonly string[]]) {
   try {
     return await sourcePosition(api, ...asked);
@@ -107,7 +110,10 @@ async function positionIn(api: JetStreamApi, ...asked: [StreamInfo, JsonObject, 
   }
 }
 
-/** A stream that archive V1 brings back on 2.15 is the same one to its readers, if it was not made anew since the backup. */
+/**
+ * Returns the warnings for one source of an existing reader. On 2.15, readers treat an origin restored from a V1
+ * archive as the same stream, unless it was recreated after the backup.
+ */
 function ofSource(
   rules: ServerRules,
   { config, summary }: PlannedUpload,
@@ -131,7 +137,7 @@ function ofSource(
   return [`${goesOnAfter(pair, position, true)} ${startAnew(pair)}`];
 }
 
-/** Whether those who read the origin take it for another stream after its restore. */
+/** Returns whether readers treat the origin as a different stream after its restore. */
 function isAnotherOne({ sourcesAreKnownByAge }: ServerRules, { format }: PlannedUpload['summary']): boolean {
   return sourcesAreKnownByAge && format === 'v2';
 }

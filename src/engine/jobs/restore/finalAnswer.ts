@@ -1,18 +1,20 @@
 import type { ArchiveSummary, StreamState } from '../../model';
 
 /**
- * A server gives up a restore of which it gets nothing for 5 s, in all versions. Asked twice a second, it has then
- * answered so often, and a little more; counted, because a server that stood still meanwhile had no time.
+ * Number of identical replies after which the server must have aborted the restore. All versions abort a restore that
+ * receives no data for 5 seconds, and the server is polled twice a second, so this includes a margin. Replies are
+ * counted instead of elapsed time, because a server that was stalled has had no chance to abort.
  */
 const answersToGiveUp = 16;
 
-/** What a slow server unpacks and recovers between two answers, in bytes. */
+/** Number of bytes that a slow server unpacks and recovers between two polls. */
 const recoveredBetween = 10 * 1024 * 1024;
 
 /**
- * Tells when a server says the last that it will say of a stream whose restore lost its link behind the last piece: it has
- * all of it and goes on by itself, or waits for the rest until it gives up. From archive V2 messages come one by one, so
- * that its figures change as long as it works; from V1 there is nothing to see before all is recovered.
+ * Detects when a stream's state is final after the connection was lost following the last chunk of a restore. The
+ * server either has all the data and finishes the restore, or waits for the rest until it times out. A V2 archive is
+ * restored message by message, so the state keeps changing while the server works. A V1 archive shows no state until it
+ * is fully recovered.
  */
 export class FinalAnswer {
   private readonly needed: number;
@@ -23,7 +25,11 @@ export class FinalAnswer {
     this.needed = answersToGiveUp + (format === 'v1' ? Math.floor(uncompressedBytes / recoveredBetween) : 0);
   }
 
-  /** @param state undefined where the server has no such stream */
+  /**
+   * Records a polled state and returns whether it has been unchanged long enough to be final.
+   *
+   * @param state Undefined if the stream does not exist.
+   */
   isFinal(state: StreamState | undefined): boolean {
     const said = state === undefined ? '' : `${state.messages} ${state.bytes} ${state.lastSeq}`;
     this.answers = said === this.last ? this.answers + 1 : 1;

@@ -2,11 +2,13 @@ import { toStreamState } from '../../nats/api/replies';
 import type { PlannedUpload } from './restorePlan';
 
 /**
- * Warns of consumers that an interest stream had and that are not there with its first message. Such a stream keeps a
- * message until each consumer has acknowledged it, and counts only those that it has: what is published while there is
- * none is dropped, and the first to acknowledge deletes for those to come (measured 2.9.10, 2.14.9, 2.15.2).
+ * Warns if an interest stream had consumers that will not exist when its first message is restored. Such a stream keeps
+ * a message only until all existing consumers have acknowledged it. Messages published while it has no consumer are
+ * dropped, and an early consumer's acknowledgments delete messages that later consumers need (measured on 2.9.10,
+ * 2.14.9 and 2.15.2).
  *
- * In a cluster before 2.15 a snapshot may tell fewer consumers than the stream had; then only a set's manifest knows them.
+ * In a cluster before 2.15, a snapshot may report fewer consumers than the stream had. Only the backup set's manifest
+ * lists them then.
  */
 export function interestAtRisk({ config, summary, source }: PlannedUpload): string[] {
   if (config.retention !== 'interest') return [];

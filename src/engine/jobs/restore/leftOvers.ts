@@ -7,12 +7,12 @@ import type { PlannedUpload } from './restorePlan';
 import { canBeOf, type Left } from './whoseStream';
 
 /**
- * Looks at what a failed restore left, and deletes it where that was confirmed. An archive V2 leaves a partial stream that
- * goes live; a cluster may keep the name assigned although nothing answers for it. Both go away by a delete. A stream
- * that is not proved to be of this restore is never deleted.
+ * Checks what a failed restore left on the server, and deletes it if the user confirmed the cleanup. A V2 archive
+ * leaves a partial stream that goes live, and a cluster may keep the name assigned although no server responds for it.
+ * Deleting the stream removes either leftover. A stream that cannot be attributed to this restore is never deleted.
  *
- * @param left what the restore can have left
- * @param signal ends the questions; what is not answered by then is unknown
+ * @param left The leftover that the failure can have caused.
+ * @param signal Aborts the requests. The result is then `unknown`.
  */
 export async function tidyUp(
   api: JetStreamApi,
@@ -33,7 +33,7 @@ export async function tidyUp(
     return 'nothing';
   };
   try {
-    // What is to be removed is worth a wait until the run gives up its server.
+    // For a confirmed cleanup, keep waiting for an unreachable server until the run closes the connection.
     const awayForMs = confirmed ? Infinity : undefined;
     return await askPatiently(api.connection, `Asking for stream ${stream}`, signal, tidy, awayForMs);
   } catch {
@@ -41,7 +41,10 @@ export async function tidyUp(
   }
 }
 
-/** In a cluster the names are those that are assigned, whether or not a server answers for them. */
+/**
+ * Returns the stream's info, `name` if a cluster has the name assigned but no server responds for it, or undefined if
+ * the stream does not exist.
+ */
 async function find(api: JetStreamApi, stream: string): Promise<StreamInfo | 'name' | undefined> {
   const info = await api.findStream(stream);
   if (info !== undefined || !api.clustered) return info;
@@ -56,7 +59,7 @@ async function remove(api: JetStreamApi, stream: string): Promise<void> {
   }
 }
 
-/** What a person should know of it, as sentences that follow an error's text. */
+/** Describes a leftover for the user, in sentences that follow an error message. */
 export function describeLeft(stream: string, left: LeftBehind): string {
   switch (left) {
     case 'nothing':

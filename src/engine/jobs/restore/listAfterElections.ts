@@ -8,7 +8,7 @@ import { awaitStreamLeader, electionTimeoutMs, isUnreachable, type UnreachableSt
 
 const retryDelayMs = 500;
 
-/** An account as a restore plan sees it. */
+/** The account information and stream listing that a restore plan is based on. */
 export interface ListedAccount {
   account: AccountInfo;
   listing: StreamListing;
@@ -17,10 +17,11 @@ export interface ListedAccount {
 }
 
 /**
- * Lists an account, and waits for the elections of the streams that are to be replaced. A stream is listed under `missing`
- * during an election although its replicas are running, so the listing alone must never lead to a deletion.
+ * Lists an account's streams, and waits for the leader elections of the streams that are to be replaced. During an
+ * election a stream is listed under `missing` although its replicas are running, so the listing alone must never lead
+ * to a deletion.
  *
- * @throws BackupError `cancelled`, and as `listStreams`
+ * @throws BackupError `cancelled`, or any error of `listStreams`.
  */
 export async function listAfterElections(
   api: JetStreamApi,
@@ -49,7 +50,10 @@ export async function listAfterElections(
   return { account, listing: { ...listing, streams, missing: [...missing], offline, keptOffline }, unreachable };
 }
 
-/** The server that led a stream may have been the meta leader too, without which the account cannot be listed. */
+/**
+ * Reads the account information and stream listing, optionally waiting for a meta leader. A lost stream leader may also
+ * have been the meta leader, without which streams cannot be listed.
+ */
 async function listWithMetaLeader(
   api: JetStreamApi,
   shouldWait: boolean,

@@ -8,8 +8,8 @@ import { refusePlanned, type PlannedStream, type RestoreRequest } from './restor
 import type { UnreachableStream } from './streamAvailability';
 
 /**
- * Plans the restore of a stream whose name is listed under `missing`. The name stays taken until the stream is deleted, and
- * no safety backup can be made of it.
+ * Plans the restore of a stream whose name is listed under `missing`. The name remains in use until the existing stream
+ * is deleted, and that stream cannot be backed up first.
  */
 export function planOverMissingStream(
   planned: PlannedStream,

@@ -2,22 +2,25 @@ import type { ArchiveSummary, ConsumerInfo, StreamState } from '../../model';
 import type { StreamFigures } from '../../results';
 import { removalsByLimits, type LimitedArchive, type Removal } from './checks/limitRemovals';
 
-/** What is known of a restored stream that can have fewer messages than its archive for a good reason. */
+/** The details of a restored stream that can explain why it has fewer messages than its archive. */
 export interface RestoredStream extends LimitedArchive {
   summary: LimitedArchive['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'firstSeq' | 'consumers'>;
   consumers: readonly ConsumerInfo[];
 }
 
-/** `why` is absent where nothing explains the state: messages were lost, or deleted ones came back. */
+/**
+ * Result of comparing a stream with its archive. `why` is undefined if the difference is unexplained, which means that
+ * messages were lost or deleted messages reappeared.
+ */
 export type Verdict = { same: true } | { same: false; why?: string };
 
-/** Something that removes messages: at most so many. */
+/** A reason why messages are removed, and the maximum number that it can account for. */
 interface Cause {
   most: number;
   cause: string;
 }
 
-/** Whether a state of the stream is what the archive gives, or why it can be another one. */
+/** Compares a stream's state with its archive, and explains a difference if possible. */
 export function judgeMessages(stream: RestoredStream, expected: StreamFigures, state: StreamState): Verdict {
   const came = Number(state.lastSeq - BigInt(expected.lastSeq));
   const gone = expected.messages + Math.max(0, came) - state.messages;
@@ -30,7 +33,10 @@ export function judgeMessages(stream: RestoredStream, expected: StreamFigures, s
   return why.includes(undefined) ? { same: false } : { same: false, why: why.join('; ') };
 }
 
-/** The first cause that reaches so far by itself, or else all that do together. */
+/**
+ * Explains missing messages with the first cause that accounts for all of them, or otherwise with all causes combined.
+ * Returns undefined if even those are not enough.
+ */
 function whyFewer(causes: readonly Cause[], gone: number): string | undefined {
   const alone = causes.find(({ most }) => gone <= most);
   if (alone !== undefined) return alone.cause;
@@ -39,7 +45,7 @@ function whyFewer(causes: readonly Cause[], gone: number): string | undefined {
   return gone <= most ? together.map(({ cause }) => cause).join('; ') : undefined;
 }
 
-/** Each can take other messages than the others, so that their figures add up. */
+/** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
 function causesOf(stream: RestoredStream, state: StreamState, came: number): Cause[] {
   const { summary, sent } = stream;
   const limits = removalsByLimits(stream).map((removal) => ({
@@ -49,7 +55,7 @@ function causesOf(stream: RestoredStream, state: StreamState, came: number): Cau
   }));
   const oldest = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
   const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
-  // Archive V2 is restored without what is past its time, whatever the configuration says (measured 2.15.2).
+  // Restoring a V2 archive drops messages whose TTL has expired, regardless of the configuration (measured on 2.15.2).
   const expires = sent['allow_msg_ttl'] === true || summary.format === 'v2';
   return [
     ...oldest.sort((a, b) => b.most - a.most).slice(0, 1),
@@ -64,7 +70,7 @@ function causesOf(stream: RestoredStream, state: StreamState, came: number): Cau
   ];
 }
 
-/** How many more a limit removes at most because messages came since. */
+/** Returns the maximum number of additional messages that a limit removes because new messages have arrived. */
 function pushedOut({ field, messages }: Removal, { summary, sent }: RestoredStream, state: StreamState, came: number) {
   if (came <= 0) return 0;
   const all = summary.messages;
@@ -74,10 +80,10 @@ function pushedOut({ field, messages }: Removal, { summary, sent }: RestoredStre
     case 'max_msgs_per_subject':
       return came;
     case 'max_age':
-      // Those that came are younger than all of the archive.
+      // New messages are younger than every archived message, so they can expire only if all archived messages have.
       return messages === all ? came : 0;
     case 'max_bytes': {
-      // How large they are is not known, but a stream from which they push others out is full.
+      // The size of the new messages is unknown, but they evict older ones only if the stream is full.
       const largest = Math.max(0, ...(summary.spread?.parts ?? []).map(({ bytes }) => bytes));
       return state.bytes + largest > Number(sent.max_bytes) ? all + came - messages : 0;
     }
@@ -85,8 +91,9 @@ function pushedOut({ field, messages }: Removal, { summary, sent }: RestoredStre
 }
 
 /**
- * Nothing that removes a message takes its sequence back. But of a stream that was in use an index may know later ones
- * than the messages saved, which servers from 2.12 on forget where a stream has replicas or `persist_mode: async`.
+ * Explains a last sequence that is lower than expected. Removing a message never lowers the last sequence. However, the
+ * index of a stream that was backed up while in use can record later sequences than the saved messages. Servers from
+ * 2.12 on discard those sequences if the stream is replicated or has `persist_mode: async`.
  */
 function whyEarlier({ summary }: RestoredStream): string | undefined {
   return summary.exact ? undefined : 'the archive lacks messages that came while it was made';
@@ -97,9 +104,10 @@ function whyMore({ summary }: RestoredStream): string | undefined {
 }
 
 /**
- * At most so many messages can consumers have removed: what was delivered since the backup, or waited for its answer then.
- * Of a stream in use they are saved last, and have acknowledged messages that the archive still holds; others lie before
- * the start of each.
+ * Returns the maximum number of messages that consumers can have removed: those delivered since the backup, and those
+ * that were pending acknowledgment or before a consumer's position at backup time. If the stream was in use, consumers
+ * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
+ * of every consumer.
  */
 function taken({ summary, sent, consumers }: RestoredStream): Cause {
   const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
@@ -112,7 +120,8 @@ function taken({ summary, sent, consumers }: RestoredStream): Cause {
       before += Math.max(passed, was?.ackPending ?? 0);
     }
   }
-  // A server keeps some of these until it starts again, or restores the stream (measured 2.14.9, 2.15.2).
+  // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
+  // and 2.15.2).
   const cause = since > 0 ? 'consumers took messages since' : 'no consumer waits for them';
   return { most: since + before, cause };
 }

@@ -17,7 +17,9 @@ export interface NewerMessages {
   isEstimate?: boolean;
 }
 
-/** Finds the messages that are newer than a backup. Times decide, because a recreated stream reuses sequences. */
+/**
+ * Finds the messages that are newer than a backup. Compares timestamps, because a recreated stream reuses sequences.
+ */
 export async function findNewerMessages(
   api: JetStreamApi,
   live: StreamInfo,
@@ -38,7 +40,7 @@ export async function findNewerMessages(
   };
 }
 
-/** Returns the plan's sentences about the messages that a replace deletes. */
+/** Returns the plan's warning about the messages that a replace deletes. */
 export function describeMessagesLost(
   { state }: StreamInfo,
   { count, hasReusedSequences, isEstimate }: NewerMessages,
@@ -68,7 +70,7 @@ async function findFirstNewer(
   // A reply above max_payload closes a leaf connection (2.11+), so messages are not read across one.
   if (!api.answersItself) return undefined;
   try {
-    // Binary search. If the stream continues the backup, the first message that is read settles it.
+    // Binary search. If the stream continues the backup, the first read is enough.
     let [low, high] = [state.firstSeq, estimate > state.firstSeq ? estimate : state.lastSeq];
     for (let seq = high - 1n; low < high; seq = (low + high) / 2n) {
       const message = await nextMessage(api, config.name, seq, '>', 0);

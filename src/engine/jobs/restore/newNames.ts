@@ -5,10 +5,15 @@ import { BackupError } from '../../errors';
 import type { StreamConfig } from '../../model';
 import type { RestoreRequest } from './restorePlan';
 
-/** By the name that a stream has in the backup, the one that it gets. */
+/** New stream names, keyed by the name in the backup. */
 export type NewNames = ReadonlyMap<string, string>;
 
-/** @throws BackupError `invalidOption` where a name cannot be given, or is nobody's */
+/**
+ * Resolves the `renameTo` option to a map of new names.
+ *
+ * @throws BackupError `invalidOption` if a new name is invalid or duplicated, or applies to a stream that is not
+ * restored.
+ */
 export function newNamesOf(
   { renameTo, existing }: Pick<RestoreRequest, 'renameTo' | 'existing'>,
   chosen: readonly SourceStream[],
@@ -39,21 +44,21 @@ function refused(what: string): BackupError {
 }
 
 /**
- * What a person should know where streams get other names.
+ * Returns warnings about the effects of renaming streams.
  *
- * @param before the configuration of the backup
+ * @param before The configuration in the backup.
  */
 export function renameWarnings(before: StreamConfig, config: StreamConfig, names: NewNames): string[] {
-  // What a mirror holds has the subjects of its origin.
+  // A mirror's messages have the subjects of its origin.
   const from = relatedStreamName({ kind: 'stream', config: before }) ?? before.name;
   return [...(names.has(before.name) ? ofBuckets(from, config) : []), ...ofReaders(config, names)];
 }
 
-/** A mirror or a sourcing stream goes on reading the name that it knows. */
+/** Returns a warning for each renamed origin, because a mirror or sourcing stream keeps reading the old name. */
 function ofReaders(config: StreamConfig, names: NewNames): string[] {
   return [...new Set(originsOf(config))].flatMap((origin) => {
     const now = names.get(origin) ?? origin;
-    // A copy that is made a mirror of the stream itself reads what stays there.
+    // A copy that is configured to mirror the original stream is meant to read the old name.
     if (now === origin || now === config.name) return [];
     const field = config.mirror === undefined ? 'sources' : 'mirror';
     return [

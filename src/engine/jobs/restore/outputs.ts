@@ -6,7 +6,7 @@ import type { TargetServer } from './checks/targetServer';
 import { describeConsumingFeed, findConsumingFeeds, originOf, withoutFeeds } from './consumingFeeds';
 import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
 
-/** What a plan does about the outputs of a stream: its push consumers, `republish` and message schedules. */
+/** How a plan handles the outputs of a stream: its push consumers, `republish` and message schedules. */
 export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warnings'> {
   upload: PlannedUpload;
 }
@@ -15,10 +15,10 @@ export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warning
 const maxNamed = 5;
 
 /**
- * Disables the outputs of a stream if the request asks for it. Otherwise warns about each output of a copy, which would act
- * on the applications of the original stream.
+ * Disables the outputs of a stream if the request specifies that. Otherwise warns about each output of a copy, because
+ * it would affect the applications of the original stream.
  *
- * @param isFromTargetContext whether the backup was made from the context that it is restored into
+ * @param isFromTargetContext Whether the backup was created from the context that it is restored into.
  */
 export function planOutputs(
   upload: PlannedUpload,
@@ -40,8 +40,8 @@ export function planOutputs(
 }
 
 /**
- * Push consumers are redirected instead of left out: that keeps their positions, and an interest stream would drop the
- * messages that no consumer needs.
+ * Disables `republish` and schedules, and redirects push consumers. Redirecting instead of omitting the consumers keeps
+ * their positions, and keeps an interest stream from dropping messages that no other consumer needs.
  */
 function deactivate(upload: PlannedUpload): PlannedUpload {
   const { config, summary, source } = upload;

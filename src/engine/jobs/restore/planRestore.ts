@@ -43,15 +43,20 @@ import { figuresOf } from '../verify/archiveFigures';
 import { assigned } from '../run/unanswered';
 
 /**
- * Verifies every stream of a source to its last record and asks the server what it would make of it. Nothing is sent.
+ * Plans a restore: verifies each selected archive to its last record and checks whether the server would accept it.
+ * Uploads nothing.
  *
- * @throws BackupError when no plan can be made: no backup there, no connection, cancelled
+ * @throws BackupError if no plan can be created: the source is not a backup, the connection fails, or the run is
+ * canceled.
  */
 export function planRestore(request: RestoreRequest, signal: AbortSignal): AsyncGenerator<PlanEvent, void> {
   return runEvents((emit) => whileRead(request.source, () => makePlan(request, emit, signal), signal));
 }
 
-/** Runs of this machine wait for each other; see `ServerTurns`. */
+/**
+ * Warning for standalone servers. It concerns other clients, because `ServerTurns` already serializes the runs on this
+ * machine.
+ */
 const restoresAlone =
   'Let nobody create or delete streams there meanwhile: a server without a cluster can crash when that meets a restore.';
 
@@ -93,7 +98,7 @@ async function planWith(
       clustered: api.clustered,
       ...(api.answersItself ? { maxPayload: api.server.maxPayload } : {}),
       account: accountWithout(account, going),
-      // Those that are replaced are there until their turn comes.
+      // Includes the streams to be replaced, because each one exists until its own replacement starts.
       streams: new AccountStreams([...assigned(listing), ...before].map(({ config }) => config)),
       present: new Set([...listed, ...listing.missing]),
       unanswered: new Set(listing.missing),
@@ -149,7 +154,7 @@ function bytesOf({ summary, config, source }: PlannedUpload): StoredBytes {
   return storedBytes({ config, summary, state: toStreamState(source.state) });
 }
 
-/** A stream with what would be sent of it. */
+/** A stream and the upload that is prepared for it. */
 interface Sendable extends Pick<PlannedStream, 'outputs'> {
   name: string;
   renamedFrom?: string;
@@ -157,7 +162,7 @@ interface Sendable extends Pick<PlannedStream, 'outputs'> {
   warnings: string[];
 }
 
-/** The same, or why nothing can be sent. */
+/** A stream that is ready to upload, or the error that prevents its upload. */
 type Prepared = Sendable | (Pick<Sendable, 'name' | 'renamedFrom'> & { error: BackupError });
 
 function prepare(
@@ -179,7 +184,7 @@ function prepare(
   return { name, ...renamed, ...planned, warnings: all };
 }
 
-/** What the server says to the configurations of streams that it does not have; nothing is made. */
+/** Has the server validate the configurations of the streams that do not exist yet. Creates nothing. */
 async function askServer(
   api: JetStreamApi,
   toSend: readonly Prepared[],
@@ -194,7 +199,7 @@ async function askServer(
   return (await askAll(api, questions.flat(), signal)).answers;
 }
 
-/** In order, so that each stream is checked against those restored before it. */
+/** Plans the streams in restore order, so that each is checked against those restored before it. */
 async function planStreams(
   toSend: readonly Prepared[],
   request: RestoreRequest,

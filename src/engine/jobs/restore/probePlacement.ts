@@ -6,11 +6,11 @@ import { countOf } from '../../util/countOf';
 import type { PlannedStream } from './restorePlan';
 
 /**
- * Checks that a cluster can place a planned stream, before the stream that it replaces is deleted. Servers have no dry run
- * for placement, so this creates an empty stream with the same replicas and placement and deletes it again. Any other
- * failure, such as a missing permission or the account's stream limit, says nothing about placement and is ignored.
+ * Checks that a cluster can place a planned stream, before the stream that it replaces is deleted. Servers have no dry
+ * run for placement, so this creates an empty stream with the same replicas and placement and then deletes it. Other
+ * failures, such as a missing permission or the account's stream limit, are unrelated to placement and are ignored.
  *
- * @throws BackupError `serverError` with 10005 if the cluster has too few suitable servers
+ * @throws BackupError `serverError` with code 10005 if the cluster has too few suitable servers.
  */
 export async function probePlacement(api: JetStreamApi, { name, upload }: PlannedStream): Promise<void> {
   if (upload === undefined || !api.clustered) return;

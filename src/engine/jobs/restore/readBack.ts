@@ -11,15 +11,15 @@ import { hasNoConsumers } from '../run/hasNoConsumers';
 import { figuresOfState } from '../verify/archiveFigures';
 
 /**
- * A cluster proposes restored consumers one by one after its success reply, and each shows no position before it has a
- * leader: so long may nothing of that change.
+ * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one
+ * after its success reply, and a consumer shows no position until it has a leader.
  */
 const consumersSettleMs = 10_000;
 
-/** What the server answered when it had restored a stream. */
+/** The server's reply to a successful restore. */
 export interface RestoreAnswer {
   state: StreamState;
-  /** The server's clock is so many milliseconds ahead of ours. */
+  /** Milliseconds by which the server's clock is ahead of this machine's. */
   clockAhead: number;
 }
 
@@ -27,13 +27,13 @@ interface ReadBack {
   actual: StreamFigures;
   differences: Difference[];
   explained: Explained[];
-  /** The server's own answer already lacked messages, and nothing explains it. */
+  /** True if the state in the restore reply already differed from the archive without explanation. */
   lost: boolean;
-  /** Consumers that were created anew, begin before their start, and that nobody has used yet. */
+  /** Recreated consumers that are still unused and start at an earlier sequence than expected. */
   early: ConsumerSnapshot[];
 }
 
-/** Reads a restored stream and compares it with its backup: figures, consumers and where they stand. */
+/** Reads a restored stream and compares its statistics, consumers and consumer positions with the backup. */
 export async function readBack(
   api: JetStreamApi,
   expected: StreamFigures,
@@ -43,7 +43,7 @@ export async function readBack(
   let least = Infinity;
   let deadline = Infinity;
   for (;;) {
-    // A listing waits 4 s for a consumer that has no leader yet, so its result is as old as its start.
+    // A listing waits 4 seconds for a consumer that has no leader yet, so the result is dated by its start time.
     const startedAt = performance.now();
     const { unsettled, ...found } = await readOnce(api, expected, upload, answer);
     if (unsettled === 0 || !api.clustered) return found;
@@ -56,7 +56,7 @@ export async function readBack(
   }
 }
 
-/** `unsettled` counts the differences that a cluster may still put right. */
+/** Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve. */
 async function readOnce(
   api: JetStreamApi,
   expected: StreamFigures,
@@ -65,7 +65,8 @@ async function readOnce(
 ): Promise<ReadBack & { unsettled: number }> {
   const { source, summary, config: sent } = upload;
   const recreated = source.missingConsumers;
-  // In this order, so that a message that is gone by now is one that the consumers tell of.
+  // Read the stream before its consumers, so that the consumer positions account for every message that has been
+  // removed.
   const { state, config } = await api.streamInfo(sent.name);
   const consumers = hasNoConsumers(api, { state }) ? [] : await api.listConsumers(sent.name);
   const actual = figuresOfState(state, consumers.length);
@@ -100,7 +101,10 @@ async function readOnce(
   return { actual, differences, explained, lost: messages.lost, early, unsettled: restored.length };
 }
 
-/** What the server had when it was done, and what it has now, each with its own causes: later messages hide no loss. */
+/**
+ * Compares both the state in the restore reply and the current state with the archive. Each is evaluated separately, so
+ * that newer messages cannot hide a loss.
+ */
 function compareMessages(stream: RestoredStream, expected: StreamFigures, answered: StreamState, state: StreamState) {
   const figures = compareFigures(expected, figuresOfState(state), comparableFigures(stream.sent.storage === 'memory'));
   const first = judgeMessages(stream, expected, answered);
@@ -111,12 +115,12 @@ function compareMessages(stream: RestoredStream, expected: StreamFigures, answer
   if (because !== undefined) {
     return { lost, differences: atOnce, explained: figures.map((each) => ({ ...each, because })) };
   }
-  // Of such an archive sizes and the first sequence are only nearly known.
+  // For an inexact archive, the byte count and first sequence are only approximate.
   const known = now.same && !stream.summary.exact ? [] : figures;
   return { lost, differences: [...known, ...(known.length === 0 ? atOnce : [])], explained: [] };
 }
 
-/** A stream in memory counts its bytes otherwise than an archive does. */
+/** Returns the statistics that can be compared. Memory storage counts bytes differently from an archive. */
 function comparableFigures(inMemory: boolean): readonly (keyof StreamFigures)[] {
   return inMemory ? ['messages', 'firstSeq', 'lastSeq'] : ['messages', 'bytes', 'firstSeq', 'lastSeq'];
 }
@@ -126,7 +130,7 @@ function compareFigures(
   actual: StreamFigures,
   fields: readonly (keyof StreamFigures)[],
 ): Difference[] {
-  // A stream that never had a message begins at 0 or at 1, as the server likes (2.15.2 restores it with 1).
+  // A stream that never had a message can report a first sequence of 0 or 1 (2.15.2 restores it with 1).
   const unused = expected.lastSeq === '0' && actual.lastSeq === '0';
   const compared = unused ? fields.filter((field) => field !== 'firstSeq') : fields;
   return compared.flatMap((field) => difference(field, expected[field], actual[field]));
@@ -135,7 +139,8 @@ function compareFigures(
 function comparePosition(saved: ConsumerSnapshot, live: ConsumerInfo | undefined, firstSeq: bigint): Difference[] {
   if (live === undefined) return difference(`consumer ${saved.name}`, 'present', 'missing');
   if (isMovedToFirst(saved, live, firstSeq)) return [];
-  // A server may tell a place before the first message as any of them (seen of unused consumers with three replicas).
+  // Treat all positions before the first message as equal, because a server may report any of them (seen for unused
+  // consumers with three replicas).
   const place = ({ consumer, stream }: SequencePair) => `${consumer} ${stream < firstSeq ? firstSeq - 1n : stream}`;
   const compare = (what: string, expected: SequencePair, actual: SequencePair) =>
     place(expected) === place(actual)
@@ -148,10 +153,10 @@ function comparePosition(saved: ConsumerSnapshot, live: ConsumerInfo | undefined
   ];
 }
 
-/** Why a consumer is not where the backup has it; undefined where nothing explains that. */
+/** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
 function whyElsewhere(saved: ConsumerPosition, live: ConsumerPosition, firstSeq: bigint): string | undefined {
   if (live.delivered.consumer > saved.delivered.consumer) return 'it is in use since';
-  // Measured on 2.15.2: what it had above the floor is delivered once more.
+  // Measured on 2.15.2: the messages above the ack floor are redelivered.
   const beginsAgain = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
   if (beginsAgain && saved.ackFloor.stream < firstSeq - 1n) {
     return 'its ack floor was before the first message, with which the server has it begin again';
@@ -159,7 +164,7 @@ function whyElsewhere(saved: ConsumerPosition, live: ConsumerPosition, firstSeq:
   const isThere = live.delivered.consumer === saved.delivered.consumer;
   const waits = live.ackFloor.consumer < saved.ackFloor.consumer || live.ackPending > saved.ackPending;
   if (!isThere || waits) return undefined;
-  // Servers save that a consumer waits for an answer also of messages that are no more.
+  // Servers also save pending acknowledgments for messages that no longer exist.
   return live.ackPending < saved.ackPending ? 'what it waited for is acknowledged or gone' : undefined;
 }
 
@@ -170,7 +175,10 @@ function forgottenSequences({ source, summary }: PlannedUpload, state: StreamSta
   return lost === undefined ? [] : [{ ...lost, because: 'the server of the backup had not saved it' }];
 }
 
-/** A consumer that stood before the oldest message is moved to it by the server, and counts anew (measured 2.15.2). */
+/**
+ * Returns whether the server moved a consumer that was positioned before the oldest message to that message. This also
+ * resets the consumer sequence (measured on 2.15.2).
+ */
 function isMovedToFirst(saved: ConsumerSnapshot, live: ConsumerInfo, firstSeq: bigint): boolean {
   const beforeFirst = firstSeq - 1n;
   const { delivered, ackFloor } = live.position;
@@ -178,9 +186,9 @@ function isMovedToFirst(saved: ConsumerSnapshot, live: ConsumerInfo, firstSeq: b
 }
 
 /**
- * A consumer that was created anew counts its own sequence from zero, and its ack floor may be told as 0 until the first
- * acknowledgement (measured 2.9.10, 2.14.9): where it goes on is told by what counts as delivered. Once a client took
- * messages of it there is nothing to compare any more.
+ * Compares the start of a recreated consumer with the backup. Such a consumer counts its own sequence from zero, and
+ * may report an ack floor of 0 until the first acknowledgment (measured on 2.9.10 and 2.14.9), so its delivered
+ * sequence is used instead. Once a client has consumed messages, there is nothing left to compare.
  */
 export function compareStart(
   saved: ConsumerSnapshot,
@@ -191,9 +199,10 @@ export function compareStart(
   if (live === undefined) return difference(`consumer ${saved.name}`, 'present', 'missing');
   const { delivered } = live.position;
   if (workQueue || delivered.consumer > 0n) return [];
-  // Every place before the first message is the same.
+  // All positions before the first message are equivalent.
   const place = (seq: bigint) => String(seq < firstSeq ? firstSeq - 1n : seq);
-  // One that was never given a message may have gone past some that its filter leaves out: at its start it misses nothing.
+  // A consumer that never received a message may have advanced past messages that its filter excludes. It misses
+  // nothing if it resumes at its configured start.
   const beforeStart = firstWanted(saved.config) - 1n;
   const { consumer: given, stream: passed } = saved.position.delivered;
   const onlyPassed = given === 0n && saved.config['deliver_policy'] === 'by_start_sequence' && passed >= beforeStart;

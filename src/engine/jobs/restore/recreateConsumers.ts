@@ -3,16 +3,18 @@ import { messageOf } from '../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, JsonObject, JsonValue, StreamConfig } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 
-/** Deliver policies that begin at the same message of a restored stream, and that a reset goes by. */
+/**
+ * Deliver policies that start at the same message in a restored stream, and that are compatible with a consumer reset.
+ */
 const steady = new Set<JsonValue>(['all', 'by_start_sequence', 'by_start_time']);
 
 /**
- * Creates the consumers that a snapshot had left out, each to go on after its ack floor: what was acknowledged above the
- * floor will be delivered again. Where the server can put a consumer at a sequence (2.14+) it is created as it was. Else
- * its start is set, which nobody can change back. All are created before the first is moved: on an interest stream the
- * messages go that no consumer wants any more.
+ * Creates the consumers that a snapshot omitted. Each resumes after its ack floor, so messages acknowledged above the
+ * floor are redelivered. If the server can reset a consumer to a sequence (2.14+), the consumer keeps its original
+ * configuration. Otherwise it gets a start sequence, which cannot be changed later. All consumers are created before
+ * any is reset, because an interest stream removes messages that no consumer needs.
  *
- * @returns what a person should know of each
+ * @returns Notes for the user about each consumer.
  */
 export async function recreateConsumers(
   api: JetStreamApi,
@@ -36,7 +38,8 @@ export async function recreateConsumers(
   for (const consumer of toMove) {
     try {
       const { state } = await api.streamInfo(stream.name);
-      // It begins there by itself where a limit removed what it had still to get.
+      // No reset is needed if a limit removed the consumer's next messages, because it starts at the first message
+      // anyway.
       if (startOf(consumer) > state.firstSeq) {
         await api.resetConsumer(stream.name, consumer.name, startOf(consumer));
       }
@@ -56,14 +59,15 @@ type Way = 'workQueue' | 'asItWas' | 'move' | 'start';
 function wayOf({ rules }: JetStreamApi, stream: StreamConfig, { config, position }: ConsumerSnapshot): Way {
   if (isWorkQueue(stream)) return 'workQueue';
   if (!steady.has(config['deliver_policy'] ?? 'all')) return 'start';
-  // It was made after the stream was saved: what is published after the restore up to its start would be skipped.
+  // The consumer was created after the stream was saved. It would skip messages published after the restore, up to its
+  // configured start.
   if (firstWanted(config) > position.delivered.stream + 1n) return 'start';
   if (position.delivered.consumer === 0n) return 'asItWas';
-  // One that pushes would deliver all that it has before it can be moved.
+  // A push consumer would deliver all its messages before it could be reset.
   return rules.consumerResets && config['deliver_subject'] === undefined ? 'move' : 'start';
 }
 
-/** The configuration to create it with, and where it goes on then, in words. */
+/** Returns the configuration to create a consumer with, and a description of where it resumes. */
 function configFor(consumer: ConsumerSnapshot, way: Way): [ConsumerConfig, string] {
   const config = withoutServerMetadata(consumer.config);
   const start = startOf(consumer);
@@ -72,7 +76,8 @@ function configFor(consumer: ConsumerSnapshot, way: Way): [ConsumerConfig, strin
   const rest: JsonObject = { ...config };
   delete rest['opt_start_time'];
   delete rest['opt_start_seq'];
-  // A work queue takes no consumer with a start (10101), and needs none: what was acknowledged is no longer in it.
+  // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
+  // already removed.
   if (way === 'workQueue') return [{ ...rest, deliver_policy: 'all' }, 'with what is left in the work queue'];
   return [{ ...rest, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
 }
@@ -82,21 +87,21 @@ function startOf(consumer: ConsumerSnapshot): bigint {
 }
 
 /**
- * The sequence after which a consumer that is created anew goes on: what was delivered above it and not acknowledged is
- * delivered again. 2.9.10 tells an ack floor of 0 until the first acknowledgement; then its start counts, as far as it is
- * known.
+ * Returns the sequence after which a recreated consumer resumes. Unacknowledged messages above it are redelivered.
+ * nats-server 2.9.10 reports an ack floor of 0 until the first acknowledgment, so the configured start is used then, if
+ * it is known.
  */
 export function goesOnAfter({ config, position }: ConsumerSnapshot): bigint {
   const { delivered, ackFloor } = position;
   const isUnused = delivered.consumer === 0n;
-  // Such a one begins with the first message, whichever that is by now.
+  // An unused consumer with deliver policy `all` starts at the stream's current first message.
   if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
   const beforeStart = firstWanted(config) - 1n;
   const done = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
   return isUnused || done > delivered.stream ? delivered.stream : done;
 }
 
-/** The sequence that a configuration begins with; 1 where it names none. */
+/** Returns the start sequence of a consumer configuration, or 1 if it has none. */
 export function firstWanted({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
   const named = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
   return named ? BigInt(start) : 1n;

@@ -8,7 +8,7 @@ import { describeConsumerChanges } from './consumerChanges';
 import { describeMessagesLost, findNewerMessages } from './messagesLost';
 import { refusePlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
 
-/** The streams of a listing that are to give way to those of a backup, and the others. */
+/** Splits the listed streams into those that a backup replaces and those that are kept. */
 export function givingWay(
   names: ReadonlySet<string>,
   streams: readonly StreamInfo[],
@@ -19,7 +19,7 @@ export function givingWay(
   };
 }
 
-/** What the account uses without these streams. Of one with limits by tier nothing is known. */
+/** Returns the account's usage without these streams. Usage under tiered limits is unknown and is not adjusted. */
 export function accountWithout(account: AccountInfo, streams: readonly StreamInfo[]): AccountInfo {
   const bytes = (storage: string) =>
     streams
@@ -34,9 +34,9 @@ export function accountWithout(account: AccountInfo, streams: readonly StreamInf
 }
 
 /**
- * Turns a stream that can be restored into one that replaces `live`, with warnings about what that costs.
+ * Converts a planned restore into a replacement of `live`, with warnings about the consequences.
  *
- * @param listed all listed streams of the account
+ * @param listed All listed streams of the account.
  */
 export async function asReplacement(
   api: JetStreamApi,

@@ -20,11 +20,11 @@ import { updatedResult } from './updateExisting';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 
 /**
- * Carries out a plan. What the plan refused or skips is in the result as such; a stream that fails does not stop the
- * others. Origins are restored before the mirrors and sourced streams that read them.
+ * Runs a restore plan. Streams that the plan rejected or skipped are reported as such in the result, and a failed
+ * stream does not stop the others. Origins are restored before the streams that mirror or source them.
  *
- * @throws BackupError when the run cannot start, as with `readOnlyContext`, or with `changedMeanwhile` if the settings
- *   lead to another server than the plan's
+ * @throws BackupError if the run cannot start, for example `readOnlyContext`, or `changedMeanwhile` if the settings
+ * connect to a different server than the plan's.
  */
 export function restore(
   request: RestoreRequest,
@@ -84,7 +84,8 @@ async function restoreAll(
     const restorer = new StreamRestorer(api, request, pool, meter, heard, signal);
     const thread = new Turns();
     const restoreOne = async (planned: PlannedStream) => {
-      // After a cancel, or without a server, thousands end one after the other, and none waits for anything.
+      // Yield to the event loop. After cancellation or loss of the server, thousands of streams can finish in a row
+      // without any I/O.
       await thread.next();
       const { name: stream, upload } = planned;
       const total = upload?.summary.archiveBytes ?? 0;
@@ -99,7 +100,8 @@ async function restoreAll(
       return result.outcome === 'restored';
     };
     await assertSameServer(plan, api);
-    // Any server of a cluster may get the stream: the oldest tells how much may be on its way.
+    // Any server of a cluster may receive the stream, so the oldest server version determines how much data may be in
+    // flight.
     if (api.clustered) await api.hearLeaders((await api.listStreams()).streams);
     await new RestoreLanes(request.parallel, api.restoresAlone).each(wanted, restoreOne);
   } finally {
@@ -107,7 +109,10 @@ async function restoreAll(
   }
 }
 
-/** Restores a stream; one that cannot be begun, because the server is gone or the run is cancelled, has that result. */
+/**
+ * Restores a stream. If the restore cannot start because the server is unreachable or the run is canceled, returns that
+ * as the stream's result.
+ */
 async function unlessNotBegun(
   planned: PlannedStream,
   server: ServerWatch,
@@ -124,7 +129,10 @@ async function unlessNotBegun(
   }
 }
 
-/** What is restored by now stays told, whatever becomes of the updates. */
+/**
+ * Applies the configuration updates. Returns failures as results, so that the streams already restored are still
+ * reported.
+ */
 async function update(
   { settings, cleanUp, undoFolder }: RestoreRequest,
   configuration: ConfigurationPlan,

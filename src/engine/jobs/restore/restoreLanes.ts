@@ -5,33 +5,42 @@ import { eachInOrder } from '../run/eachInOrder';
 import { SharedLink, smallBytes } from '../run/sharedLink';
 import type { PlannedStream } from './restorePlan';
 
-/** What small streams have on their way together at most: whatever shares a route with them waits behind. */
+/**
+ * Maximum total bytes in flight for small streams. Other traffic that shares a route with them is queued behind this
+ * data.
+ */
 const onTheWayBytes = 1024 * 1024;
-/** Where they are sent one after the other: so many are ready or compared meanwhile, and fewer of the larger ones. */
+/**
+ * Maximum number of small streams that are being prepared or compared while uploads run sequentially. Larger streams
+ * lower this number.
+ */
 const readyAtOnce = 16;
 
-/** Which streams of a run are restored side by side. Of small ones many are, else most of the time is spent waiting. */
+/**
+ * Decides which streams of a run are restored concurrently. Many small streams run together, because most of the time
+ * would otherwise be spent waiting for replies.
+ */
 export class RestoreLanes {
   private readonly big: AtMost;
   private readonly ready = new AtMost(onTheWayBytes);
   private readonly link = new SharedLink({ streams: smallAtOnce, bytes: onTheWayBytes });
 
   /**
-   * @param parallel big streams at once
-   * @param inTurns only one is sent at a time
+   * @param parallel Maximum number of large streams that are restored concurrently.
+   * @param inTurns Whether only one stream is uploaded at a time.
    */
   constructor(
     parallel: number,
     private readonly inTurns: boolean,
   ) {
-    // One is sent and the next one is ready: what that has read ahead takes memory.
+    // Allow one uploading stream and one prepared stream, because the read-ahead of a prepared stream uses memory.
     this.big = new AtMost(inTurns ? Math.min(parallel, 2) : parallel);
   }
 
   /**
-   * Calls `body` for every stream, for one that reads others of them when these are done.
+   * Calls `body` for every stream. A stream that mirrors or sources others in the list starts after they have finished.
    *
-   * @param body tells whether all of the stream has reached the server
+   * @param body Returns whether the entire stream reached the server.
    */
   async each(streams: readonly PlannedStream[], body: (planned: PlannedStream) => Promise<boolean>): Promise<void> {
     await eachInOrder(

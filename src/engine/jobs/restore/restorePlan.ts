@@ -14,80 +14,91 @@ import type { LossEvidence } from './streamAvailability';
 
 export interface RestoreRequest {
   settings: ConnectionSettings;
-  /** Absolute path of a set, a stream's folder, or an account folder of the `nats` command line. */
+  /** Absolute path of a backup set, a stream's folder, or an account backup folder of the NATS CLI. */
   source: string;
-  /** All streams of the source when absent. */
+  /** Names of the streams to restore. Default: all streams of the source. */
   streams?: string[];
-  /** Of other plans that are carried out with this one, from other sources: what they restore counts as being there. */
+  /**
+   * Streams of other plans that run together with this one, from other sources. The streams that they restore are
+   * treated as existing.
+   */
   before?: readonly PlannedStream[];
   /**
-   * What to do with a stream that exists: `update` brings its configuration to the backup's and sends no messages;
-   * `replace` backs it up, deletes it and restores the backup's (`replaceStreams` carries that out).
+   * How to handle an existing stream. `update` applies the backup's configuration and sends no messages. `replace`
+   * backs up the stream, deletes it and restores the backup; use `replaceStreams` to run such a plan.
    */
   existing: 'fail' | 'skip' | 'update' | 'replace';
   overrides: RestoreOverrides;
-  /** Another name for the only stream that is restored, or by their names in the backup those of several. */
+  /** New name of the only restored stream, or new names keyed by the names in the backup. */
   renameTo?: string | Record<string, string>;
   /**
-   * Streams of which a failed restore may be cleaned up (what it left is deleted), and of which an update of the
-   * configuration may delete messages.
+   * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
+   * delete messages.
    */
   cleanUp: string[];
   /** Streams that `replace` may delete without a safety backup although the cluster does not report them as lost. */
   assumeLost?: string[];
   /**
    * Whether streams are restored with their push consumers, `republish` and message schedules disabled.
-   * `copiesInSameAccount` applies to streams that get a new name in the account that they came from. Default: false.
+   * `copiesInSameAccount` applies this only to streams that are restored under a new name in their original account.
+   * Default: false.
    */
   inactive?: boolean | 'copiesInSameAccount';
-  /** Absolute path of the folder that configuration is saved in before an update; needed for `update`. */
+  /** Absolute path of the folder in which the configuration is saved before an update. Required for `update`. */
   undoFolder?: string;
   /** Absolute path of the folder with safety backups. A plan reports the unfinished operations that are recorded there. */
   safetyFolder?: string;
-  /** Whether the server itself checks configurations before they are sent; yes where it is left out. */
+  /** Whether the server validates configurations before they are sent. Default: true. */
   askServer?: boolean;
-  /** Streams under way at once, from 1. */
+  /** Number of streams that are restored concurrently. At least 1. */
   parallel: number;
   workerFile: string;
-  /** How long a server may be silent while it is sent to, in ms; 30 s. Only tests have a reason to set it. */
+  /**
+   * Time in milliseconds that the server may be unresponsive during an upload. Default: 30 seconds. Intended for tests.
+   */
   idleTimeoutMs?: number;
-  /** How long the server may give no sign before the run gives it up, in ms; 20 s. Only tests have a reason to set it. */
+  /**
+   * Time in milliseconds that the server may be unresponsive before the run treats it as lost. Default: 20 seconds.
+   * Intended for tests.
+   */
   serverAwayMs?: number;
 }
 
-/** One stream of a plan, verified and compared with the server before anything is sent. */
+/** One stream of a plan, verified and checked against the server before anything is sent. */
 export interface PlannedStream {
-  /** The one that it gets. */
+  /** Name that the stream is restored under. */
   name: string;
-  /** Its name in the backup, if that is another one. */
+  /** Name of the stream in the backup, if it differs from `name`. */
   renamedFrom?: string;
   action: 'restore' | 'replace' | 'update' | 'skip' | 'refused';
   /** Whether the server has a stream of this name. */
   exists: boolean;
   /** Set if the existing stream has no leader, so that replacing it deletes it without a safety backup. */
   unanswered?: true;
-  /** Why the existing stream counts as lost. Present with `unanswered`. */
+  /** Evidence that the existing stream is lost. Present if `unanswered` is set. */
   lossEvidence?: LossEvidence;
-  /** Set if nothing shows that the cluster can place the stream, so that `probePlacement` must run before the deletion. */
+  /**
+   * Set if it is unknown whether the cluster can place the stream. `probePlacement` must then run before the deletion.
+   */
   needsPlacementProbe?: true;
   /** Set if a replace deletes messages that the backup lacks, or moves or deletes a consumer. */
   hasCosts?: true;
   /** State of the outputs of a copy or an inactive stream. Absent if it has no push consumer, `republish` or schedules. */
   outputs?: 'active' | 'inactive';
   expected: StreamFigures;
-  /** What a person should know before the restore. */
+  /** Warnings that the user should see before the restore. */
   warnings: string[];
-  /** Those of `warnings` that report an unfinished replace or delete. They apply whatever the action is. */
+  /** The entries of `warnings` that report an unfinished replace or delete. They apply regardless of the action. */
   unfinished?: string[];
-  /** Limits of the configuration remove messages of the backup as soon as they are restored. */
+  /** Whether the stream's limits remove messages of the backup as soon as they are restored. */
   trimmed: boolean;
-  /** Why it is refused. */
+  /** The reason why the stream was rejected. */
   error?: PlainError;
-  /** What a restore sends. Absent if the source could not be read. */
+  /** The data to upload. Undefined if the source could not be read. */
   upload?: PlannedUpload;
 }
 
-/** A stream of a source that has all that a restore needs. */
+/** A source stream with the archive, configuration and state that a restore requires. */
 export type ReadableSource = SourceStream & Required<Pick<SourceStream, 'archivePath' | 'config' | 'state'>>;
 
 export interface PlannedUpload {
@@ -96,28 +107,31 @@ export interface PlannedUpload {
   sha256: string;
   identity: FileIdentity;
   config: StreamConfig;
-  /** Set if the archive's push consumers get other deliver subjects during the upload. `summary` already has these. */
+  /**
+   * Set if the archive's push consumers get different deliver subjects during the upload. `summary` already contains
+   * the new subjects.
+   */
   redirectsConsumers?: true;
 }
 
 export interface RestorePlan {
   context: string;
-  /** As `ConfigurationPlan.server`. */
+  /** Identity of the server that the plan was created for. See `ConfigurationPlan.server`. */
   server: KnownServer;
   source: string;
-  /** Origins before the mirrors and sourced streams that read them. */
+  /** The planned streams, with origins before the streams that mirror or source them. */
   streams: PlannedStream[];
-  /** What everybody who uses the server should know before it begins. */
+  /** Warning for everyone who uses the server, to be shown before the restore starts. */
   caution?: string;
-  /** Of the streams whose action is `update`. */
+  /** Configuration plan for the streams whose action is `update`. */
   configuration?: ConfigurationPlan;
 }
 
 /**
- * A stream with all that a restore needs. Of an archive that stands by itself the archive is asked for its stream's
- * name, configuration and state.
+ * Completes a source stream for a restore. For a standalone archive, the stream's name, configuration and state are
+ * taken from the archive.
  *
- * @throws BackupError `notABackup` where the archive does not hold a configuration, and nothing beside it does
+ * @throws BackupError `notABackup` if neither the archive nor a file next to it contains a configuration.
  */
 export function readable(source: SourceStream, summary: ArchiveSummary): ReadableSource {
   const { archivePath = '' } = source;
@@ -130,7 +144,7 @@ export function readable(source: SourceStream, summary: ArchiveSummary): Readabl
   return { ...source, name: config.name, archivePath, config, state: source.state ?? stateOf(summary) };
 }
 
-/** As a server would have announced it. */
+/** Builds the stream state that a server would have reported for the archive. */
 function stateOf({ messages, bytes, firstSeq, lastSeq, consumers, firstTime, lastTime }: ArchiveSummary): JsonObject {
   const none = '0001-01-01T00:00:00Z';
   return {
@@ -147,17 +161,17 @@ function stateOf({ messages, bytes, firstSeq, lastSeq, consumers, firstTime, las
 export type PlanEvent = RunEvent<RestorePlan>;
 
 export interface ChosenStreams {
-  /** Origins before the streams that read them. */
+  /** The selected streams, with origins before the streams that read them. */
   chosen: SourceStream[];
-  /** Asked for and not there, each refused by name. */
+  /** A rejected entry for each requested stream that the source has no data for. */
   absent: PlannedStream[];
-  /** What a person should know of every stream chosen. */
+  /** Warnings that apply to every selected stream. */
   warnings: string[];
-  /** The context that the backup was made from. Undefined without a manifest. */
+  /** The context that the backup was created from. Undefined without a manifest. */
   context: string | undefined;
 }
 
-/** The streams of the source that the request is for. */
+/** Selects the requested streams from the source. */
 export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'streams'>): Promise<ChosenStreams> {
   const source = await inspectSource(request.source);
   const warnings = [
@@ -182,7 +196,10 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
   return { chosen: inOrder(found), absent, warnings, context };
 }
 
-/** An archive proves itself; what only the manifest knows is lost with it. */
+/**
+ * Returns the warning for an unreadable manifest. Archives can still be verified on their own, but the information that
+ * only the manifest holds is lost.
+ */
 function withoutManifest(problem: BackupError): string {
   return (
     `The manifest of the backup set cannot be read, so it is unknown which consumers the snapshot may have left out ` +
@@ -190,7 +207,10 @@ function withoutManifest(problem: BackupError): string {
   );
 }
 
-/** `nats backup` wrote all streams' data over each other, so that only that of the last one is left. */
+/**
+ * Returns the warning for streams that have no data. `nats backup` wrote the data of all streams to the same file, so
+ * only the last stream's data remains.
+ */
 function withoutData(streams: readonly string[]): string[] {
   if (streams.length === 0) return [];
   const named =
@@ -210,12 +230,12 @@ export function refusedStream(name: string, error: BackupError): PlannedStream {
   };
 }
 
-/** Rejects a planned stream because of the existing stream of its name. */
+/** Rejects a planned stream because of an existing stream with the same name. */
 export function refusePlanned(planned: PlannedStream, error: BackupError): PlannedStream {
   return { ...planned, exists: true, action: 'refused', error: toPlainError(error) };
 }
 
-/** The result of a stream of a plan before anything is done. */
+/** Returns the initial result of a planned stream, before anything is restored. */
 export function notRestored(planned: PlannedStream): StreamRestoreResult {
   return {
     name: planned.renamedFrom ?? planned.name,

@@ -14,7 +14,10 @@ import {
 } from './dependentTexts';
 import type { PlannedUpload } from './restorePlan';
 
-/** What a restored mirror or sourcing stream misses of an origin that is restored too: their backups are rarely of one instant. */
+/**
+ * Returns warnings about the messages that a restored mirror or sourcing stream will miss from an origin that is also
+ * restored. The two backups are rarely from the same instant.
+ */
 export function ofRestoredReader(rules: ServerRules, origin: PlannedUpload, reader: PlannedUpload): string[] {
   if (!reads(reader.config, origin)) return [];
   const pair = { origin: origin.config.name, reader: reader.config.name, end: origin.summary.lastSeq };
@@ -26,7 +29,7 @@ export function ofRestoredReader(rules: ServerRules, origin: PlannedUpload, read
   return sourcesFrom(reader.config, origin).flatMap((source) => {
     const position = positionInArchive(reader.summary, source);
     if (position === undefined || position.seq <= pair.end) return [];
-    // Archive V1 brings back the very stream that was read.
+    // A V1 archive restores the origin with the same identity that the reader recorded.
     const isSame = position.identity === streamIdentity(origin.summary.created ?? '');
     if (startsOver(rules, reader.summary, source) && !isSame) return [];
     if (!rules.sourcesSkipWhatWasRead) return [waitForReader(pair, position.seq)];
@@ -34,7 +37,11 @@ export function ofRestoredReader(rules: ServerRules, origin: PlannedUpload, read
   });
 }
 
-/** What a restored stream will copy again of origins that are not restored with it. @param there names of those that are, or are live */
+/**
+ * Returns warnings about the origins that a restored stream will copy again because they are not restored with it.
+ *
+ * @param there Names of the streams that exist or are restored in the same run.
+ */
 export function ofOtherOrigins(
   rules: ServerRules,
   { config, summary }: PlannedUpload,
@@ -51,15 +58,15 @@ export function ofOtherOrigins(
 }
 
 /**
- * Whether a server that is told no start may copy a source from its first message again after a restore: it does once the
- * origin is another one than the stream's last message from there names (2.15+), and where archive V2 has no such message,
- * or one in the form of 2.9 (measured 2.15.2).
+ * Returns whether the server may copy a source from its first message again after a restore, unless a start sequence is
+ * set. From 2.15 on, this happens if the origin's identity differs from the one recorded in the last message sourced
+ * from it. It also happens if a V2 archive has no such message, or has one in the 2.9 format (measured on 2.15.2).
  */
 export function startsOver(rules: ServerRules, summary: ArchiveSummary, source: JsonObject): boolean {
-  // A consumer that was made for a source keeps its place.
+  // A source with a dedicated consumer keeps its position.
   if (!rules.sourcesAreKnownByAge || summary.format === 'v1' || source['consumer'] !== undefined) return false;
   const position = positionInArchive(summary, source);
-  // Where nothing was ever removed, nothing ever came from there.
+  // If no message was ever removed, the stream never received one from this source.
   if (position === undefined) return BigInt(summary.messages) < summary.lastSeq;
   return position.identity !== undefined || !position.source.includes(' ');
 }

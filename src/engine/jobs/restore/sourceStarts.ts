@@ -7,18 +7,22 @@ import type { Explained, StreamRestoreResult } from '../../results';
 import { startsOver } from './restoredReaders';
 import type { PlannedStream, PlannedUpload } from './restorePlan';
 
-/** Where a restored stream begins to read a source: the source's place in its configuration, and the origin's sequence. */
+/**
+ * The origin sequence at which a restored stream starts reading each source, keyed by the source's index in the
+ * configuration.
+ */
 type SourceStarts = ReadonlyMap<number, bigint>;
 
 /**
- * Restores a stream so that it goes on reading its sources where it was. A server from 2.15 on copies an origin from its
- * first message again where that is another stream of its name than the one read, as after a restore from archive V2, and
- * where a stream without messages tells of none; but it begins at the source's `opt_start_seq`. That has to stay until the
- * stream has a message of the new origin: taken out before, the next restart of the server copies all (measured 2.15.2).
+ * Restores a stream so that it resumes each source at its previous position. From 2.15 on, a server copies an origin
+ * from its first message again if the origin's identity has changed, as after a restore from a V2 archive, or if the
+ * restored stream has no messages that identify the origin. Setting the source's `opt_start_seq` prevents that. The
+ * value must remain until the stream has a message from the new origin. If it is removed earlier, the next server
+ * restart copies everything (measured on 2.15.2).
  *
- * To be called once the origins are restored.
+ * Call this after the origins are restored.
  *
- * @throws BackupError where an origin is there and cannot be looked at; then nothing was sent
+ * @throws BackupError if an origin exists but cannot be read. Nothing was sent in that case.
  */
 export async function goOnReading(
   api: JetStreamApi,
@@ -39,7 +43,7 @@ export async function goOnReading(
 async function startsOf(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<SourceStarts> {
   const starts = new Map<number, bigint>();
   for (const [index, source] of (config.sources ?? []).entries()) {
-    // Of another account or domain nothing is known.
+    // Origins in another account or domain cannot be inspected.
     if (source['external'] !== undefined || !startsOver(api.rules, summary, source)) continue;
     const origin = await api.findStream(textOf(source['name']));
     const start = origin === undefined ? undefined : await startIn(api, origin, source, summary);
@@ -49,7 +53,7 @@ async function startsOf(api: JetStreamApi, { config, summary }: PlannedUpload): 
   return starts;
 }
 
-/** @returns undefined where the server goes on by itself */
+/** Returns the sequence at which to resume a source, or undefined if the server resumes correctly without one. */
 async function startIn(
   api: JetStreamApi,
   origin: StreamInfo,
@@ -58,12 +62,13 @@ async function startIn(
 ): Promise<bigint | undefined> {
   const position = positionInArchive(summary, source);
   const lastTime = textOf(summary.declared?.['last_ts']);
-  // Older servers begin there by themselves.
+  // Start at the time of the stream's last message, as older servers do automatically.
   if (position === undefined) return await firstSince(api, origin, lastTime);
   const { seq, identity } = position;
   if (identity === streamIdentity(origin.created)) return undefined;
   if (identity === undefined && Date.parse(origin.created) < Date.parse(lastTime)) return seq + 1n;
-  // What came after the origin was made anew is new, also where the backup of it ends before what was read.
+  // Messages stored after the origin was recreated are new, even if the origin's backup ends before the last sequence
+  // that was read.
   const firstNew = await firstSince(api, origin, origin.created);
   return firstNew <= seq ? firstNew : seq + 1n;
 }

@@ -13,9 +13,10 @@ const replyTimeoutMs = 2000;
 const pollIntervalMs = 500;
 
 /**
- * What is known about a stream that cannot be backed up. Only `peersOffline` (10118) shows that it is lost. `noReply` is also what
- * an election, a network partition or a crash in the last four minutes looks like. With `noQuorum` a replica is running.
- * An `unlisted` stream replies but cannot be backed up: a failed restore leaves such a part behind (2.15+).
+ * The reason why a stream cannot be backed up. Only `peersOffline` (10118) shows that the stream is lost. `noReply` can
+ * also be caused by an election, a network partition or a crash in the last four minutes. `noQuorum` means that a
+ * replica is still running. An `unlisted` stream replies but cannot be backed up, and is a partial stream left by a
+ * failed restore (2.15+).
  */
 export type LossEvidence = 'peersOffline' | 'noReply' | 'noQuorum' | 'unlisted';
 
@@ -31,10 +32,10 @@ export type StreamAvailability =
   | UnreachableStream;
 
 /**
- * Queries a stream until it has a leader or an election would have ended, and returns the last result.
+ * Polls a stream until it has a leader or an election would have ended, and returns the last result.
  *
- * @param deadline end of the wait, as `performance.now()`; the stream is queried at least once
- * @throws BackupError `cancelled`, and as `apiRequest` for errors that say nothing about the stream
+ * @param deadline End of the wait, on the `performance.now()` clock. The stream is queried at least once.
+ * @throws BackupError `cancelled`, or an error of `apiRequest` that is unrelated to the stream's availability.
  */
 export async function awaitStreamLeader(
   api: JetStreamApi,
@@ -57,7 +58,11 @@ export function isUnreachable(found: StreamAvailability): found is UnreachableSt
   return found.kind !== 'available' && found.kind !== 'deleted' && found.kind !== 'keptOffline';
 }
 
-/** Queries a stream once. @throws BackupError as `apiRequest` for errors that say nothing about the stream */
+/**
+ * Queries a stream's availability once.
+ *
+ * @throws BackupError from `apiRequest`, if the error is unrelated to the stream's availability.
+ */
 export async function readAvailability(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
   try {
     const tokens = ['STREAM', 'INFO', stream];
@@ -74,13 +79,19 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
   }
 }
 
-/** The part that a failed restore leaves has a leader and no other replicas, and every listing has it under `missing`. */
+/**
+ * Returns whether a stream is the partial leftover of a failed restore. Such a stream has a leader but no other
+ * replicas, and is always listed under `missing`.
+ */
 async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): Promise<boolean> {
   if (!api.rules.restoresLeaveParts || cluster?.replicas.length !== 0) return false;
   return (await api.listStreams()).missing.includes(config.name);
 }
 
-/** A server also replies "not found" for an assigned stream that it is still loading or cannot open. */
+/**
+ * Checks the stream names to distinguish a deleted stream from an unresponsive one. A server also replies "not found"
+ * for an assigned stream that it is still loading or cannot open.
+ */
 async function readAssignment(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
   return { kind: (await api.streamNames()).includes(stream) ? 'noReply' : 'deleted' };
 }

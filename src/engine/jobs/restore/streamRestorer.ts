@@ -20,15 +20,18 @@ import { figuresOfState } from '../verify/archiveFigures';
 import { canBeOf, whatIsLeft } from './whoseStream';
 import { countOf } from '../../util/countOf';
 
-/** How often a consumer that begins too early is made. */
+/** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
 const consumerAttempts = 5;
-/** So long after a cancel the server is still asked what it holds. */
+/** Grace period after cancellation for querying the stream's state on the server. */
 const askAfterCancelMs = 1500;
-/** And so long where a clean-up was confirmed. */
+/** Grace period after cancellation for a cleanup that the user confirmed. */
 const cleanAfterCancelMs = 10_000;
 const cleanFarewellMs = 3000;
 
-/** Restores single streams of a run: upload, the server's own part, comparison; and what a failure left. */
+/**
+ * Restores the individual streams of a run: uploads each archive, waits for the server to recover it, compares the
+ * result with the backup, and handles the leftovers of a failure.
+ */
 export class StreamRestorer {
   private readonly askUntil: AbortSignal;
   private readonly cleanUntil: AbortSignal;
@@ -46,9 +49,10 @@ export class StreamRestorer {
   }
 
   /**
-   * Never throws: a failure is in the result.
+   * Restores one stream. Never throws: failures are reported in the result.
    *
-   * @param turn begins when it is sent, and ends here once it is restored; after a failure that is cleaned up in the same turn
+   * @param turn The server lock. It is acquired when the upload starts and released here once the stream is restored.
+   * After a failure it is still held during the cleanup.
    */
   async restore(planned: PlannedStream, turn: ServerTurn): Promise<StreamRestoreResult> {
     const { name, upload } = planned;
@@ -71,7 +75,7 @@ export class StreamRestorer {
     const until = confirmed ? this.cleanUntil : this.askUntil;
     const leftBehind = await tidyUp(this.api, upload, left, confirmed, until);
     const error = this.signal.aborted ? cancelled(name) : sent.error;
-    // Those of the server end without a full stop.
+    // Error messages from the server do not end with a period.
     const why = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
     this.emit({ kind: 'message', level: 'error', text: `${why} ${describeLeft(name, leftBehind)}` });
     const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
@@ -99,7 +103,8 @@ export class StreamRestorer {
     const what = `The restore of stream ${stream}`;
     try {
       throwIfAborted(this.signal, what);
-      // The plan may be minutes old. A name that is taken by now must not be mistaken for what a failure left.
+      // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
+      // failure.
       const taken = await askPatiently(this.api.connection, what, this.signal, () => this.api.findStream(stream));
       if (taken !== undefined) {
         throw new BackupError('streamExists', `Stream ${stream} already exist`, { serverCode: 10058 });
@@ -120,12 +125,15 @@ export class StreamRestorer {
         },
       );
     } catch (error) {
-      // The worker is gone, and with it how far it came.
+      // The worker has exited, so it is unknown how far the upload got.
       return { error: toPlainError(error), ...(mayHaveSent ? { step: 'last' as const } : {}) };
     }
   }
 
-  /** From its last piece on a restore may be whole although nobody said so: the server finishes it by itself. */
+  /**
+   * Waits to see whether the server completed the restore, and returns the stream's state if so. Once the server has
+   * the last chunk, it finishes the restore even if its reply never arrives.
+   */
   private async becameWhole(
     { name, expected }: PlannedStream,
     upload: PlannedUpload,
@@ -145,8 +153,8 @@ export class StreamRestorer {
   }
 
   /**
-   * The server has said yes, so that from here on nothing is a failure of the restore: where no comparison comes about,
-   * the result says so.
+   * Recreates missing consumers and compares the restored stream with its backup. The server has already confirmed the
+   * restore, so an error during these steps is reported as `notCompared` instead of a failure.
    */
   private async compare(
     planned: PlannedStream,
@@ -186,9 +194,10 @@ export class StreamRestorer {
   }
 
   /**
-   * Reads the stream back. A consumer that a cluster puts on a replica that still gets the messages may begin at the first
-   * of them, whatever start it was given (seen on 2.9.10): unused it is made again. Not on an interest stream, where
-   * messages would go with it; there the difference is told.
+   * Reads the stream back, and recreates unused consumers that start too early. If a cluster places a consumer on a
+   * replica that is still catching up, the consumer may start at the first message regardless of its configured start
+   * (seen on 2.9.10). On an interest stream the difference is only reported, because deleting the consumer would remove
+   * messages.
    */
   private async readBack({ name, expected }: PlannedStream, upload: PlannedUpload, answer: RestoreAnswer) {
     const { config } = upload;
@@ -208,7 +217,7 @@ export class StreamRestorer {
   }
 }
 
-/** A signal that is aborted so long after another one. */
+/** Returns a signal that is aborted `milliseconds` after `signal`. */
 function delayed(signal: AbortSignal, milliseconds: number): AbortSignal {
   const late = new AbortController();
   onAbort(signal, () => void setTimeout(() => late.abort(), milliseconds).unref());
@@ -219,7 +228,10 @@ function cancelled(stream: string): PlainError {
   return { code: 'cancelled', message: `The restore of stream ${stream} was cancelled.` };
 }
 
-/** The server said yes to a stream that is not what the archive gives; nothing says that it may be deleted. */
+/**
+ * Returns the error for a stream that the server restored successfully but that differs from the archive. This does not
+ * justify deleting the stream.
+ */
 function restoredDiffers(stream: string, { messages, lastSeq }: StreamState, expected: StreamFigures): PlainError {
   const message =
     `Stream ${stream} was restored with ${countOf(messages, 'message')} up to sequence ${lastSeq}, and the backup has ` +

@@ -9,8 +9,8 @@ import { type PlannedStream, type RestoreRequest } from './restorePlan';
 import { figuresOfState, noFigures } from '../verify/archiveFigures';
 
 /**
- * For streams that exist, and of which only the configuration is restored: the same plan as of a restore of
- * configuration, with update-streams on.
+ * Plans configuration-only restores of existing streams. The result is the same as a configuration restore plan with
+ * `updateStreams` enabled.
  */
 export async function planUpdates(
   request: RestoreRequest,
@@ -41,7 +41,7 @@ function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPl
   };
 }
 
-/** What became of a stream whose configuration was to be updated. */
+/** Returns the restore result of a stream whose configuration was to be updated. */
 export function updatedResult(planned: PlannedStream, done: RestoreConfigurationResult): StreamRestoreResult {
   const { name, expected } = planned;
   const applied = done.applied.filter(({ stream }) => stream === name);

@@ -10,14 +10,15 @@ import { checkAgainstDeclared, checkAgainstFileName } from '../verify/compareArc
 import { inVerifyLanes } from '../verify/verifyLanes';
 import { readable, type PlanEvent, type ReadableSource, type RestoreRequest } from './restorePlan';
 
-/** A stream of the source with what its verification found, or why it cannot be restored. */
+/** A source stream with its verification result, or the error that prevents restoring it. */
 export type Verified = { source: ReadableSource; found: VerifyTaskResult } | { name: string; error: BackupError };
 
 /**
- * Verifies each stream to its last record, and counts what the limits of the configuration that will be sent would remove.
+ * Verifies each archive to its last record, and counts the messages that the limits of the new configuration would
+ * remove.
  *
- * @param pool ended by the caller
- * @throws BackupError `cancelled`; what is wrong with a stream is in its result
+ * @param pool Worker pool, which the caller must close.
+ * @throws BackupError `cancelled`. A problem with an individual stream is reported in its result.
  */
 export async function verifySources(
   chosen: SourceStream[],
@@ -46,7 +47,8 @@ export async function verifySources(
 }
 
 /**
- * Only now is everything known of an archive that stands by itself.
+ * Checks a verified archive against its file name and declared state. The details of a standalone archive are known
+ * only after verification.
  *
  * @throws BackupError `archiveMismatch`, `notABackup`
  */

@@ -5,27 +5,29 @@ import type { RestoreTaskFailure } from '../../transfer/threads/transferTasks';
 import type { PlannedUpload } from './restorePlan';
 
 /**
- * What a restore that failed can have left, before the server is looked at:
- * - `nothing`: a stream of that name is another client's.
- * - `part`: the server gave the name to this restore, or made the stream for it. What is there now is ours.
- * - `all`: the server had all of it and did not refuse it: the stream may be whole, or become so.
- * - `unproved`: what is there now may be ours or another client's.
+ * The leftover that a failed restore can have caused, determined without querying the server:
+ * - `nothing`: any stream of that name belongs to another client.
+ * - `part`: the server assigned the name to this restore or created the stream for it, so any existing stream is from
+ *   this restore.
+ * - `all`: the server received all the data and did not reject it, so the stream may be complete or may still complete.
+ * - `unproved`: an existing stream may be from this restore or from another client.
  */
 export type Left = 'nothing' | 'part' | 'all' | 'unproved';
 
 /**
- * Decides by what the server answered and what it was sent. That nobody had the name was asked before the request, and a
- * server that meanwhile gave it to another client says so.
+ * Classifies the possible leftover from the server's replies and how much was sent. The name was checked to be unused
+ * before the request, and the server reports an error if another client has claimed it since.
  *
- * A cluster gives the name away with its yes to the request, and keeps it after most failures. A server by itself gives
- * it to who makes the stream first. A restore of archive V1 does that with its last piece, and what fails is taken back;
- * one of V2 does it on the way, and only what the server answers in the end proves that it did.
+ * A cluster assigns the name when it accepts the request, and keeps the assignment after most failures. On a standalone
+ * server, the name belongs to the first client that creates the stream. A V1 restore creates the stream with its last
+ * chunk and is rolled back if it fails. A V2 restore creates the stream during the upload, and only the server's final
+ * reply proves that it did.
  */
 export function whatIsLeft(failure: RestoreTaskFailure, format: ArchiveFormat, clustered: boolean): Left {
   const { step, error, refusal } = failure;
   if (step === undefined || isNameTaken(error.serverCode) || isNameTaken(refusal?.serverCode)) return 'nothing';
   const refused = refusal !== undefined || error.code === 'serverError';
-  // Who may not publish has sent nothing.
+  // A user who lacks permission to publish has sent no data.
   const reached = error.code === 'permissionDenied' && step !== 'asked' ? 'accepted' : step;
   switch (reached) {
     case 'asked':
@@ -41,8 +43,8 @@ export function whatIsLeft(failure: RestoreTaskFailure, format: ArchiveFormat, c
 }
 
 /**
- * Whether every message of a stream can be from an archive: another client's are younger than the backup. Without
- * messages there is nothing that speaks against it.
+ * Returns whether all messages of a stream could be from the archive. Another client's messages would be newer than the
+ * backup. Returns true for an empty stream.
  */
 export function canBeOf({ messages, firstTime }: StreamState, { source, summary }: PlannedUpload): boolean {
   const newest = Math.max(timeOf(toStreamState(source.state).lastTime), timeOf(summary.lastTime));

@@ -14,12 +14,12 @@ import { acceptsPublishes, copiedMessageWarnings, unpausedWarning } from './inta
  */
 export class IntakePause {
   readonly subject = createPausedSubject();
-  /** `unconfirmed` if the update was sent and the server did not reply. It may still take effect. */
+  /** State of the pause. `unconfirmed` means that the update was sent but got no reply, so it may still take effect. */
   state: 'open' | 'unconfirmed' | 'paused' = 'open';
   /** Reasons why the stream can still receive messages. */
   readonly warnings: string[];
 
-  /** @param original the stream's configuration on the server */
+  /** @param original The stream's configuration on the server. */
   constructor(readonly original: StreamConfig) {
     this.warnings = copiedMessageWarnings(original);
   }
@@ -51,15 +51,15 @@ export class IntakePause {
 }
 
 /**
- * The err_codes for a cluster without a meta leader and for an offline stream. Any other rejection, such as an exceeded
- * account limit, would be repeated, and must not make the stream impossible to delete.
+ * The `err_code` values for a cluster without a meta leader and for an offline stream. Any other rejection, such as an
+ * exceeded account limit, would recur on a retry and must not make the stream impossible to delete.
  */
 const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, serverCodes.allPeersOffline]);
 
 /**
- * Gives a stream its subjects back if it still has `pausedSubject`. Other changes to its configuration are kept.
+ * Restores a stream's original subjects if it still has `pausedSubject`. Other changes to its configuration are kept.
  *
- * @returns whether the stream was paused
+ * @returns Whether the stream was paused.
  */
 export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
   const config = (await findLedStream(api, original.name))?.config;
@@ -70,7 +70,11 @@ export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pa
   return true;
 }
 
-/** Reads a stream, if it exists. @throws BackupError `timeout` if it has no leader, because a replica's reply may be outdated */
+/**
+ * Returns the stream's info, or undefined if the stream does not exist.
+ *
+ * @throws BackupError `timeout` if the stream has no leader, because a replica's reply may be outdated.
+ */
 export async function findLedStream(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
   const info = await findAssignedStream(api, stream);
   const noLeader = info && leaderless(info);

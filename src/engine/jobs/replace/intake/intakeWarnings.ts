@@ -8,7 +8,7 @@ import { unusedName } from '../../../nats/connection/readOnly';
 /**
  * Returns the plan's warnings about messages that arrive while a stream is replaced or deleted. Changes nothing.
  *
- * @param config the configuration on the server
+ * @param config The stream's configuration on the server.
  */
 export async function planIntakeWarnings(
   api: JetStreamApi,

@@ -17,7 +17,7 @@ export interface UnfinishedOperation extends OperationRecord {
 }
 
 export interface FoundOperations {
-  /** Oldest first. */
+  /** The operations, oldest first. */
   operations: UnfinishedOperation[];
   /** One error for each record that cannot be read. */
   problems: BackupError[];
@@ -44,7 +44,11 @@ export async function findOperations(location: string): Promise<FoundOperations>
   return found;
 }
 
-/** Reads the record in an operation's folder. @throws BackupError if it is running, already resolved or unreadable */
+/**
+ * Reads the record in an operation's folder.
+ *
+ * @throws BackupError if the operation is running or already resolved, or if its record is unreadable.
+ */
 export async function readInterrupted(folder: string): Promise<UnfinishedOperation> {
   const operation = await readOperation(folder).catch((error: unknown) => {
     if (errorNumber(toBackupError(error).cause) !== 'ENOENT') throw error;

@@ -13,7 +13,7 @@ export interface OperationRecord {
   kind: 'replace' | 'delete';
   context: string;
   stream: string;
-  /** RFC 3339, UTC. */
+  /** Start time in RFC 3339 format, UTC. */
   startedAt: string;
   server: KnownServer;
   /** The stream before the operation. Undefined for a lost stream, which cannot be backed up. */

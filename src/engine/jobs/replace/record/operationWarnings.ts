@@ -3,7 +3,7 @@ import { findOperations, type UnfinishedOperation } from './findOperations';
 /**
  * Returns a plan's warnings about the unfinished operations of a context, by stream name. Never throws.
  *
- * @param location absolute path of the folder that holds the safety backups; without it, there are no warnings
+ * @param location Absolute path of the folder that holds the safety backups. If undefined, there are no warnings.
  */
 export async function findOperationWarnings(
   location: string | undefined,

@@ -8,7 +8,10 @@ import { flush, makePrivateFolder, writePrivateFile } from '../../../disk/privat
 import { replaceFile } from '../../../disk/replaceFile';
 import { serializeRecord, type OperationRecord } from './operationRecord';
 
-/** The folder of a backup location that has one folder per operation. No context's folder starts with a dot. */
+/**
+ * Name of the folder in a backup location that contains one subfolder per operation. It cannot collide with a context's
+ * folder, which never starts with a dot.
+ */
 export const operationsFolderName = '.operations';
 export const recordFileName = 'operation.json';
 
@@ -52,7 +55,10 @@ export class RecordedOperation {
     await this.update({ isDeleted: true }).catch(() => undefined);
   }
 
-  /** Keeps the record for the user to resolve. Never throws: without a heartbeat it counts as interrupted later. */
+  /**
+   * Marks the record as interrupted and keeps it for the user to resolve. Never throws: a record without a heartbeat is
+   * eventually treated as interrupted anyway.
+   */
   async interrupt(): Promise<void> {
     await this.heartbeat.stop();
     await this.update({ isInterrupted: true }).catch(() => undefined);
@@ -73,7 +79,7 @@ export class RecordedOperation {
 /** Removes the folder of an operation. @throws BackupError `fileAccess` */
 export async function removeRecord(folder: string): Promise<void> {
   await withFileErrors('remove the operation record', folder, async () => {
-    // The record goes first. Without its owner file, it would look like a running operation.
+    // Delete the record first. A record without its owner file would look like a running operation.
     await rm(join(folder, recordFileName), { force: true });
     await rm(folder, { recursive: true, force: true });
   });

@@ -4,10 +4,10 @@ import type { Removal } from './limitRemovals';
 import { countOf } from '../../../util/countOf';
 
 /**
- * What a person should know of an archive that is whole, and yet not the stream that it was made of.
+ * Returns warnings for an archive that is intact but does not reproduce the original stream exactly.
  *
- * @param announced by the server that made it
- * @param removals what limits remove of it once more
+ * @param announced The stream state that the server reported when it created the archive.
+ * @param removals The messages that the stream's limits will remove again during the restore.
  */
 export function announcedWarnings(
   summary: ArchiveSummary,

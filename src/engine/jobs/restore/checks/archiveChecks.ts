@@ -3,11 +3,15 @@ import type { ArchiveSummary, StreamConfig } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
 import { countOf } from '../../../util/countOf';
 
-/** Sequences without a message that a server may have to note in memory: as many take 2.15.2 ten minutes and 3 GiB. */
+/**
+ * Maximum number of deleted sequences that a server may have to track in memory. For this many, 2.15.2 needs 10 minutes
+ * and 3 GiB.
+ */
 const mostLeftOut = 2 ** 34;
 
 /**
- * What no configuration changes: whether the server reads such an archive, and reads all of it as it is meant.
+ * Checks that the server can read the archive completely and correctly, given its version and the stream's storage
+ * type.
  *
  * @throws BackupError `notSupported`
  */
@@ -45,8 +49,9 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
 }
 
 /**
- * A server before 2.10 reads the blocks alone, where messages that limits removed are still there. Those that its limits
- * have no room for are removed again; how many that are of each subject is not counted here.
+ * Returns a warning if removed messages will reappear. Servers before 2.10 read only the message blocks, which still
+ * contain the messages that limits removed. Those that exceed `max_msgs` are removed again. The estimate ignores
+ * per-subject limits.
  */
 export function checkIndex(
   { max_msgs: limit = -1 }: StreamConfig,

@@ -17,10 +17,11 @@ import type { StreamToRestore, TargetServer } from './targetServer';
 import { countOf } from '../../../util/countOf';
 
 /**
- * What this server would refuse, some of it only after the whole upload, or accept and lose.
+ * Checks a stream for anything that the server would reject, possibly only after the entire upload, or would accept and
+ * then lose.
  *
- * @throws BackupError for a refusal
- * @returns what a person should know, and whether messages of the backup will not last
+ * @throws BackupError if the stream cannot be restored.
+ * @returns Warnings for the user, and whether the stream's limits will remove messages of the backup.
  */
 export async function checkAgainstServer(
   stream: StreamToRestore,

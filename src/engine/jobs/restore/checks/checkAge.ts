@@ -3,7 +3,8 @@ import type { StreamConfig, StreamState } from '../../../model';
 import { formatDuration } from '../../../util/formatDuration';
 
 /**
- * Refuses a backup of which nothing would be left: messages older than `max_age` vanish as soon as they are restored.
+ * Rejects a backup whose messages are all older than `max_age`, because the server would delete them as soon as they
+ * are restored.
  *
  * @throws BackupError `archiveMismatch`
  */
@@ -16,7 +17,7 @@ export function checkAge(config: StreamConfig, { lastTime }: Pick<StreamState, '
   throw new BackupError('archiveMismatch', text, { option: 'config' });
 }
 
-/** The zero time of Go stands for no time. */
+/** Returns whether `time` is set and earlier than `milliseconds`. Go's zero time counts as unset. */
 function isBefore(time: string, milliseconds: number): boolean {
   return time !== '' && !time.startsWith('0001-') && Date.parse(time) < milliseconds;
 }

@@ -5,11 +5,11 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { countOf } from '../../../util/countOf';
 
 /**
- * Returns an error if a stream needs more replicas than the connected cluster has servers. An account can only infer that
- * number from the client URLs that the cluster advertises, so nothing is rejected if these are absent or contradict the
- * listing, or if another cluster may take the stream. `probePlacement` covers those cases.
+ * Returns an error if a stream needs more replicas than the connected cluster has servers. An account can infer the
+ * number of servers only from the client URLs that the cluster advertises. The check is therefore skipped if the URLs
+ * are absent or contradict the listing, or if another cluster may host the stream. `probePlacement` covers those cases.
  *
- * @param streams all listed streams of the account
+ * @param streams All listed streams of the account.
  */
 export function checkClusterSize(
   { name, num_replicas: replicas = 1, placement }: StreamConfig,

@@ -8,11 +8,11 @@ import { Turns } from '../../../util/turns';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
- * What the server says of the stream's configuration, and what follows from the account and the other streams: of the
- * stream, and of each consumer as it is made after those before it.
+ * Validates the configuration of a stream and its consumers against the server's validation reply, the account and the
+ * other streams. Each consumer is validated as if the preceding ones already existed.
  *
- * @returns what a person should know
- * @throws BackupError `serverError` for a refusal
+ * @returns Warnings for the user.
+ * @throws BackupError `serverError` if the server would reject the configuration.
  */
 export async function checkConfiguration(stream: StreamToRestore, server: TargetServer): Promise<string[]> {
   const judged = { ...server, version: server.rules.version };
@@ -28,7 +28,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
     warnings.push(...probableRefusals(what, found));
     consumers.push(config);
   }
-  // What else is wrong with one that is created on its own fails that consumer alone.
+  // Consumers that are created separately need only this check, because any other problem fails just that consumer.
   for (const { name, config } of stream.missingConsumers) {
     const ends = endsByWaiting(config, judged.version);
     if (ends !== undefined) throw consumerRefused(`Consumer ${name} of stream ${stream.config.name}`, ends.reason);
@@ -53,7 +53,7 @@ function checkStream({ config }: StreamToRestore, server: TargetServer & { versi
   const warnings = probableRefusals(what, found);
   if (answer?.valid !== false) return warnings;
   const said = `${what}: nats-server ${server.version} says to its configuration: ${answer.text} (${answer.code}).`;
-  // It may say otherwise once a stream is there that this one reads.
+  // The server may accept the configuration once an origin that this plan restores first exists.
   const restoredBefore = originsOf(config).some(
     (name) => server.streams.find(name) !== undefined && !server.present.has(name),
   );
@@ -61,7 +61,9 @@ function checkStream({ config }: StreamToRestore, server: TargetServer & { versi
   throw new BackupError('serverError', `${said} ${next}`, { option: 'config', serverCode: answer.code });
 }
 
-/** What is known of a newer server than the rules were proved on. */
+/**
+ * Returns warnings about likely rejections by a server that is newer than the versions the rules were verified against.
+ */
 function probableRefusals(what: string, found: readonly FieldChange[]): string[] {
   return found.flatMap(({ verdict, reason }) =>
     verdict === 'probablyRefused' && reason !== undefined ? [`${what} is probably refused. ${reason}`] : [],

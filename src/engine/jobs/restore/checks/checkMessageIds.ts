@@ -11,7 +11,7 @@ export function checkMessageIds(
   { lastMessageIdTime }: ArchiveSummary,
   { rules, now }: Pick<TargetServer, 'rules' | 'now'>,
 ): string[] {
-  // A mirror accepts no publishes.
+  // Clients cannot publish to a mirror.
   if (!rules.v2RestoreForgetsMessageIds || lastMessageIdTime === undefined || config.mirror !== undefined) return [];
   const window = Number(config['duplicate_window'] ?? 0) || defaultWindow;
   const end = lastMessageIdTime + window / 1e6;

@@ -2,7 +2,11 @@ import type { StreamConfig } from '../../../model';
 import type { ReplicasByPlacement, TargetServer } from './targetServer';
 import { countOf } from '../../../util/countOf';
 
-/** @param streams that exist */
+/**
+ * Returns the highest replica count in use for each placement.
+ *
+ * @param streams The configurations of the existing streams.
+ */
 export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasByPlacement {
   const most = new Map<string, number>();
   for (const config of streams) {
@@ -13,8 +17,8 @@ export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasB
 }
 
 /**
- * What a person should know of a placement that no existing stream has: no client can ask a cluster whether it has servers
- * for it.
+ * Returns a warning if no existing stream has this placement with at least as many replicas. A client cannot query
+ * whether a cluster has enough matching servers.
  */
 export function checkPlacement(config: StreamConfig, { clustered, placements }: TargetServer): string[] {
   const where = whereOf(config);
@@ -26,7 +30,10 @@ export function checkPlacement(config: StreamConfig, { clustered, placements }: 
   ];
 }
 
-/** In words; nothing for a stream that may be anywhere. */
+/**
+ * Describes a stream's placement, such as " in cluster east with tags ssd". Returns an empty string if placement is
+ * unrestricted.
+ */
 export function whereOf({ placement }: StreamConfig): string {
   const { cluster = '', tags } = placement ?? {};
   const tagged = [...(tags ?? [])].sort().join(', ');

@@ -5,8 +5,8 @@ import { storedBytes } from './storedBytes';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
- * Room in the account, without what the server's own limits leave. Accounts with limits by tier do not tell what is used;
- * there the server decides.
+ * Checks that the account has enough storage for the stream. Ignores the server's own limits. Accounts with tiered
+ * limits do not report their usage, so the check is left to the server for them.
  *
  * @throws BackupError `serverError`
  */
@@ -35,7 +35,10 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
   );
 }
 
-/** What counts against the limit while messages come in, besides these. */
+/**
+ * Returns the reserved bytes that count against the account's limit during the restore, in addition to the restored
+ * messages.
+ */
 function reservedBeside({ config, summary }: StreamToRestore, { rules, streams }: TargetServer): number {
   const inMemory = config.storage === 'memory';
   const others = streams.reservedWithout(config.name).filter((each) => each.inMemory === inMemory);

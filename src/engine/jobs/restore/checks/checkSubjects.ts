@@ -2,7 +2,11 @@ import type { AccountStreams } from '../../../config/verdict/server/accountStrea
 import { BackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
 
-/** Of two streams that would take the same message a server has only one. @throws BackupError `serverError` */
+/**
+ * Rejects a stream whose subjects overlap those of another stream, as the server would.
+ *
+ * @throws BackupError `serverError`
+ */
 export function checkSubjects(config: StreamConfig, streams: AccountStreams): void {
   const overlap = streams.overlapWith(config);
   if (overlap === undefined) return;

@@ -7,10 +7,13 @@ import { withOverrides, type RestoreOverrides } from '../../configuration/plan/o
 import type { TargetServer } from './targetServer';
 import { groupDigits } from '../../../util/groupDigits';
 
-/** A limit that no stream reaches. */
+/** A `max_consumers` value that no stream reaches in practice. */
 const asManyConsumersAsWanted = 1_000_000;
 
-/** The configuration that is sent: the backup's with the overrides, without what this server does not know. */
+/**
+ * Returns the configuration to send: the backup's configuration with the overrides applied, minus the fields that this
+ * server does not support.
+ */
 export function configToSend(
   config: StreamConfig,
   summary: ArchiveSummary,
@@ -18,7 +21,7 @@ export function configToSend(
   server: Pick<TargetServer, 'rules' | 'apiPrefix' | 'clustered' | 'account' | 'streams'>,
 ): { config: StreamConfig; warnings: string[] } {
   const wanted = withoutServerMetadata(withOverrides(config, overrides));
-  // A first_seq above the archive's first message restores an empty stream with a success reply (V1).
+  // If `first_seq` is above the first message of a V1 archive, the server reports success but restores an empty stream.
   if (wanted.first_seq !== undefined && summary.messages > 0 && BigInt(wanted.first_seq) > summary.firstSeq) {
     delete wanted.first_seq;
   }
@@ -33,8 +36,9 @@ export function configToSend(
 }
 
 /**
- * A server by itself takes 1,000 consumers of a stream that has no limit (2.15+), and nobody tells a client where it is
- * told to take more. It goes by the stream's own limit where there is one.
+ * Sets `max_consumers` if the archive exceeds the server's default limit, and returns a warning if so. A standalone
+ * server (2.15+) allows 1,000 consumers on a stream that has no limit, and clients cannot see whether that default was
+ * raised. The stream's own limit takes precedence.
  */
 function makeRoomForConsumers(
   known: StreamConfig,

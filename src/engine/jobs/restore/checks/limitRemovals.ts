@@ -6,28 +6,28 @@ import { groupDigits } from '../../../util/groupDigits';
 
 type Limit = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
 
-/** What one limit removes of an archive while it is restored, or soon after. */
+/** The messages that one limit removes from a stream during its restore or soon afterward. */
 export interface Removal {
   field: Limit;
-  /** As `max_msgs is 10`. */
+  /** Description of the limit, such as `max_msgs is 10`. */
   cause: string;
-  /** At most so many, where not `exact`. */
+  /** Number of messages removed. An upper bound unless `exact` is true. */
   messages: number;
   exact: boolean;
 }
 
-/** An archive that is restored with a configuration. */
+/** An archive and the configuration that it is restored with. */
 export interface LimitedArchive {
   summary: Pick<ArchiveSummary, 'messages' | 'bytes' | 'exact' | 'spread'>;
   sent: StreamConfig;
-  /** In milliseconds since 1970: the server's time where that is known, else this machine's. */
+  /** Current time in milliseconds since the Unix epoch: the server's time if known, otherwise this machine's. */
   now: number;
   rules: Pick<ServerRules, 'discardNewKeepsAll'>;
 }
 
 /**
- * What every limit of the configuration removes, also where that is nothing. All but `max_msgs_per_subject` take the
- * oldest messages, so that the largest figure holds for them together.
+ * Returns how many messages each configured limit removes, including limits that remove none. Every limit except
+ * `max_msgs_per_subject` removes the oldest messages, so their combined effect is the largest of their counts.
  */
 export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive): Removal[] {
   const { messages, bytes, spread } = summary;
@@ -44,7 +44,7 @@ export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive):
   };
   if (!keepsAll) {
     add('max_msgs', (limit) => Math.max(0, messages - limit), summary.exact);
-    // A store in memory counts less for each message.
+    // Memory storage counts fewer bytes per message, so the count is not exact there.
     add(
       'max_bytes',
       (limit) => (bytes <= limit ? 0 : messages - keptBy(limit, parts)),
@@ -57,7 +57,7 @@ export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive):
   return removals;
 }
 
-/** What a person should know of it before the restore. */
+/** Returns a warning for each limit that will remove messages during the restore. */
 export function removalWarnings(archive: LimitedArchive): string[] {
   const all = countOf(archive.summary.messages, 'message');
   return removalsByLimits(archive).flatMap(({ field, cause, messages, exact }) => {
@@ -68,7 +68,7 @@ export function removalWarnings(archive: LimitedArchive): string[] {
   });
 }
 
-/** The newest messages that have room together; a part counts only if all of it has. */
+/** Returns how many of the newest messages fit into `room` bytes. A part counts only if it fits entirely. */
 function keptBy(room: number, parts: readonly MessagePart[]): number {
   let kept = 0;
   let left = room;
@@ -80,13 +80,13 @@ function keptBy(room: number, parts: readonly MessagePart[]): number {
   return kept;
 }
 
-/** The messages up to the last part that has one from before `time`. */
+/** Counts the messages up to and including the last part that contains a message from `time` or earlier. */
 function olderThan(time: number, parts: readonly MessagePart[]): number {
   const last = parts.findLastIndex(({ oldest }) => oldest <= time);
   return parts.slice(0, last + 1).reduce((sum, { messages }) => sum + messages, 0);
 }
 
-/** Servers write 0 or −1 for no limit. */
+/** Returns a limit as a number. Servers write 0 or -1 for unlimited, which becomes `Infinity`. */
 function limitOf(limit: Integer | undefined): number {
   return limit === undefined || limit <= 0 ? Infinity : Number(limit);
 }

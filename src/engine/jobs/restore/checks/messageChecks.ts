@@ -5,8 +5,8 @@ import { whyNotRestorable } from '../../run/notRestorable';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
- * Single messages that end the restore of an archive V2, when all before them are in the stream already. Of an archive V1
- * servers take blocks as they are.
+ * Checks for individual messages that would abort the restore of a V2 archive after all earlier messages are already
+ * stored. V1 archives need no check, because servers accept their blocks as they are.
  *
  * @throws BackupError `notSupported`
  */

@@ -1,10 +1,10 @@
 import type { StoredBytes, StreamToRestore } from './targetServer';
 
-/** What a restored stream takes of its account, with all replicas. */
+/** Returns the account storage that a restored stream uses, including all replicas. */
 export function storedBytes({ config, summary, state }: Omit<StreamToRestore, 'missingConsumers'>): StoredBytes {
   const replicas = config.num_replicas ?? 1;
   if (config.storage !== 'memory') return { file: summary.bytes * replicas, memory: 0 };
-  // In memory a message takes a few bytes less than in a file, by which the archive is counted.
+  // The archive's byte count is for file storage, and a message needs a few bytes less in memory.
   const announced = state.bytes > 0 ? state.bytes : summary.bytes;
   return { file: 0, memory: Math.min(summary.bytes, announced) * replicas };
 }

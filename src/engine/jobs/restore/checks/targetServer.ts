@@ -3,48 +3,53 @@ import type { AccountInfo, ArchiveSummary, ConsumerSnapshot, StreamConfig, Strea
 import type { ServerRules } from '../../../nats/api/serverRules';
 import type { ServerAnswers } from '../../configuration/plan/askAbout';
 
-/** The most replicas that a stream has, by its placement in words: so many servers there are at least. */
+/**
+ * Highest replica count of any stream, keyed by placement description. At least that many servers match the placement.
+ */
 export type ReplicasByPlacement = ReadonlyMap<string, number>;
 
-/** Bytes of streams, by where a server keeps them. */
+/** Stream sizes in bytes, by storage type. */
 export interface StoredBytes {
   file: number;
   memory: number;
 }
 
-/** A stream of a backup as it is to be restored. */
+/** A stream from a backup, prepared for the restore. */
 export interface StreamToRestore {
-  /** As it is sent. */
+  /** The configuration that is sent to the server. */
   config: StreamConfig;
   summary: ArchiveSummary;
-  /** As the server announced it that made the backup. */
+  /** The state that the server reported when it created the backup. */
   state: StreamState;
-  /** Consumers that the archive lacks, and that are created after the restore. */
+  /** Consumers that are missing from the archive and are created after the restore. */
   missingConsumers: readonly ConsumerSnapshot[];
 }
 
-/** What the checks know of the server before the first byte is sent. */
+/** Information about the target server that the checks use before the upload starts. */
 export interface TargetServer {
   rules: ServerRules;
-  /** Of the context: what its requests begin with. */
+  /** The context's JetStream API prefix. */
   apiPrefix: string;
   /** Whether the server is part of a cluster. */
   clustered: boolean;
-  /** Bytes of headers and body that it takes of a message; absent where another server answers than the connected one. */
+  /**
+   * Maximum size of a message's headers and body, in bytes. Undefined if API requests are handled by a server other
+   * than the connected one.
+   */
   maxPayload?: number;
   account: AccountInfo;
-  /** Streams that exist, and those of this plan that come before. */
+  /** The existing streams, plus the streams that this plan restores earlier. */
   streams: AccountStreams;
-  /** Names of the streams that the server has already. */
+  /** Names of the streams that already exist on the server. */
   present: ReadonlySet<string>;
-  /** Streams that the cluster knows, and that no server answers for. */
+  /** Names of streams that are assigned in the cluster but for which no server responds. */
   unanswered: ReadonlySet<string>;
-  /** Of streams that exist. */
+  /** Highest replica count per placement among the existing streams. */
   placements: ReplicasByPlacement;
-  /** What it said of the configurations that are to be sent. */
+  /** The server's validation replies for the configurations to be sent. */
   answers: ServerAnswers;
-  /** What the plan's streams before this one will take. */
+  /** Storage that the preceding streams of the plan will use. */
   planned: StoredBytes;
-  /** Of this machine's clock: nothing tells that of the server before it has restored something. */
+  /** Current time on this machine. The server's time is unknown until it has restored a stream. */
   now: Date;
 }
