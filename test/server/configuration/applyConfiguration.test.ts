@@ -16,7 +16,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('a plan of configuration that is applied', (server, version) => {
+eachServer('applyConfiguration', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
@@ -44,7 +44,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
 
   beforeEach(() =>
     jsm(async (manager) => {
-      // Right after a delete of the same name a server may answer `error creating store`.
+      // Retry, because a server can reply `error creating store` right after a stream of the same name was deleted.
       await eventually(() => manager.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
       await manager.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit });
     }),
@@ -55,7 +55,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     }),
   );
 
-  it('makes streams before those that mirror and source them', async () => {
+  it('creates origins before the streams that mirror or source them', async () => {
     await jsm(async (manager) => {
       await manager.streams.add({ name: 'A_MIRROR', mirror: { name: 'ORDERS' } });
       await manager.streams.add({ name: 'B_SOURCED', sources: [{ name: 'A_MIRROR' }, { name: 'ORDERS' }] });
@@ -72,7 +72,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     assert.deepEqual((await backUp()).result.written, []);
   });
 
-  it('updates consumers under the same switch', async () => {
+  it('updates consumers only if updateStreams is enabled, and can undo the update', async () => {
     await backUp();
     edit('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000, description: 'slow' });
     const left = await apply(await plan(false));
@@ -88,7 +88,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 30_000_000_000);
   });
 
-  it('reports a field that the server does not keep', async () => {
+  it('reports a field that the server ignores', async () => {
     await backUp();
     edit('ORDERS', { compression: 's2', description: 'compressed' });
     const done = await apply(await plan());
@@ -105,7 +105,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     ]);
   });
 
-  it('deletes messages only where the stream is confirmed by name', async () => {
+  it('deletes messages only if the stream is confirmed by name', async () => {
     await withClient(server().url, async (nc) => {
       for (let id = 0; id < 20; id += 1) await nc.jetstream().publish('orders.new', `order ${id}`);
     });
@@ -123,7 +123,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).state.messages, 5);
   });
 
-  it('does not change back what somebody changed since the plan was made', async () => {
+  it('does not overwrite a change made after the plan was created', async () => {
     await backUp();
     edit('ORDERS', { max_msgs: 500 });
     edit('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000 });
@@ -139,7 +139,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     assert.deepEqual([config.description, config.max_msgs], ['meanwhile', -1]);
   });
 
-  it('goes on after a failure, and names what could not be read', async () => {
+  it('continues after a failure and reports unreadable files', async () => {
     await backUp();
     await jsm((manager) => manager.streams.delete('ORDERS'));
     writeFileSync(file('BROKEN'), '{ "name": "BROKEN",');
@@ -156,7 +156,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     rmSync(file('BROKEN'));
   });
 
-  it('sends nothing after a cancel, and says so of each', async () => {
+  it('changes nothing after cancellation', async () => {
     await backUp();
     edit('ORDERS', { max_msgs: 500 });
     const controller = new AbortController();
@@ -168,7 +168,7 @@ eachServer('a plan of configuration that is applied', (server, version) => {
     assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);
   });
 
-  it('creates only, where that was decided', async () => {
+  it('only creates missing items if updates are disabled', async () => {
     await backUp();
     edit('ORDERS', { max_msgs: 500 });
     await jsm((manager) => manager.consumers.delete('ORDERS', 'NEW'));

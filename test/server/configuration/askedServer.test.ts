@@ -22,7 +22,7 @@ const config = `
   }`;
 
 eachServer(
-  'a plan that asks the server',
+  'planConfiguration with server-side validation',
   (server, version) => {
     const temp = useTempDir();
     const settings = (user = 'all'): ConnectionSettings => ({
@@ -55,7 +55,7 @@ eachServer(
       }),
     );
 
-    it('takes what the server takes, refuses what it refuses, and makes nothing', async () => {
+    it('accepts or rejects each stream as the server does, without creating any', async () => {
       const republishing = (name: string, dest: string) => {
         const src = `${name}.*`;
         return { name, subjects: [src], republish: { src, dest } };
@@ -76,7 +76,7 @@ eachServer(
       assert.deepEqual(await jsm((manager) => manager.streams.names().next()), ['ORDERS']);
     });
 
-    it('blames the field that the server minds, and says its words', async () => {
+    it("attributes a rejection to the offending field and quotes the server's error", async () => {
       const made = await plan({
         'stream_ORDERS.json': { ...orders, description: 'new', duplicate_window: 120 * minute, max_msgs: 10 },
       });
@@ -86,7 +86,7 @@ eachServer(
       assert.equal(made.items[0]?.change.error, undefined);
     });
 
-    it('asks about consumers only where no server would make them, and makes none', async () => {
+    it('validates consumers on the server only on versions where that cannot create them', async () => {
       const files = {
         'stream_ORDERS.json': orders,
         'stream_ORDERS_consumer_NEW.json': { ...consumer, backoff: [5, 6] },
@@ -107,7 +107,7 @@ eachServer(
       assert.deepEqual(names, ['NEW']);
     });
 
-    it('asks nothing where nothing changes, or nobody wants it', async () => {
+    it('sends no validation request if nothing changes or askServer is false', async () => {
       const errors = () => jsm(async (manager) => (await manager.getAccountInfo()).api.errors);
       const before = await errors();
       const same = await plan({ 'stream_ORDERS.json': orders });
@@ -119,7 +119,7 @@ eachServer(
       assert.equal(await errors(), before + 1);
     });
 
-    it('says why it could not ask, and plans all the same', async () => {
+    it('still creates a plan if validation is not permitted, and reports the reason', async () => {
       const files = { 'stream_ORDERS.json': { ...orders, max_msgs: 10 }, 'stream_NEW.json': { name: 'NEW' } };
       const made = await plan(files, { settings: settings('reader') });
       assert.deepEqual(seen(made), [
@@ -130,7 +130,7 @@ eachServer(
       assert.match(made.asked.unasked.join(), /no permission for publish on "\$JS\.API\.STREAM\.UPDATE\./);
     });
 
-    it('sends what may be taken once an earlier change of the plan is made', async () => {
+    it('keeps a rejected change that an earlier change in the plan may make valid', async () => {
       const limited = { ...orders, name: 'SMALL', subjects: ['small.>'], max_msg_size: 100 };
       const mirror = { name: 'MIRROR', mirror: { name: 'SMALL' }, max_msg_size: 50 };
       await jsm((manager) => manager.streams.add(limited));

@@ -23,7 +23,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('what changed after a plan was made', (server, version) => {
+eachServer('changes between planning and applying', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const apply = async (plan: ConfigurationPlan, to = settings(), confirmed: string[] = []) =>
@@ -44,7 +44,7 @@ eachServer('what changed after a plan was made', (server, version) => {
   });
   after(() => other.stop());
 
-  it('keeps a plan from another server that the context names now', async () => {
+  it('rejects a plan if the context connects to a different server', async () => {
     const folder = await exportAll();
     const sets = (await runBackup(backupRequest(settings(), temp('sets')))).result.directory ?? '';
     await deleteStream(server().url, 'ORDERS');
@@ -61,7 +61,7 @@ eachServer('what changed after a plan was made', (server, version) => {
     assert.equal((await apply(plan)).applied.length, 1);
   });
 
-  it('keeps messages that came meanwhile from being deleted without a confirmation', async () => {
+  it('requires confirmation before deleting messages that arrived after planning', async () => {
     const change = { max_msgs: 1 };
     const request = { settings: settings(), streams: ['ORDERS'], change };
     const plan = (await finishRun(planStreamChange(request, never))).result;
@@ -81,7 +81,7 @@ eachServer('what changed after a plan was made', (server, version) => {
     assert.equal((await apply(plan, settings(), ['ORDERS'])).applied.length, 1);
   });
 
-  it('sends nothing of a file that was edited meanwhile', async () => {
+  it('does not apply a file that was edited after planning', async () => {
     const file = join(await exportAll(), 'stream_ORDERS.json');
     const text = readFileSync(file, 'utf8');
     const describe = (what: string) =>

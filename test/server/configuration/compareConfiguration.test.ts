@@ -23,7 +23,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-/** `ORDERS/NEW differs` */
+/** Formats each pair as a string such as `ORDERS/NEW differs`. */
 function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> }[] }): string[] {
   return pairs.map(({ compared: { stream, consumer, state } }) => {
     return `${stream}${consumer === undefined ? '' : `/${consumer}`} ${state}`;
@@ -32,7 +32,7 @@ function statesOf({ pairs }: { pairs: { compared: ComparedConfiguration<string> 
 
 const everything = ['EVENTS', 'KV_settings', 'ORDERS', 'ORDERS/DISPATCH', 'ORDERS/NEW'];
 
-eachServerTiered('configuration compared', (server) => {
+eachServerTiered('configuration comparison', (server) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const withLive = async (source: string, more: Partial<CompareConfigurationRequest> = {}): Promise<LiveComparison> =>
@@ -58,7 +58,7 @@ eachServerTiered('configuration compared', (server) => {
     }),
   );
 
-  it('is the same right after an export, in whatever form the files are', async () => {
+  it('finds no differences right after an export, regardless of file formatting', async () => {
     const folder = await exported();
     const first = await withLive(folder);
     assert.deepEqual(
@@ -74,7 +74,7 @@ eachServerTiered('configuration compared', (server) => {
     );
   });
 
-  it('counts a field that is left out as its default, and gives the live text the form of such a file', async () => {
+  it('treats an omitted field as its default and formats the live configuration like the file', async () => {
     const folder = temp('written');
     mkdirSync(folder);
     const texts = {
@@ -99,7 +99,7 @@ eachServerTiered('configuration compared', (server) => {
     );
   });
 
-  it('tells each field that differs, the backup first, with integers beyond 2^53', async () => {
+  it('reports each differing field from backup to live, including integers above 2^53', async () => {
     const folder = await exported();
     edit(join(folder, 'stream_ORDERS.json'), /"max_msgs": -1/, '"max_msgs": 9007199254740993');
     edit(join(folder, 'stream_ORDERS_consumer_DISPATCH.json'), /"max_deliver": 5/, '"max_deliver": 7');
@@ -124,7 +124,7 @@ eachServerTiered('configuration compared', (server) => {
     );
   });
 
-  it('tells what is on one side only', async () => {
+  it('reports streams and consumers that exist on only one side', async () => {
     const folder = await exported();
     await deleteStream(server().url, 'EVENTS');
     await withClient(server().url, async (_, jsm) => {
@@ -158,7 +158,7 @@ eachServerTiered('configuration compared', (server) => {
     ]);
   });
 
-  it('names files that are none, and goes on with the others', async () => {
+  it('reports invalid files and still compares the others', async () => {
     const folder = await exported();
     writeFileSync(join(folder, 'stream_EVENTS.json'), '{\n  "name": "EVENTS",\n');
     const { pairs, problems } = await withLive(folder);
@@ -181,7 +181,7 @@ eachServerTiered('configuration compared', (server) => {
     await assert.rejects(withLive(folder), { code: 'notABackup' });
   });
 
-  it('compares sets with what they were asked for, and with each other', async () => {
+  it('compares backup sets with the server and with each other, within the streams that each set covers', async () => {
     const whole = (await runBackup(backupRequest(settings(), temp(), { data: false }))).result.directory ?? '';
     const some =
       (await runBackup(backupRequest(settings(), temp('some'), { streams: ['EVENTS'] }))).result.directory ?? '';
@@ -218,10 +218,10 @@ eachServerTiered('configuration compared', (server) => {
     assert.ok(two.pairs[0]?.compared.changes.some(({ field }) => field === 'subjects'));
   });
 
-  it('reads a folder of the nats command line, with the consumers in its archive', async () => {
+  it('reads a NATS CLI backup folder, including the consumers in its archive', async () => {
     const folder = temp('cli');
     await natsCliOk(['--server', server().url, 'backup', 'stream', 'ORDERS', folder]);
-    // The command line leaves out some fields that are at their default.
+    // The NATS CLI omits some fields that have their default value.
     assert.deepEqual(statesOf(await withLive(folder)), ['ORDERS same', 'ORDERS/DISPATCH same', 'ORDERS/NEW same']);
     await withClient(server().url, (_, jsm) => jsm.consumers.update('ORDERS', 'DISPATCH', { max_deliver: 9 }));
     const { pairs } = await withLive(folder);

@@ -21,7 +21,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('configuration as files', (server) => {
+eachServer('configuration backup and restore', (server) => {
   const settings = () => plainSettings(server().url);
   const backUp = async (
     directory: string,
@@ -43,7 +43,7 @@ eachServer('configuration as files', (server) => {
   const temp = useTempDir();
   before(() => makeSampleStreams(server().url));
 
-  it('writes the same bytes again, and brings back what was deleted', async () => {
+  it('recreates deleted streams and consumers so that the next export is byte-identical', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     const first = await backUp(folder);
     assert.deepEqual(first.failed, []);
@@ -68,7 +68,7 @@ eachServer('configuration as files', (server) => {
     assert.deepEqual(readAll(folder), before);
   });
 
-  it('tells files whose stream or consumer is gone, and removes only its own when asked', async () => {
+  it('reports the files of deleted streams and consumers, and on request removes only those it wrote', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await withClient(server().url, async (_, jsm) => {
       for (const name of ['GONE', 'EDITED']) {
@@ -102,7 +102,7 @@ eachServer('configuration as files', (server) => {
     assert.equal(left['stream_EDITED.json'], edited);
   });
 
-  it('removes no file that was not confirmed as it is now', async () => {
+  it('removes only files that were confirmed and have not changed since', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await withClient(server().url, async (_, jsm) => {
       for (const name of ['FIRST', 'SINCE', 'TOUCHED']) await jsm.streams.add({ name, subjects: [`${name}.>`] });
@@ -119,7 +119,7 @@ eachServer('configuration as files', (server) => {
     assert.deepEqual(namesOf(gone), ['stream_SINCE.json', 'stream_TOUCHED.json']);
   });
 
-  it('keeps what a file held that it writes anew, and touches no file of somebody else', async () => {
+  it('keeps a copy of each file it overwrites and leaves unrelated files unchanged', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await backUp(folder);
     const file = (name: string) => join(folder, name);
@@ -142,7 +142,7 @@ eachServer('configuration as files', (server) => {
     assert.equal(readFileSync(file('stream_EVENTS.json'), 'utf8'), other);
   });
 
-  it('leaves what differs, updates it when told, and saves what was before', async () => {
+  it('updates a differing stream only with updateStreams, and saves the previous configuration', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await backUp(folder);
     const file = join(folder, 'stream_ORDERS.json');
@@ -178,7 +178,7 @@ eachServer('configuration as files', (server) => {
     assert.equal(readFileSync(file, 'utf8'), text);
   });
 
-  it('names a stream that was asked for and is not there, and refuses a file that is none of the source', async () => {
+  it('reports a requested stream that is not in the source, and rejects a file that is not in the source', async () => {
     const folder = configurationFolderOf(temp(), 'test');
     await backUp(folder);
     const { plan, failed } = await restore(folder, { streams: ['ORDERS', 'NOT_THERE'] });
@@ -194,7 +194,7 @@ eachServer('configuration as files', (server) => {
     await assert.rejects(restore(folder, { file }), { code: 'invalidOption', option: 'file' });
   });
 
-  it('makes the same change to many streams, each with its own verdict', async () => {
+  it('applies one change to several streams and reports each result separately', async () => {
     const change = { description: 'reviewed', metadata: null };
     const request = { settings: settings(), streams: ['ORDERS', 'EVENTS', 'NOT_THERE'], change };
     const plan = (await finishRun(planStreamChange(request, never))).result;

@@ -15,7 +15,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('a folder of configuration files that is written again and again', (server) => {
+eachServer('repeated backups into a configuration folder', (server) => {
   const temp = useTempDir();
   const backUp = async (more: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
     const request = { settings: plainSettings(server().url), directory: temp('config'), ...more };
@@ -23,7 +23,7 @@ eachServer('a folder of configuration files that is written again and again', (s
   };
   const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
     withClient(server().url, (_, manager) => body(manager));
-  /** Each configuration that a folder holds, as `stream[/consumer]`. */
+  /** Lists the configurations in a folder as `stream[/consumer]`. */
   const held = async (path = temp('config')) => {
     const { configurations, problems } = await readConfigurations(path);
     assert.deepEqual(problems, []);
@@ -38,12 +38,12 @@ eachServer('a folder of configuration files that is written again and again', (s
     }),
   );
 
-  it('need not be there when there is nothing to write', async () => {
+  it('tolerates a missing folder if there is nothing to write', async () => {
     const { failed, gone } = await backUp({ streams: ['NOT_THERE'] });
     assert.deepEqual([failed.map(({ error }) => error.code), gone], [['streamNotFound'], []]);
   });
 
-  it('takes a check-out with the line ends of Windows for the same, also of what is gone', async () => {
+  it('treats files with CRLF line endings as unchanged, including those of deleted streams', async () => {
     await jsm((manager) => manager.streams.add({ name: 'LEFT', subjects: ['left'] }));
     const { written } = await backUp();
     await jsm((manager) => manager.streams.delete('LEFT'));
@@ -56,7 +56,7 @@ eachServer('a folder of configuration files that is written again and again', (s
     );
   });
 
-  it('keeps what a file of a consumer held so that it can be restored', async () => {
+  it('keeps a restorable copy of an overwritten or removed consumer file', async () => {
     await jsm((manager) => manager.consumers.add('ORDERS', { durable_name: 'OLD', ack_policy: AckPolicy.Explicit }));
     await backUp();
     const edited = readFileSync(file('stream_ORDERS_consumer_NEW.json'), 'utf8').replace('30000000000', '60000000000');
@@ -79,7 +79,7 @@ eachServer('a folder of configuration files that is written again and again', (s
     assert.deepEqual(await held(both.replaced), ['LOST', 'LOST/C']);
   });
 
-  it('has one file of each stream and consumer, also when another comes whose name differs in case only', async () => {
+  it('keeps one file per stream and consumer if names differ only in case', async () => {
     const consumer = { ack_policy: AckPolicy.Explicit };
     await backUp();
     const before = readdirSync(temp('config'));
@@ -88,7 +88,7 @@ eachServer('a folder of configuration files that is written again and again', (s
       await manager.consumers.add('orders', { durable_name: 'NEW', ...consumer });
       await manager.consumers.add('ORDERS', { durable_name: 'new', ...consumer });
     });
-    // Of the others nothing is known then, so that they stay as they are.
+    // This backup does not read the other streams, so their files must be unchanged.
     await backUp({ streams: ['orders'] });
     assert.deepEqual(await held(), ['ORDERS', 'ORDERS/NEW', 'orders', 'orders/NEW']);
     await backUp();
@@ -105,7 +105,7 @@ eachServer('a folder of configuration files that is written again and again', (s
     assert.deepEqual(readdirSync(temp('config')), before);
   });
 
-  it('is never a part of a backup set, which stays as it was made', async () => {
+  it('rejects a folder that is inside a backup set', async () => {
     const { directory: set = '' } = (await runBackup(backupRequest(plainSettings(server().url), temp()))).result;
     symlinkSync(join(set, 'config'), temp('link'));
     for (const directory of [set, join(set, 'config'), join(set, 'new'), temp('link')]) {

@@ -19,11 +19,11 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 const config = { name: 'S', subjects: ['s.*'] };
-/** Whoever changed one number of a backup can end an old server with it. */
+/** A consumer configuration that crashes old servers. Editing a single number in a backup is enough to produce it. */
 const waiting = { durable_name: 'C', ack_policy: 'explicit', deliver_policy: 'all', max_waiting: 2 ** 53 };
 const mapped = { ...config, republish: { src: 's.*', dest: 'other.{{partition(0,1)}}' } };
 
-eachServer('a configuration that ends a server with all that it serves', (server, version) => {
+eachServer('configurations that crash old servers', (server, version) => {
   const folder = useTempDir();
   const ends = version === natsServerVersions[0];
   const settings = () => plainSettings(server().url);
@@ -31,7 +31,7 @@ eachServer('a configuration that ends a server with all that it serves', (server
 
   beforeEach(() => withClient(server().url, (_, jsm) => jsm.streams.delete('S').catch(() => false)));
 
-  /** Restores what the plan allows, and has the stream take a message. */
+  /** Runs the restore, then expects either a rejection on an affected server or a stream that accepts a message. */
   async function restored(source: string, expected: RegExp): Promise<void> {
     const { plan, result } = await runRestore(restoreRequest(settings(), source));
     await withClient(server().url, async (nc, jsm) => {
@@ -42,7 +42,7 @@ eachServer('a configuration that ends a server with all that it serves', (server
     if (ends) assert.match(plan.streams[0]?.error?.message ?? '', expected);
   }
 
-  it('is not restored with a consumer of the archive', async () => {
+  it('rejects an archived consumer with a huge max_waiting on affected versions', async () => {
     const backup = { format: 'v1' as const, config, consumers: [{ name: 'C', config: waiting }] };
     await restored(
       await writeStreamFolder(folder('S'), backup),
@@ -50,11 +50,11 @@ eachServer('a configuration that ends a server with all that it serves', (server
     );
   });
 
-  it('is not restored with a stream', async () => {
+  it('rejects a stream that republishes to 0 partitions on affected versions', async () => {
     await restored(await writeStreamFolder(folder('S'), { format: 'v1', config: mapped }), /Stream S: .* 0 partitions/);
   });
 
-  it('is not created with a consumer that only the manifest has', async () => {
+  it('rejects a huge max_waiting of a consumer that is only in the manifest on affected versions', async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add(config));
     const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: ['S'] }));
     await withClient(server().url, (_, jsm) => jsm.streams.delete('S'));
@@ -67,7 +67,7 @@ eachServer('a configuration that ends a server with all that it serves', (server
     await restored(set, /Consumer C of stream S: .* at 9007199254740992\. Set/);
   });
 
-  it('is not applied', async () => {
+  it('rejects such configuration files in a plan on affected versions', async () => {
     mkdirSync(folder('config'));
     writeFileSync(folder('config', 'stream_S.json'), JSON.stringify(mapped));
     writeFileSync(folder('config', 'stream_T.json'), JSON.stringify({ name: 'T', subjects: ['t'] }));

@@ -16,7 +16,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-eachServer('configuration that a person or another tool wrote', (server, version) => {
+eachServer('configuration files written by a user or another tool', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const write = (name: string, text: string | object) => {
@@ -34,7 +34,7 @@ eachServer('configuration that a person or another tool wrote', (server, version
   const actions = ({ items }: ConfigurationPlan) =>
     items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
 
-  it('may have null where a field is not set', async () => {
+  it('accepts null for unset fields', async () => {
     write('stream_NULLS.json', { name: 'NULLS', subjects: ['nulls'], mirror: null, sources: null, placement: null });
     const made = await plan();
     assert.deepEqual(actions(made), ['NULLS create']);
@@ -42,7 +42,7 @@ eachServer('configuration that a person or another tool wrote', (server, version
     assert.deepEqual(actions(await plan()), ['NULLS unchanged']);
   });
 
-  it('may be what the command line prints of a stream and a consumer', async () => {
+  it('accepts the JSON output of nats stream info and nats consumer info', async () => {
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.add({ name: 'TOLD', subjects: ['told'] });
       await jsm.consumers.add('TOLD', { durable_name: 'C', ack_policy: AckPolicy.Explicit });
@@ -56,7 +56,7 @@ eachServer('configuration that a person or another tool wrote', (server, version
     assert.deepEqual([done.applied.length, done.failed], [1, []]);
   });
 
-  it('may leave out what the server takes from another stream', async () => {
+  it('finds no difference if a file omits fields that the server inherits from a stream', async () => {
     const limits = isAtLeast(version, 10) ? { consumer_limits: { max_ack_pending: 50 } } : {};
     const files = {
       'stream_LIMITED.json': { name: 'LIMITED', ...limits },

@@ -12,7 +12,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('subjects that one stream hands to another', (server) => {
+eachServer('moving subjects between streams or consumers', (server) => {
   const temp = useTempDir();
   const row = Array.from({ length: 12 }, (_, index) => index + 10);
   const settings = () => plainSettings(server().url);
@@ -36,7 +36,7 @@ eachServer('subjects that one stream hands to another', (server) => {
   };
   const actions = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
 
-  it('are taken only by a plan in which the first one gives them up', async () => {
+  it("creates a stream with another stream's subject only if the plan also releases that subject", async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'GIVES', subjects: ['kept', 'given'] }));
     const wanted = [
       { name: 'GIVES', subjects: ['kept'] },
@@ -58,7 +58,7 @@ eachServer('subjects that one stream hands to another', (server) => {
     assert.deepEqual([applied.length, failed], [2, []]);
   });
 
-  it('go from one consumer of a work queue to another', async () => {
+  it('shifts filter subjects along a chain of work queue consumers', async () => {
     const consumers = (by: number) =>
       row.map((number) => ({
         durable_name: `C${number}`,
@@ -76,7 +76,7 @@ eachServer('subjects that one stream hands to another', (server) => {
     }
   });
 
-  it('go through a row of streams one after another', async () => {
+  it('shifts subjects along a chain of streams', async () => {
     const handed = (by: number) => row.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + by}`] }));
     await withClient(server().url, async (_, jsm) => {
       for (const config of handed(0)) await jsm.streams.add(config);

@@ -16,14 +16,15 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-/** Of 10 messages, half on `S.a` and half on `S.b`. */
-eachServer('what only a consumer keeps in an interest stream', (server, version) => {
+/** Each test starts with 10 messages, half on `S.a` and half on `S.b`. */
+eachServer('consumer changes that delete messages from an interest stream', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   let api: JetStreamApi;
   before(async () => {
     api = await JetStreamApi.open(await connectForRun(settings(), never));
-    // The account's last stream is never deleted: a server may fail to store the next one right after.
+    // Keep one stream in the account, because a server can fail to create a stream right after the last one was
+    // deleted.
     await api.createStream({ name: 'KEPT' });
   });
   after(() => api.connection.close());
@@ -69,7 +70,7 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     return failed.map(({ consumer: name, error }) => `${name} ${error.code}`);
   }
 
-  it('is counted and deleted only when confirmed, where its filter is narrowed', async () => {
+  it('counts the messages that a narrower filter deletes, and requires confirmation', async () => {
     await fill('C');
     const plan = await planOf(consumer('C', { filter_subject: 'S.a' }));
     if (isAtLeast(version, 10)) {
@@ -82,7 +83,7 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     await eventually(async () => assert.equal(await messages(), left));
   });
 
-  it('is counted once, where two give up the same subject', async function () {
+  it('counts messages once if two consumers drop the same subject', async function () {
     if (!isAtLeast(version, 10)) this.skip();
     await fill('A', 'B');
     const narrow = { filter_subject: 'S.a' };
@@ -93,7 +94,7 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     assert.equal(await messages(), 10);
   });
 
-  it('is counted again right before a change is sent', async function () {
+  it('recounts the messages immediately before sending a change', async function () {
     if (!isAtLeast(version, 10)) this.skip();
     await fill('A', 'B');
     const plan = await planOf(consumer('A', { filter_subject: 'S.a' }));
@@ -102,7 +103,7 @@ eachServer('what only a consumer keeps in an interest stream', (server, version)
     assert.equal(await messages(), 10);
   });
 
-  it('is counted where the server will delete it for being idle', async () => {
+  it('counts the messages that are lost when inactive_threshold deletes the consumer', async () => {
     await fill('C');
     const plan = await planOf(consumer('C', { inactive_threshold: 100_000_000 }));
     assert.deepEqual(foreseen(plan), [['C', 10, true]]);

@@ -16,10 +16,10 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 const subjects = ['S.>'];
-/** Of 100 messages, on 7 subjects; the deleted ones are within. */
+/** Sequences that are deleted from the interior of the stream, which has 100 messages on 7 subjects. */
 const deleted = [3, 4, 50, 77];
 
-eachServer('the messages at stake', (server, version) => {
+eachServer('messagesAtStake', (server, version) => {
   const temp = useTempDir();
   let api: JetStreamApi;
   before(async () => {
@@ -31,7 +31,7 @@ eachServer('the messages at stake', (server, version) => {
   });
 
   async function fill(config: Partial<StreamConfig>, count = 100): Promise<void> {
-    // Right after a delete of the same name a server may answer `error creating store`.
+    // Retry, because a server can reply `error creating store` right after a stream of the same name was deleted.
     await eventually(() => api.createStream({ name: 'S', subjects, ...config }));
     await publish(count);
     await withClient(server().url, async (_, jsm) => {
@@ -44,7 +44,7 @@ eachServer('the messages at stake', (server, version) => {
       for (let id = 0; id < count; id += 1) await nc.jetstream().publish(`S.${id % 7}`, 'x'.repeat(100));
     });
 
-  /** What is foreseen, and how many messages are really gone once the update is done. */
+  /** Applies a change, and returns the prediction and the number of messages that were actually deleted. */
   async function applied(
     change: Partial<StreamConfig>,
   ): Promise<{ foreseen: MessagesAtStake | undefined; gone: number }> {
@@ -57,8 +57,8 @@ eachServer('the messages at stake', (server, version) => {
   }
 
   /**
-   * Some of it goes a little after the server's answer: the number that stays the same for a while, and for much longer
-   * where it is not the expected one, because a busy server may not have begun yet.
+   * Returns the message count once it is stable, because some messages are deleted shortly after the server replies.
+   * Waits much longer if the count is not the expected one, because a busy server may not have started deleting yet.
    */
   async function settled(expected: number): Promise<number> {
     let [messages, since] = [-1, Date.now()];
@@ -84,16 +84,16 @@ eachServer('the messages at stake', (server, version) => {
 
   const held = 100 - deleted.length;
   for (const storage of ['file', 'memory'] as const) {
-    describe(`of a ${storage} stream`, () => {
-      it('are those above max_msgs', () => exactly({ storage }, { max_msgs: 10 }, held - 10));
+    describe(`with ${storage} storage`, () => {
+      it('counts the messages above max_msgs', () => exactly({ storage }, { max_msgs: 10 }, held - 10));
 
-      it('are none where the new limit is above what is there', () =>
+      it('counts no messages if the new limit is above the current count', () =>
         exactly({ storage, max_msgs: 5000 }, { max_msgs: 500 }, 0));
 
-      it('are those above max_msgs also with discard "new" on 2.9, and none later', () =>
+      it('counts the messages above max_msgs with discard "new" only on 2.9', () =>
         exactly({ storage, discard: 'new' }, { max_msgs: 10 }, isAtLeast(version, 10) ? 0 : held - 10));
 
-      it('are those that discard "new" let stay, when it becomes "old"', async () => {
+      it('counts the messages that discard "new" kept if discard changes to "old"', async () => {
         await fill({ storage, discard: 'new' });
         const first = await applied({ max_msgs: 10 });
         const second = await applied({ max_msgs: 10, discard: 'old' });
@@ -101,10 +101,10 @@ eachServer('the messages at stake', (server, version) => {
         assert.equal(second.foreseen?.messages ?? 0, second.gone);
       });
 
-      it('are those above max_msgs_per_subject, where there was a higher limit', () =>
+      it('counts the messages above a lowered max_msgs_per_subject', () =>
         exactly({ storage, max_msgs_per_subject: 50 }, { max_msgs_per_subject: 2 }, held - 14));
 
-      it('are those above a first max_msgs_per_subject, which below 2.12 go with the next messages of each subject', async () => {
+      it('counts the messages above a newly set max_msgs_per_subject, which servers before 2.12 delete on later publishes', async () => {
         if (isAtLeast(version, 12)) return await exactly({ storage }, { max_msgs_per_subject: 2 }, held - 14);
         await fill({ storage });
         const { foreseen, gone } = await applied({ max_msgs_per_subject: 2 });
@@ -112,12 +112,13 @@ eachServer('the messages at stake', (server, version) => {
         assert.equal(foreseen?.messages, held - 14);
         assert.match(foreseen.reason, /^later, with the next messages of each subject/);
         await publish(7);
-        // In files each new message pushes one out, in memory all that are too many.
+        // With file storage each new message evicts one old message. With memory storage it evicts all that exceed the
+        // limit.
         const left = storage === 'file' ? held : 14;
         assert.equal(await settled(left), left);
       });
 
-      it('need no request where the listing tells', async () => {
+      it('sends no request if the stream info is sufficient', async () => {
         await fill({ storage, max_msgs_per_subject: 500 });
         const info = await api.streamInfo('S');
         const closed = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
@@ -130,7 +131,7 @@ eachServer('the messages at stake', (server, version) => {
         assert.match((await stake({ max_msgs_per_subject: 1 }))?.reason ?? '', /cannot be counted/);
       });
 
-      it('are about those above max_bytes', async () => {
+      it('estimates the messages above max_bytes', async () => {
         await fill({ storage });
         const { bytes } = (await api.streamInfo('S')).state;
         const { foreseen, gone } = await applied({ max_bytes: Math.floor(bytes / 2) });
@@ -139,7 +140,7 @@ eachServer('the messages at stake', (server, version) => {
         assert.ok(gone >= 40, `${gone} gone`);
       });
 
-      it('are all where a stream without consumers becomes one of interest, from 2.14 on; 2.9 refuses that', async () => {
+      it('counts all messages from 2.14 on if a stream without consumers changes to interest retention, which 2.9 rejects', async () => {
         if (isAtLeast(version, 10))
           return await exactly({ storage }, { retention: 'interest' }, isAtLeast(version, 14) ? held : 0);
         await fill({ storage });
@@ -147,14 +148,15 @@ eachServer('the messages at stake', (server, version) => {
         assert.equal(await settled(held), held);
       });
 
-      it('are none where other fields change', () =>
+      it('counts no messages if unrelated fields change', () =>
         exactly({ storage }, { description: 'x', deny_delete: true, max_msg_size: 10, duplicate_window: 1e9 }, 0));
 
-      it('are none where it is sealed', () => exactly({ storage, max_age: 3600e9 }, { sealed: true, max_age: 0 }, 0));
+      it('counts no messages if the stream is sealed', () =>
+        exactly({ storage, max_age: 3600e9 }, { sealed: true, max_age: 0 }, 0));
     });
   }
 
-  it('go when the server starts again, where a first max_msgs_per_subject below 2.12 let them stay', async function () {
+  it('counts the messages above a newly set max_msgs_per_subject that servers before 2.12 delete on restart', async function () {
     if (isAtLeast(version, 12)) this.skip();
     const storeDirectory = temp('store');
     const config: StreamConfig = { name: 'S', subjects };
@@ -182,8 +184,9 @@ eachServer('the messages at stake', (server, version) => {
     assert.equal(await messages(() => Promise.resolve()), 6);
   });
 
-  it('are those older than max_age, deletes within not counted', async () => {
-    // Between the two halves lies the limit; on a slow machine the younger half may grow too old meanwhile.
+  it('counts the messages older than max_age, excluding interior deletes', async () => {
+    // The age limit falls between the two batches. On a slow machine the newer batch can expire too, so retry with a
+    // longer pause.
     for (let pause = 3000; ; pause *= 2) {
       await fill({}, 60);
       await setTimeout(pause);
@@ -203,14 +206,14 @@ eachServer('the messages at stake', (server, version) => {
     }
   });
 
-  it('are counted together where several limits are lowered', async () => {
+  it('returns an upper bound if several limits are lowered together', async () => {
     await fill({ max_msgs_per_subject: 50 });
     const { foreseen, gone } = await applied({ max_msgs: 50, max_msgs_per_subject: 5 });
     assert.equal(foreseen?.exact, false);
     assert.ok((foreseen?.messages ?? 0) >= gone && gone > 0, `${foreseen?.messages} foreseen, ${gone} gone`);
   });
 
-  it('are about those that all consumers have acknowledged, where a stream becomes one of interest', async () => {
+  it('estimates the messages that all consumers have acknowledged if retention changes to interest', async () => {
     await fill({});
     await withClient(server().url, async (nc, jsm) => {
       await jsm.consumers.add('S', { durable_name: 'C', ack_policy: 'all' as never });
@@ -226,7 +229,7 @@ eachServer('the messages at stake', (server, version) => {
     assert.equal(gone, 30);
   });
 
-  it('are counted over all subjects of a stream that has many', async () => {
+  it('counts across all subjects of a stream with 1,500 subjects', async () => {
     await api.createStream({ name: 'S', subjects, max_msgs_per_subject: 5 });
     await withClient(server().url, async (nc) => {
       for (let id = 0; id < 3000; id += 1) nc.publish(`S.${id % 1500}`);

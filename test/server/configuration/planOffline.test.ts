@@ -17,12 +17,16 @@ import { natsServerVersions } from '../../support/servers/tools';
 const never = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
-describe(`a plan while a server is gone from a cluster of nats-server ${version} @full`, () => {
+describe(`configuration plans while one server of a nats-server ${version} cluster is down @full`, () => {
   const temp = keptTempDir();
   let cluster: Cluster | undefined;
   let settings: ConnectionSettings;
   let api: JetStreamApi;
-  /** On the server that goes, both on it and another, and on all: a consumer of this one is only on it, one is not. */
+  /**
+   * Test streams and consumers. `alone` is only on the killed server, `pair` is on that server and one other, and
+   * `three` is on all servers. `lost` is a consumer of `three` on the killed server, and `found` is one on another
+   * server.
+   */
   const names = { alone: 'ALONE', pair: '', three: 'THREE', lost: '', found: '' };
 
   before(async () => {
@@ -76,7 +80,7 @@ describe(`a plan while a server is gone from a cluster of nats-server ${version}
     return { durable_name: durable, ack_policy: 'explicit' };
   }
 
-  /** Where a server puts what is made it decides itself: makes more until one is where it is wanted. */
+  /** Creates streams or consumers until one has the required placement, because the cluster chooses the servers. */
   async function untilOneOf<T>(make: (name: string) => Promise<T>, isWanted: (made: T) => boolean): Promise<T> {
     for (let id = 0; id < 30; id += 1) {
       const made = await make(String(id));
@@ -94,7 +98,7 @@ describe(`a plan while a server is gone from a cluster of nats-server ${version}
   const itemOf = (made: ConfigurationPlan, stream: string, durable?: string) =>
     made.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
 
-  it('refuses what does not answer, with the cause and what to do, and goes on with the rest', async () => {
+  it('rejects unreachable streams and consumers with a cause and advice, and plans the rest', async () => {
     const made = await plan();
     const refused: [name: string, stream: string, durable: string | undefined, text: RegExp][] = [
       ['offline', names.alone, undefined, /^Stream ALONE: no server answered for it.*start them, then try again/],
@@ -113,7 +117,7 @@ describe(`a plan while a server is gone from a cluster of nats-server ${version}
     await assert.rejects(api.updateStream({ name: names.alone, subjects: ['alone'], description: 'x' }));
   });
 
-  it('is carried out as far as it goes', async () => {
+  it('applies the changes to the reachable streams and consumers', async () => {
     const made = await plan();
     const request = { settings, confirmed: [], undoFolder: temp('undo') };
     const { applied, failed } = (await finishRun(applyConfiguration(request, made, never))).result;
@@ -127,7 +131,7 @@ describe(`a plan while a server is gone from a cluster of nats-server ${version}
     assert.equal((await api.streamInfo(names.three)).config['description'], 'changed');
   });
 
-  it('of the same change to several streams is one for those that answer', async () => {
+  it('plans a bulk change only for the reachable streams', async () => {
     const request = { settings, streams: [names.alone, names.pair, names.three], change: { max_msgs: 7 } };
     const made = (await finishRun(planStreamChange(request, never))).result;
     assert.deepEqual(
@@ -140,7 +144,7 @@ describe(`a plan while a server is gone from a cluster of nats-server ${version}
     );
   });
 
-  it('is not misled by a backup of the configuration, which takes none of them for gone', async () => {
+  it('does not report unreachable streams and consumers as deleted in a configuration backup', async () => {
     const before = readdirSync(temp('config'));
     const { gone, failed } = await backUp();
     assert.deepEqual(gone, []);

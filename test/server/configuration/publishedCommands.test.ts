@@ -11,8 +11,10 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 
 const command = '$JS.API.STREAM.DELETE.VICTIM';
 
-/** A server does what an empty message on such a subject says, also where it sends the message itself. */
-eachServer('a backup that would have the server send commands', (server, version) => {
+/**
+ * A server executes an empty message on a JetStream API subject as a command, even if the server itself published it.
+ */
+eachServer('backups that would make the server publish commands', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   const streams = () => withClient(server().url, async (_, jsm) => (await jsm.streams.names().next()).sort());
@@ -27,7 +29,7 @@ eachServer('a backup that would have the server send commands', (server, version
     }),
   );
 
-  /** Refused by the plan; nothing is restored that could act later. */
+  /** Asserts that the plan rejects the backup and that no stream is restored. */
   async function assertRefused(backup: Parameters<typeof writeStreamFolder>[1], field: RegExp): Promise<void> {
     const source = await writeStreamFolder(folder('S'), backup);
     const { plan } = await runRestore(restoreRequest(plainSettings(server().url), source));
@@ -36,18 +38,18 @@ eachServer('a backup that would have the server send commands', (server, version
     assert.match(plan.streams[0].error?.message ?? '', field);
   }
 
-  it('by republishing what it sources is refused', async () => {
+  it('rejects a stream that republishes sourced messages to an API subject', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: command } };
     await assertRefused({ format, config }, /Stream S: its republish\.dest would .*VICTIM, where they are commands/);
   });
 
-  it('by a push consumer is refused', async () => {
+  it('rejects a push consumer that delivers to an API subject', async () => {
     const consumers = [{ name: 'C', config: push }];
     const config = { name: 'S', subjects: ['s'] };
     await assertRefused({ format, config, subjects: ['s'], consumers }, /Consumer C of stream S: its deliver_subject/);
   });
 
-  it('by a message that purges another stream is refused', async () => {
+  it('rejects a push consumer whose messages could purge another stream', async () => {
     await withClient(server().url, async (_, jsm) => {
       await jsm.streams.update('VICTIM', { subjects: ['victim'], allow_rollup_hdrs: true });
     });
@@ -57,7 +59,7 @@ eachServer('a backup that would have the server send commands', (server, version
     await assertRefused({ format, config, subjects: ['s'], consumers }, why);
   });
 
-  it('by a push consumer is refused as configuration too', async () => {
+  it('rejects a configuration file of a push consumer that delivers to an API subject', async () => {
     mkdirSync(folder('config'));
     writeFileSync(folder('config', 'stream_ORIGIN.json'), '{"name":"ORIGIN","subjects":["origin"]}');
     writeFileSync(folder('config', 'stream_ORIGIN_consumer_C.json'), JSON.stringify(push));
@@ -69,7 +71,7 @@ eachServer('a backup that would have the server send commands', (server, version
     assert.match(consumer.change.error?.message ?? '', /deliver_subject would have the server send/);
   });
 
-  it('by messages that come from other streams is restored without it', async () => {
+  it('restores a sourcing stream without republish if the destination is a wildcard', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: '>' } };
     const source = await writeStreamFolder(folder('S'), { format, config });
     const { plan, result } = await runRestore(restoreRequest(plainSettings(server().url), source));
@@ -79,7 +81,7 @@ eachServer('a backup that would have the server send commands', (server, version
     assert.equal(restored.config.republish, undefined);
   });
 
-  it('tells of a push consumer that delivers into another stream', async () => {
+  it('warns about a push consumer that delivers into another stream', async () => {
     const consumers = [{ name: 'C', config: { ...push, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
     const source = await writeStreamFolder(folder('S'), { format, config, subjects: ['s'], consumers });

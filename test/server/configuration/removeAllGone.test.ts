@@ -63,12 +63,12 @@ eachServer('a configuration backup with removeGone: true', (server) => {
     assert.deepEqual(files(), ['stream_A.json', 'stream_A_consumer_C.json']);
   });
 
-  it('keeps the files of streams that a listing left out', async () => {
+  it('keeps the files of streams that are missing from the listing but still exist', async () => {
     const { removed, gone, failed } = await backUpThrough(hideStreams);
     assert.deepEqual([removed, gone, failed, files()], [[], [], [], allFiles]);
   });
 
-  it('keeps the file of a consumer that a listing left out', async () => {
+  it('keeps the file of a consumer that is missing from the listing but still exists', async () => {
     const { removed, gone } = await backUpThrough((subject, reply) =>
       subject === 'CONSUMER.LIST.A' ? { ...reply, total: 0, consumers: [] } : reply,
     );

@@ -16,7 +16,7 @@ const accounts = `accounts {
 }`;
 
 eachServer(
-  'a plan of more consumers than a stream may have',
+  'plans that exceed the consumer limit',
   (server, version) => {
     const temp = useTempDir();
     const settingsOf = (user: string) => ({ ...plainSettings(server().url), credentials: { user, password: 'x' } });
@@ -31,11 +31,11 @@ eachServer(
       return (await finishRun(planConfiguration(request, never))).result;
     }
 
-    it('counts those that clients made for themselves', async () => {
+    it('counts consumers that clients created toward the limit', async () => {
       const api = await JetStreamApi.open(await connectForRun(settingsOf('FEW'), never));
       try {
         await api.createStream({ name: 'S', storage: 'memory' });
-        // Below 2.10 a consumer of this request is durable.
+        // Before 2.10 this request can create only a durable consumer.
         const own = isAtLeast(version, 10) ? { name: 'OWN', inactive_threshold: 600e9 } : { durable_name: 'OWN' };
         await api.createConsumer('S', { ...own, ack_policy: 'explicit' });
         const { items } = await planOf('FEW', 4);
@@ -46,7 +46,7 @@ eachServer(
       }
     });
 
-    it('warns of those above the 1,000 that servers take by themselves from 2.15 on', async () => {
+    it('warns about consumers above the default limit of 1,000 from 2.15 on', async () => {
       const plan = await planOf('MANY', 1002);
       const warned = plan.items.flatMap(({ change }) => (change.warnings.length > 0 ? [change.consumer] : []));
       assert.equal(warned.length, isAtLeast(version, 15) ? 2 : 0);

@@ -23,7 +23,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 const never = new AbortController().signal;
 
 for (const version of natsServerVersions) {
-  describe(`the server of a plan is known again on nats-server ${version}`, () => {
+  describe(`the server identity check of a plan on nats-server ${version}`, () => {
     const temp = useTempDir();
     const planNew = async (settings: ConnectionSettings): Promise<ConfigurationPlan> => {
       const source = temp('stream_NEW.json');
@@ -33,7 +33,7 @@ for (const version of natsServerVersions) {
     const apply = async (settings: ConnectionSettings, plan: ConfigurationPlan) =>
       (await finishRun(applyConfiguration({ settings, confirmed: [], undoFolder: temp('undo') }, plan, never))).result;
 
-    it('after it was started anew, and not in another one that listens at its address now', async () => {
+    it('accepts the same server after a restart and rejects another server at the same address', async () => {
       const storeDirectory = temp('store');
       const planned = await startNatsServer({ version, storeDirectory });
       const { port, url } = planned;
@@ -70,7 +70,7 @@ for (const version of natsServerVersions) {
       });
     });
 
-    it('by a user whose JWT was renewed', async () => {
+    it("accepts the same server after the user's JWT was renewed", async () => {
       const operator = makeOperator();
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
         const settings = () => {

@@ -11,7 +11,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 
-describe('a cluster of five @full', () => {
+describe('peer removal in a five-server cluster @full', () => {
   let cluster: AccountCluster;
   before(async () => {
     cluster = await AccountCluster.start(natsServerVersions[1] ?? '', 5);
@@ -26,13 +26,13 @@ describe('a cluster of five @full', () => {
       return report;
     });
 
-  it('heals what has a free server, goes on with what has a majority, and says when neither is so', async () => {
+  it('re-replicates a stream that has a spare server, and keeps one without a spare running on its quorum', async () => {
     const { settings, systemSettings } = cluster;
     const all = ['n1', 'n2', 'n3', 'n4', 'n5'];
     await cluster.make('FIVE', all);
     await cluster.make('THREE', all.slice(0, 3));
     const healthy = await shows('FIVE healthy, THREE healthy');
-    // One that has a replica of both, and is not asked by the tests.
+    // Choose a server that has a replica of both streams and that the test is not connected to.
     const peers = healthy.streams.find(({ name }) => name === 'THREE')?.peers ?? [];
     const lost = peers.find(({ server }) => server !== 'n1')?.server ?? '';
     cluster.server(lost).signal('SIGKILL');

@@ -9,7 +9,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const megabytes = 12;
 
-eachCluster('a leader that moves in the middle @full', (cluster) => {
+eachCluster('a leader change during a transfer @full', (cluster) => {
   const temp = useTempDir();
   let relay: Relay;
   before(async () => {
@@ -17,13 +17,13 @@ eachCluster('a leader that moves in the middle @full', (cluster) => {
   });
   after(() => relay.cut());
 
-  /** The servers elect another leader while the transfer is half done. */
+  /** Makes the leader step down once another `bytes` bytes have been transferred. */
   const moveAfter = async (bytes: number) => {
     await relay.passed(relay.sent + relay.received + bytes);
     return await stepDown({ settings: plainSettings(cluster().url), stream: 'BIG' }, new AbortController().signal);
   };
 
-  it('of a backup or a restore leaves a whole one, or a failure that says what is there', async () => {
+  it('completes the backup, and either completes the restore or fails it without leftovers', async () => {
     await makeBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
     const messages = (megabytes * 1024) / 32;
     const request = backupRequest(plainSettings(relay.url), temp('sets'));
@@ -38,7 +38,7 @@ eachCluster('a leader that moves in the middle @full', (cluster) => {
 
     await withClient(cluster().url, (_, jsm) => jsm.streams.delete('BIG'));
     const source = saved.directory ?? '';
-    // Before its end nobody leads the stream but who takes the upload.
+    // The step-down can fail, because the only leader before the restore ends is the server that receives the upload.
     const moving = moveAfter(4 * 1024 * 1024).catch((error: unknown) => String(error));
     const { result } = await runRestore(restoreRequest(plainSettings(relay.url), source, { cleanUp: ['BIG'] }));
     await moving;

@@ -16,7 +16,7 @@ import { fullTierUnlessNewest } from '../../support/tiers';
 const never = new AbortController().signal;
 
 for (const version of natsServerVersions) {
-  describe(`a server that is gone from a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
+  describe(`step-down and peer removal in a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
     let cluster: AccountCluster;
     const restarted: NatsServer[] = [];
     before(async () => {
@@ -27,7 +27,7 @@ for (const version of natsServerVersions) {
       await cluster.stop();
     });
 
-    it('leads no stream, consumer or cluster that is told to choose another one', async () => {
+    it('steps down the leaders of a stream, a consumer and the meta group', async () => {
       const { settings, systemSettings } = cluster;
       await cluster.make('LED', ['n1', 'n2', 'n3']);
       await withClient(cluster.cluster.url, (_, jsm) =>
@@ -54,16 +54,16 @@ for (const version of natsServerVersions) {
       await withClient(cluster.cluster.url, (_, jsm) => jsm.streams.delete('LED'));
     });
 
-    it('is taken out of the streams that lose nothing, then out of the cluster with all that is told before', async () => {
+    it('removes a lost server from the streams that lose no data, then from the cluster with the planned consequences', async () => {
       await cluster.make('ONE', ['n3']);
       await cluster.make('BUSY', ['n3']);
-      // Wherever the second replica is: it has one more server to go to.
+      // Wherever the second replica is placed, one spare server remains.
       await cluster.make('PAIR', ['n3', 'any']);
       await cluster.make('THREE', ['n1', 'n2', 'n3']);
       const healthy = await cluster.assess();
       const [refused] = planStreamRemoval(healthy, { streams: ['PAIR'], peer: 'n3' });
       assert.match(refused?.error?.message ?? '', /n3 is not taken out of stream PAIR: it answers/);
-      // Planned while it was away, and started again before a person had agreed.
+      // Simulates a plan that was created while the server was down, if the server restarts before the user confirms.
       const stale = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
       const [kept] = (await finishRun(removePeer(stale, never))).result.streams;
       assert.match(kept?.error?.message ?? '', /^n3 answers again, and was left in stream PAIR/);
@@ -81,7 +81,7 @@ for (const version of natsServerVersions) {
       let result = await remove();
       const [, stalled] = /If it stays so, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
       if (stalled !== undefined) {
-        // 2.9.10 does that now and then: what it says is then what helps.
+        // nats-server 2.9.10 occasionally stalls here. Follow the advice in the result, which must resolve it.
         await cluster.server(stalled).end();
         restarted.push(await cluster.server(stalled).again());
         result = await remove();

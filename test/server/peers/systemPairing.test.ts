@@ -43,7 +43,7 @@ for (const version of natsServerVersions) {
       await assert.rejects(prod.planRemoval('n3', { force: true, systemSettings: staging.systemSettings }), refused);
     });
 
-    it('rejects a context of the other cluster as a further account', async () => {
+    it('rejects a context of the other cluster as an additional account', async () => {
       const planned = prod.planRemoval('n3', { force: true, others: contexts(staging.billingSettings) });
       await assert.rejects(planned, { code: 'invalidOption', option: 'contexts' });
     });
@@ -70,7 +70,7 @@ for (const version of natsServerVersions) {
       assert.equal(result.streams[0]?.error?.code, 'changedMeanwhile', JSON.stringify(result));
     });
 
-    describe('after one has lost n3', () => {
+    describe('after one cluster has lost n3', () => {
       before(async () => {
         const bills = { name: 'BILLS', num_replicas: 1, placement: { cluster: '', tags: ['n3'] } };
         await withClient(prod.cluster.url, (_, jsm) => jsm.streams.add(bills), { user: 'billing', pass: 'billing' });

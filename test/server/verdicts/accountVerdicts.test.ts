@@ -21,7 +21,10 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-/** An account for each test: a server that has lost its last stream may fail to store the next one at once. */
+/**
+ * Each test has its own account, because a server can fail to create a stream right after the account's last one was
+ * deleted.
+ */
 const room = 'max_file: 10000, max_mem: 5000';
 const consumers = 'max_consumers: 2, max_ack_pending: 100';
 const limits = {
@@ -40,9 +43,9 @@ const accounts = Object.entries(limits).map(
   ([name, text]) => `${name}: { jetstream: { ${text} }, users: [{ user: ${name}, password: "x" }] }`,
 );
 
-/** Each judgement is compared with what the server then really does. */
+/** Each validation result is compared with the server's actual response. */
 eachServer(
-  'the verdicts in an account with limits',
+  'configuration validation in an account with limits',
   (server, version) => {
     let api: JetStreamApi;
     const temp = useTempDir();
@@ -66,7 +69,7 @@ eachServer(
       ...more,
     });
 
-    /** `undefined` for a success, else the server's err_code, and what was foreseen. */
+    /** Checks a prediction against the server's response. Returns the `err_code`, or undefined on success. */
     async function outcome(foreseen: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
       const refused = foreseen.filter(({ verdict }) => verdict === 'refused');
       const code = await request.then(
@@ -91,7 +94,7 @@ eachServer(
       return outcome(judgeStreamUpdate(live, config, await judged(config.name)), api.updateStream(config));
     };
 
-    it('refuse one stream more than it may have, and changes of those that it has not', async () => {
+    it('rejects a stream above max_streams but allows updates to existing streams', async () => {
       await enter('COUNT');
       assert.equal(await creates(stream('A')), undefined);
       assert.equal(await creates(stream('B')), undefined);
@@ -99,7 +102,7 @@ eachServer(
       assert.equal(await updates(stream('B', { max_msgs: 5 })), undefined);
     });
 
-    it('refuse a stream without max_bytes, and with more than it may have', async () => {
+    it('rejects a stream whose max_bytes is missing or above the per-stream limit', async () => {
       await enter('SIZE');
       assert.equal(await creates(stream('A')), 10113);
       assert.equal(await creates(stream('A', { max_bytes: 1_000_001 })), 10122);
@@ -115,7 +118,7 @@ eachServer(
       ['file', 10_000, 10047],
       ['memory', 5000, 10028],
     ] as const) {
-      it(`refuse more ${storage} storage than the max_bytes of other streams leave`, async () => {
+      it(`rejects a stream that needs more ${storage} storage than other streams leave unreserved`, async () => {
         await enter(`ROOM_${storage}`);
         const sized = (name: string, bytes: number) => stream(name, { storage, max_bytes: bytes });
         assert.equal(await creates(sized('A', most + 1)), code);
@@ -133,7 +136,7 @@ eachServer(
       });
     }
 
-    it('add the creates of one plan up', async () => {
+    it('adds up the reservations of all streams that a plan creates', async () => {
       await enter('ROOM_plan');
       await api.createStream(stream('OLD', { max_bytes: 3000 }));
       const sizes = { A: 4000, B: 4000, C: 2000 };
@@ -160,7 +163,7 @@ eachServer(
       await assert.rejects(api.createStream(stream('B', { max_bytes: 4000 })), { serverCode: 10047 });
     });
 
-    it('let one stream have in the same plan what another gives up', async () => {
+    it('lets a stream reserve storage that another stream releases in the same plan', async () => {
       await enter('ROOM_handed');
       const names = Array.from({ length: 5 }, (_, index) => [`A${index}`, `B${index}`] as const);
       for (const [small, large] of names) {
@@ -176,7 +179,7 @@ eachServer(
       assert.deepEqual([applied.length, failed], [10, []]);
     });
 
-    it('refuse a stream that may have more consumers than the account lets it', async () => {
+    it("rejects a max_consumers above the account's limit", async () => {
       await enter('STREAMS');
       assert.equal(await creates(stream('A', { max_consumers: 3 })), 10026);
       assert.equal(await creates(stream('A', { max_consumers: 2 })), undefined);
@@ -185,7 +188,7 @@ eachServer(
       assert.equal(await updates(stream('A', { max_consumers: 1 })), undefined);
     });
 
-    it('refuse consumers above the number and the pending messages that are allowed', async () => {
+    it('rejects consumers that exceed max_consumers or max_ack_pending', async () => {
       await enter('CONSUMERS');
       const one = (durable: string, more: JsonObject = {}): ConsumerConfig => ({
         durable_name: durable,

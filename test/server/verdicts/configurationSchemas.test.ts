@@ -15,7 +15,7 @@ import { askServer, makeRichStreams } from '../../support/streams/richStreams';
 import { makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
-/** What the server says to a request that it can read and that is not what its subject says. */
+/** Error codes for a request that the server can parse but that does not match its subject. */
 const mismatches = [10056, 10060, 10094, 10131];
 const invalidJson = 10025;
 
@@ -23,7 +23,7 @@ eachServer('configuration schemas', (server, version) => {
   const minor = Number(version.split('.')[1]);
   const temp = useTempDir();
 
-  it('accept every file that is exported', async () => {
+  it('accept every exported file', async () => {
     await makeSampleStreams(server().url);
     await withClient(server().url, (nc) => makeRichStreams(nc, minor));
     const directory = join(temp(), 'config');
@@ -49,7 +49,7 @@ eachServer('configuration schemas', (server, version) => {
   });
 
   for (const kind of ['stream', 'consumer'] as const) {
-    it(`list the values that the server can read in a ${kind}, and no others`, async () => {
+    it(`list exactly the enum values that the server can parse in a ${kind}`, async () => {
       await withClient(server().url, async (nc) => {
         for (const [field, { enum: values, markdownDescription, ...schema }] of schemaFields(kind)) {
           if (values === undefined || !isKnownTo(minor, String(markdownDescription))) continue;
@@ -63,7 +63,7 @@ eachServer('configuration schemas', (server, version) => {
       });
     });
 
-    it(`ask for the types that the server can read in a ${kind}`, async () => {
+    it(`specify the field types that the server can parse in a ${kind}`, async () => {
       await withClient(server().url, async (nc) => {
         for (const [field, { type, markdownDescription }] of schemaFields(kind)) {
           if (type === undefined || field.includes('.') || !isKnownTo(minor, String(markdownDescription))) continue;
@@ -75,7 +75,7 @@ eachServer('configuration schemas', (server, version) => {
   }
 });
 
-/** Whether the server can read a value. Nothing is made: the request contradicts its own subject. */
+/** Returns whether the server can parse a value. Creates nothing, because the request body contradicts its subject. */
 async function howIsRead(nc: NatsConnection, kind: ConfigurationKind, field: string, value: unknown): Promise<string> {
   const [subject, request] =
     kind === 'stream'

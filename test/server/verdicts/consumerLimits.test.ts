@@ -14,10 +14,10 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 
-/** 2.9 knows no consumer_limits. */
+/** nats-server 2.9 does not support `consumer_limits`. */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
   for (const kind of ['server', 'cluster'] as const) {
-    describe(`the plan of lowered consumer_limits on a ${kind} of nats-server ${version}`, () => {
+    describe(`planning lower consumer_limits on a ${kind} of nats-server ${version}`, () => {
       let stop: () => Promise<void> = () => Promise.resolve();
       let settings = plainSettings('nats://127.0.0.1:1');
       let api: JetStreamApi;
@@ -41,7 +41,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         return item.change;
       }
 
-      /** Plans the change, and sends it whatever the plan says. */
+      /** Plans the change, then sends it regardless of the plan and checks that the server agrees. */
       async function tried(limits: JsonObject): Promise<{ refused: string[]; failed: boolean }> {
         const { changes } = await planned({ consumer_limits: limits });
         const refused = changes.flatMap(({ verdict, reason }) => (verdict === 'refused' ? [reason ?? ''] : []));
@@ -54,7 +54,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         return { refused, failed };
       }
 
-      it('names the consumers that are above, durable or not', async () => {
+      it('names the durable and ephemeral consumers that exceed the new limit', async () => {
         await api.createStream({ name: 'S', subjects: ['S.>'], consumer_limits: { max_ack_pending: 5000 } });
         const durable = { durable_name: 'D', ack_policy: 'explicit', max_ack_pending: 500 };
         await eventually(() => api.createConsumer('S', { ...durable, inactive_threshold: 60e9 }));
@@ -81,7 +81,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         }
       });
 
-      it('takes a limit where a consumer has none', async () => {
+      it('accepts a new limit if a consumer is unlimited', async () => {
         await api.createStream({ name: 'S', subjects: ['S.>'] });
         await eventually(() =>
           api.createConsumer('S', { durable_name: 'D', ack_policy: 'explicit', max_ack_pending: -1 }),

@@ -5,7 +5,7 @@ import type { JsonObject } from '../../../src/engine/model';
 import { parseReplyJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServer } from '../../support/servers/eachServer';
 
-/** Texts of a stream's members, and what must not be overlooked in each. */
+/** JSON members of a stream configuration, with spellings and duplicates that a parser could misread. */
 const texts = [
   '"max_msgs":7',
   '"MAX_MSGS":7',
@@ -26,19 +26,19 @@ const texts = [
 ];
 const looked = ['max_msgs', 'no_ack', 'description', 'republish', 'sources'];
 
-eachServer('names of fields', (server) => {
+eachServer('configuration field names', (server) => {
   let nc: NatsConnection | undefined;
   before(async () => (nc = await connect({ servers: server().url })));
   after(() => nc?.close());
 
-  /** What a server makes of the text itself; undefined where it refuses it. */
+  /** Returns the configuration that the server parses from the raw text, or undefined if the server rejects it. */
   async function taken(text: string): Promise<JsonObject | undefined> {
     const reply = parseReplyJson((await nc!.request('$JS.API.STREAM.CREATE.NAMES', text)).string()) as JsonObject;
     await nc!.request('$JS.API.STREAM.DELETE.NAMES');
     return reply['config'] as JsonObject | undefined;
   }
 
-  it('mean the same to the server as to us wherever we accept them', async () => {
+  it('are accepted only if the server interprets them the same way', async () => {
     const unset = (await taken('{"name":"NAMES"}')) ?? {};
     const accepted: string[] = [];
     for (const members of texts) {

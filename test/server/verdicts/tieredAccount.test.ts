@@ -14,9 +14,9 @@ import { natsServerVersions } from '../../support/servers/tools';
 const never = new AbortController().signal;
 const ofOne = { mem_storage: 5000, disk_storage: 10_000, streams: 3, consumer: 2, max_ack_pending: 100 };
 
-/** What is foreseen is compared with what the server then really does. */
+/** Each prediction is compared with the server's actual response. */
 for (const version of natsServerVersions) {
-  describe(`an account with limits by replicas on nats-server ${version}`, () => {
+  describe(`validation in an account with tiered limits on nats-server ${version}`, () => {
     async function inAccount(tiers: TieredLimits, body: (api: JetStreamApi) => Promise<void>): Promise<void> {
       const operator = makeOperator(tiers);
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
@@ -28,7 +28,7 @@ for (const version of natsServerVersions) {
       });
     }
 
-    /** The server's err_code, which the rule must have named, or undefined for a success. */
+    /** Returns the server's `err_code`, or undefined on success. Asserts that the prediction names the same code. */
     async function outcome(foreseen: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
       const code = await request.then(
         () => undefined,
@@ -53,7 +53,7 @@ for (const version of natsServerVersions) {
       };
     }
 
-    it('has those of one replica kept by streams of one', async () => {
+    it('applies the R1 limits to streams with one replica', async () => {
       await inAccount({ R1: ofOne, R3: { disk_storage: 1, streams: 1 } }, async (api) => {
         const creates = async (config: StreamConfig) =>
           outcome(judgeCreate('stream', config, await judged(api)), api.createStream(config));
@@ -81,8 +81,8 @@ for (const version of natsServerVersions) {
       });
     });
 
-    it('has no streams with another number of replicas, and no more than it may have', async () => {
-      // 2.9 has no limits for a number that is left out.
+    it("rejects a stream that has no matching tier or exceeds the tier's stream limit", async () => {
+      // Set `num_replicas` explicitly, because 2.9 finds no tier if it is omitted.
       const stream = (name: string) => ({ name, subjects: [name], num_replicas: 1 });
       await inAccount({ R3: { ...ofOne, disk_storage: -1 } }, async (api) => {
         const foreseen = judgeCreate('stream', stream('A'), await judged(api));

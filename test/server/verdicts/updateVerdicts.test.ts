@@ -9,32 +9,32 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { itProvesVerdicts, verdictCases } from '../../support/verdicts/itProvesVerdicts';
 import type { Kept } from '../../support/verdicts/proveVerdicts';
 
-/** What each version made of each case, to compare versions with. */
+/** The configuration that each server version stored for each case, for comparing versions. */
 const keptBy = new Map<string, Map<number, Kept>>();
 
-eachServerTiered('the verdicts of a plan', (running) => {
+eachServerTiered('configuration validation results', (running) => {
   itProvesVerdicts(
     () => plainSettings(running().url),
     ({ server: { version }, kept }) => keptBy.set(version, kept),
   );
 });
 
-/** What versions really keep otherwise of the same request: the field that was tried, and what differs then. */
+/** Actual differences in how versions store the same request, as "tested field: differing field". */
 const realDifferences = [
-  // 2.9 has no limits of a stream to take these from.
+  // 2.9 has no stream-level consumer limits to inherit these from.
   'inactive_threshold: inactive_threshold',
   'inactive_threshold: max_ack_pending',
   'max_ack_pending: inactive_threshold',
   'max_ack_pending: max_ack_pending',
-  // From 2.14 on a stream with sources has no window of its own accord.
+  // From 2.14 on, a stream with sources has no default duplicate window.
   'duplicate_window: duplicate_window',
   'sources: duplicate_window',
-  // 2.9 takes the stream of another account for the one of that name in this account.
+  // 2.9 confuses a stream in another account with the local stream of the same name.
   'mirror_direct: mirror_direct',
 ];
 
-describe('a configuration file of one server version', () => {
-  it('shows only what really differs on another, but for fields that one does not know', () => {
+describe('a configuration file exported from one server version', () => {
+  it('shows only actual differences on another version, ignoring fields that either version does not support', () => {
     const differences = new Set<string>();
     for (const [version, kept] of keptBy) {
       for (const [other, theirs] of keptBy) {
@@ -60,7 +60,7 @@ describe('a configuration file of one server version', () => {
   });
 });
 
-/** Whether the configuration that is compared has a field that not both versions know. */
+/** Returns whether a case uses a field that at least one of the versions does not support. */
 function touchesNewFields(number: number, ...versions: string[]): boolean {
   const one = verdictCases[number];
   if (one === undefined) return false;

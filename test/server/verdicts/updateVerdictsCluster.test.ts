@@ -21,9 +21,12 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 
-/** What only a cluster can do: replicas and placement, on the newest server of each line that has strict requests. */
+/**
+ * Tests cluster-only behavior, such as replicas and placement, on the newest server of each release line that validates
+ * requests strictly.
+ */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
-  describe(`the verdicts of a plan in a cluster of nats-server ${version}`, () => {
+  describe(`configuration validation in a cluster of nats-server ${version}`, () => {
     const temp = useTempDir();
     let cluster: Cluster | undefined;
     let api: JetStreamApi;
@@ -64,19 +67,19 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
 
     async function applies(from: Partial<StreamConfig>, to: Partial<StreamConfig>, expected: string[]): Promise<void> {
       const foreseen = await changes(from, to, expected);
-      // While a replica comes or goes the server refuses another change of them.
+      // Retry, because the server rejects another replica change while a replica is being added or removed.
       const { config } = await eventually(() => api.updateStream(stream(to)));
       assert.deepEqual(judgeStreamUpdate(config, stream(to), server()), [], 'the server keeps what was sent');
       assert.ok(foreseen.length > 0);
     }
 
-    it('let the replicas of a stream be more and fewer', async () => {
+    it("allows scaling a stream's replicas up and down", async () => {
       await applies({}, { num_replicas: 3 }, ['num_replicas applies']);
       await api.deleteStream('S');
       await applies({ num_replicas: 3 }, { num_replicas: 1 }, ['num_replicas applies']);
     });
 
-    it('refuse more replicas than any cluster can have', async () => {
+    it('rejects more than five replicas', async () => {
       await changes({}, { num_replicas: 6 }, ['num_replicas refused']);
       await assert.rejects(api.updateStream(stream({ num_replicas: 6 })), { serverCode: 10052 });
       assert.deepEqual(verdicts(judgeCreate('stream', stream({ name: 'T', num_replicas: 6 }), server())), [
@@ -84,7 +87,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       ]);
     });
 
-    it('say of replicas and placement that the servers decide, where these cannot be had', async () => {
+    it('leaves replica counts and placements that the cluster cannot satisfy to the servers', async () => {
       for (const more of [
         { num_replicas: 5 },
         { placement: { tags: ['tape'] } },
@@ -98,7 +101,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       }
     });
 
-    it('let a placement be set, changed and taken away that the servers have', async () => {
+    it('allows setting, changing and removing a placement that the cluster satisfies', async () => {
       await applies({}, { placement: { tags: ['ssd'] } }, ['placement applies']);
       await api.deleteStream('S');
       await applies({ placement: { tags: ['ssd'] } }, { placement: { cluster: name() } }, [
@@ -109,7 +112,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       await applies({ placement: { cluster: name() } }, {}, ['placement applies']);
     });
 
-    it('are those of a cluster where it checks otherwise than a server of its own', async () => {
+    it("follows the cluster's checks if they differ from a standalone server's", async () => {
       const counters = stream({ allow_msg_counter: true, subject_delete_marker_ttl: 3600e9 });
       assert.deepEqual(verdicts(judgeCreate('stream', counters, server())), ['allow_msg_ttl refused']);
       await assert.rejects(api.createStream(counters), { serverCode: 10052 });
@@ -127,7 +130,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       assert.equal((await api.updateConsumer('S', filtered('B', 'S.a'))).config['filter_subject'], 'S.a');
     });
 
-    it('are asked for where another consumer is one that a cluster is silent about', async () => {
+    it('still validates a consumer on the server if the cluster would not reply for another consumer', async () => {
       await api.createStream(stream({}));
       const write = (file: string, config: JsonObject) => writeFileSync(temp(file), JSON.stringify(config));
       write('stream_S.json', stream({}));
@@ -144,7 +147,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       assert.deepEqual(asked?.unasked, []);
     });
 
-    it('say that a mirror loses its duplicate_window, made with it or changed', async () => {
+    it("reports that a mirror's duplicate_window is ignored on create and update", async () => {
       const origin = (await api.createStream(stream({ name: 'O', subjects: ['O'] }))).config;
       const among = server({ streams: new AccountStreams([origin]) });
       const mirror = (window?: number): StreamConfig => ({
@@ -163,7 +166,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       await api.deleteStream('S');
     });
 
-    it('refuse replicas of consumers that the stream does not have, or that its retention does not allow', async () => {
+    it("rejects consumer replica counts that exceed the stream's or conflict with its retention", async () => {
       const consumer = (replicas: number): ConsumerConfig => ({
         durable_name: 'C',
         ack_policy: 'explicit',
@@ -188,7 +191,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
           expected,
           `${retention} ${own} ${to}`,
         );
-        // A consumer that is restored with its stream is judged by rules alone.
+        // A consumer that is restored with its stream is validated only by local rules.
         const unasked = judgeCreate('consumer', consumer(to), server({ stream: config }));
         assert.deepEqual(verdicts(unasked), expected[0]?.endsWith('refused') ? expected : []);
         if (to > own) await assert.rejects(api.updateConsumer('S', consumer(to)), { serverCode: 10126 });

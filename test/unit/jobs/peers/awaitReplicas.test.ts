@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { awaitReplicas } from '../../../../src/engine/jobs/peers/awaitReplicas';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 
-describe('the wait for replicas', () => {
-  it('is no failure of the change before it where nobody can be asked', async () => {
+describe('awaitReplicas', () => {
+  it('reports the streams as waiting instead of failing if they cannot be checked', async () => {
     const settings = plainSettings('nats://127.0.0.1:1');
     const { result } = await finishRun(awaitReplicas({ settings, streams: ['A', 'B'] }, AbortSignal.abort()));
     assert.deepEqual(

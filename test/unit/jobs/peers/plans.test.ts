@@ -11,14 +11,14 @@ const reportOf = async (around: RecoveryPicture, ...streams: SeenStream[]): Prom
   streams: await judgeStreams(streams, around),
 });
 
-describe('a server that is to be taken out of a stream', () => {
+describe('planStreamRemoval', () => {
   const plan = async (seen: SeenStream, around: RecoveryPicture, more: { force?: boolean } = {}) => {
     const [planned] = planStreamRemoval(await reportOf(around, seen), { streams: ['S'], peer: 'n3', ...more });
     assert.ok(planned);
     return planned.error?.message ?? (planned.cautions.join(' ') || 'yes');
   };
 
-  it('is taken out where another one has all, and can be replaced', async () => {
+  it('allows the removal only if another replica has the messages and a spare server exists', async () => {
     const four = picture('n1 n2 n3- n4');
     assert.equal(await plan(stream('n1 n2 n3-'), four), 'yes');
     assert.match(await plan(stream('n1 n3-'), four), /has no quorum: it goes on with what n1 holds/);
@@ -27,7 +27,7 @@ describe('a server that is to be taken out of a stream', () => {
     assert.match(await plan(stream('n1 n2'), four), /its replicas are on n1 and n2/);
   });
 
-  it('stays where it answers, and where an older server would lose the replica, unless that is forced', async () => {
+  it('requires force if the peer is online or an older server could lose the replica', async () => {
     const [there, gone] = [stream('n1 n2 n3'), stream('n1 n2 n3-')];
     assert.match(await plan(there, picture('n1 n2 n3 n4')), /it answers. The option "force"/);
     assert.equal(await plan(there, picture('n1 n2 n3 n4'), { force: true }), 'yes');
@@ -38,7 +38,7 @@ describe('a server that is to be taken out of a stream', () => {
     assert.equal(await plan(gone, old, { force: true }), 'yes');
   });
 
-  it('stays where it answers and no other one has everything yet, also if that is forced', async () => {
+  it('rejects removing an online peer while no other replica is current, even with force', async () => {
     const growing = { ...stream('n3 n1? n2?'), leader: 'n3' };
     assert.match(
       await plan(growing, picture('n1 n2 n3 n4'), { force: true }),
@@ -47,7 +47,7 @@ describe('a server that is to be taken out of a stream', () => {
   });
 });
 
-describe('a server that is to be removed from a cluster', () => {
+describe('buildRemovalPlan', () => {
   const plan = (report: RecoveryReport, accounts: string[] = [], others: RecoveryReport[] = []) =>
     buildRemovalPlan(report, others, { peer: 'n3', accounts, serverIds: [] });
   const refusal = async (around: RecoveryPicture) => {
@@ -60,7 +60,7 @@ describe('a server that is to be removed from a cluster', () => {
     return 'planned';
   };
 
-  it('takes with it what it has alone, of every account that can be seen', async () => {
+  it('lists the streams at risk in every visible account', async () => {
     const around = { ...picture('n1 n2 n3-'), account: 'APP' };
     const named = (name: string, peers: string) => ({ ...stream(peers), name });
     const report = await reportOf(around, named('ONE', 'n3-'), named('PAIR', 'n1 n3-'), named('THREE', 'n1 n2 n3-'));
@@ -101,7 +101,7 @@ describe('a server that is to be removed from a cluster', () => {
     );
   });
 
-  it('stays where more than its own group could take the request, where nobody can, and where it answers', async () => {
+  it('rejects the removal if another cluster could handle it, a precondition is missing, or the server is online', async () => {
     const gone = picture('n1 n2 n3-');
     const meta = gone.quorumOfMeta;
     assert.ok(meta);
@@ -119,7 +119,7 @@ describe('a server that is to be removed from a cluster', () => {
     assert.equal(await refusal(gone), 'planned');
   });
 
-  it('stays where the others would have no majority without it, also if that is forced', async () => {
+  it('rejects a removal that would leave the meta group without a quorum, even with force', async () => {
     const report = await reportOf(picture('n1 n2- n3'));
     const forced = () => buildRemovalPlan(report, [], { peer: 'n3', force: true, accounts: [], serverIds: [] });
     assert.throws(forced, /without n3 1 of 2 servers would answer, and 2 are needed/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { isThere } from '../../../../src/engine/jobs/peers/removeServer';
 import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
 
-describe('a server that did not answer', () => {
+describe('the online check before a server removal', () => {
   const leader = (active: number, offline = false): ServerReport => {
     const replicas = [{ name: 'n3', current: true, offline, active, lag: 0 }];
     return {
@@ -19,7 +19,7 @@ describe('a server that did not answer', () => {
     };
   };
 
-  it('is there while the leader of the cluster hears it', () => {
+  it('treats a server that did not reply as online while the meta leader is in contact with it', () => {
     assert.ok(isThere([leader(0.5e9)], 'n3'));
     assert.ok(!isThere([leader(6e9)], 'n3'));
     assert.ok(!isThere([leader(0)], 'n3'), 'a new leader never heard it');

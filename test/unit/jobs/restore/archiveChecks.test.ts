@@ -4,8 +4,8 @@ import { serverRules } from '../../../../src/engine/nats/api/serverRules';
 import { natsArchive, s2, stateEntry } from '../../archive/makeArchive';
 import { verify } from '../../archive/verify';
 
-describe('an archive that is to be restored', () => {
-  it('is refused in memory where so many sequences are missing that a server would never end', async () => {
+describe('checkArchive', () => {
+  it('rejects a restore into memory storage if too many sequences are missing', async () => {
     const last = 2 ** 40;
     const state = stateEntry({ messages: 1, bytes: 40, first_seq: 1, last_seq: last });
     const check = async (storage: 'file' | 'memory', seq: number) => {

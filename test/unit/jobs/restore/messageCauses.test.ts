@@ -5,7 +5,7 @@ import type { ArchiveFormat, ConsumerInfo, MessagePart, StreamConfig, StreamStat
 const now = Date.parse('2026-11-25T12:00:00Z');
 const minute = 60_000_000_000;
 
-/** 200 messages of 100 bytes, one a minute until an hour ago, ten to a part. */
+/** 200 messages of 100 bytes in parts of 10, published one per minute until an hour ago. */
 const parts: MessagePart[] = Array.from({ length: 20 }, (_, part) => ({
   messages: 10,
   bytes: 1000,
@@ -22,7 +22,7 @@ interface Given {
   discardNewKeepsAll?: boolean;
 }
 
-describe('why a restored stream has other messages than its archive', () => {
+describe('explaining message differences between a restored stream and its archive', () => {
   const judge = (sent: Partial<StreamConfig>, left: number, given: Given = {}, exact = true) => {
     const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * left } = given;
     const position = { ackFloor: { consumer: 0n, stream: 0n }, ackPending: 0, redelivered: 0 };
@@ -40,7 +40,7 @@ describe('why a restored stream has other messages than its archive', () => {
     return verdict.same ? 'same' : (verdict.why ?? 'unexplained');
   };
 
-  it('is a limit only as far as that reaches', () => {
+  it('attributes to a limit only as many messages as it can remove', () => {
     assert.equal(judge({}, 200), 'same');
     assert.equal(judge({}, 199), 'unexplained');
     assert.equal(judge({ max_msgs: 10 }, 10), 'max_msgs is 10');
@@ -55,13 +55,13 @@ describe('why a restored stream has other messages than its archive', () => {
     assert.equal(judge({ max_age: 30 * minute }, 0), 'max_age is 30 min');
   });
 
-  it('is no limit of a stream that keeps what it has and discards what comes, but on the oldest servers', () => {
+  it('attributes no messages to limits with discard "new", except on the oldest servers', () => {
     assert.equal(judge({ max_msgs: 10, discard: 'new' }, 10), 'unexplained');
     assert.equal(judge({ max_bytes: 5000, discard: 'new' }, 50), 'unexplained');
     assert.equal(judge({ max_msgs: 10, discard: 'new' }, 10, { discardNewKeepsAll: false }), 'max_msgs is 10');
   });
 
-  it('is a time to live or a consumer only for as many as these can take', () => {
+  it('attributes to TTLs or consumers only as many messages as they can remove', () => {
     assert.match(judge({ allow_msg_ttl: true }, 190, { expiring: 10 }), /time to live/);
     assert.equal(judge({ allow_msg_ttl: true }, 189, { expiring: 10 }), 'unexplained');
     assert.equal(judge({}, 190, { expiring: 10 }), 'unexplained');
@@ -71,7 +71,7 @@ describe('why a restored stream has other messages than its archive', () => {
     assert.equal(judge({ retention: 'limits' }, 0, { delivered: 200 }), 'unexplained');
   });
 
-  it('is several causes together where one does not reach', () => {
+  it('combines several causes if no single cause is sufficient', () => {
     const queue = { retention: 'workqueue', max_msgs: 100 };
     assert.equal(judge(queue, 70, { delivered: 30 }), 'max_msgs is 100; consumers took messages since');
     assert.equal(judge(queue, 69, { delivered: 30 }), 'unexplained');
@@ -80,7 +80,7 @@ describe('why a restored stream has other messages than its archive', () => {
     assert.equal(judge(limits, 39, { above: 10 }), 'unexplained', 'two that take the oldest ones take the same');
   });
 
-  it('is no loss where messages came since, nor where these pushed others out', () => {
+  it('reports no loss if new messages arrived or evicted older ones', () => {
     assert.equal(judge({}, 205, { lastSeq: 205n }), 'messages came since');
     assert.equal(judge({}, 204, { lastSeq: 205n }), 'unexplained');
     const five = { lastSeq: 205n };
@@ -93,7 +93,7 @@ describe('why a restored stream has other messages than its archive', () => {
     assert.equal(judge({ max_bytes: 20_000 }, 150, five), 'unexplained');
   });
 
-  it('is no excuse for deleted ones that came back, nor for a sequence that did', () => {
+  it('explains extra messages or a lower last sequence only if the archive is inexact', () => {
     assert.equal(judge({}, 230), 'unexplained');
     assert.match(judge({}, 230, {}, false), /does not tell all/);
     assert.equal(judge({ max_age: 30 * minute }, 0, { lastSeq: 0n }), 'unexplained');

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { renameWarnings } from '../../../../src/engine/jobs/restore/newNames';
 
-describe('new names of streams that read each other', () => {
+describe('renameWarnings', () => {
   const names = new Map([
     ['ORDERS', 'COPY'],
     ['ALL', 'ALL_COPY'],
   ]);
 
-  it('warn of who goes on reading the old one, once', () => {
+  it('warns once about a stream that keeps reading the old name', () => {
     const sources = [{ name: 'ORDERS', filter_subject: 'a' }, { name: 'ORDERS' }, { name: 'OTHER' }];
     const [only, ...others] = renameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources }, names);
     assert.match(only ?? '', /^ALL_COPY reads ORDERS, not COPY, .* with another "sources"/);
@@ -16,7 +16,7 @@ describe('new names of streams that read each other', () => {
     assert.match(mirror ?? '', /^MIRROR reads ORDERS, not COPY, .* with another "mirror"/);
   });
 
-  it('say nothing where the one that is read keeps its name, or is of another account', () => {
+  it('does not warn if the origin keeps its name or is in another account', () => {
     const mirror = { name: 'ORDERS', external: { api: '$JS.hub.API' } };
     assert.deepEqual(renameWarnings({ name: 'ALL' }, { name: 'ALL_COPY', sources: [{ name: 'OTHER' }] }, names), []);
     assert.deepEqual(renameWarnings({ name: 'MIRROR' }, { name: 'MIRROR', mirror }, names), []);
@@ -24,7 +24,7 @@ describe('new names of streams that read each other', () => {
     assert.deepEqual(renameWarnings({ name: 'ORDERS' }, { name: 'COPY', mirror: { name: 'ORDERS' } }, itself), []);
   });
 
-  it('warn of a bucket whose keys nobody finds, but not where a mirror gets the name of its bucket', () => {
+  it("warns that a renamed bucket's keys cannot be found, unless a mirror gets its origin bucket's name", () => {
     const mirror = { name: 'KV_standby', mirror: { name: 'KV_settings' } };
     const warnings = (name: string) => renameWarnings(mirror, { name }, new Map([['KV_standby', name]]));
     assert.deepEqual(warnings('KV_settings'), []);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { compareStart } from '../../../../src/engine/jobs/restore/readBack';
 import type { ConsumerInfo } from '../../../../src/engine/model';
 
-describe('a consumer that is created anew, with a filter and a start at 200', () => {
+describe('compareStart for a recreated consumer with a filter and start sequence 200', () => {
   const at = (consumer: bigint, stream: bigint) =>
     ({
       name: 'C',
@@ -11,14 +11,14 @@ describe('a consumer that is created anew, with a filter and a start at 200', ()
     }) as unknown as ConsumerInfo;
   const differs = (saved: ConsumerInfo, now: bigint) => compareStart(saved, at(0n, now), 1n, false).length > 0;
 
-  it('may be at its start again where it had only gone past messages of other subjects', () => {
+  it('accepts the configured start if the consumer had only skipped messages of other subjects', () => {
     assert.deepEqual(
       [0n, 199n, 213n, 214n].map((now) => differs(at(0n, 213n), now)),
       [true, false, false, true],
     );
   });
 
-  it('may not where it had acknowledged some', () => {
+  it('reports a difference at the configured start if the consumer had acknowledged messages', () => {
     assert.ok(differs(at(3n, 213n), 199n));
   });
 });

@@ -5,12 +5,12 @@ import type { StreamConfig } from '../../../../src/engine/model';
 
 const megabyte = 1024 * 1024;
 
-describe('the streams of a restore', () => {
+describe('restore scheduling', () => {
   const planned = (name: string, archiveBytes = 1000, config: Partial<StreamConfig> = {}) =>
     ({ name, upload: { summary: { archiveBytes }, config: { name, ...config } } }) as unknown as PlannedStream;
   const settled = () => new Promise((resolve) => setImmediate(resolve));
 
-  /** Lets each end when told; tells who is under way. */
+  /** Starts a run in which each stream finishes only when `end` is called. `names` lists the streams in progress. */
   function start(lanes: RestoreLanes, streams: PlannedStream[]) {
     const underWay = new Map<string, (hasArrived: boolean) => void>();
     const run = lanes.each(streams, ({ name }) => new Promise((resolve) => underWay.set(name, resolve)));
@@ -22,7 +22,7 @@ describe('the streams of a restore', () => {
     return { run, end, names: () => [...underWay.keys()].sort().join() };
   }
 
-  it('go side by side where they are small, and big ones as many as is allowed', async () => {
+  it('runs small streams concurrently and limits large streams to the configured number', async () => {
     const big = ['B1', 'B2', 'B3'].map((name) => planned(name, 5 * megabyte));
     const small = Array.from({ length: 70 }, (_, index) => planned(`s${index}`));
     const { names, end } = start(new RestoreLanes(2, false), [...big, ...small]);
@@ -33,7 +33,7 @@ describe('the streams of a restore', () => {
     assert.ok(names().includes('B3'));
   });
 
-  it('have no more on their way than a slow link brings in time', async () => {
+  it('limits in-flight bytes to what a slow connection can deliver in time', async () => {
     const { names, end } = start(
       new RestoreLanes(2, false),
       Array.from({ length: 9 }, (_, index) => planned(`s${index}`, megabyte / 8)),
@@ -44,7 +44,7 @@ describe('the streams of a restore', () => {
     assert.equal(names(), 's1,s2', 'a refusal that came at once was taken for a quick link');
   });
 
-  it('come after those that they read, but for a circle', async () => {
+  it('starts a stream after its origins, except in a cycle', async () => {
     const readers = [
       planned('MIRROR', 1000, { mirror: { name: 'ORIGIN' } }),
       planned('OF_MIRROR', 1000, { sources: [{ name: 'MIRROR' }] }),
