@@ -1,6 +1,6 @@
-// Bundles the extension, the program and their worker. With --boundaries it bundles the engine alone with nothing external but Node's
-// own modules: an import of vscode below src/engine, in any run-time form, then fails to resolve. It also looks at what is read
-// when the extension is activated.
+// Bundles the extension, the command-line tool and their worker. With --boundaries, it bundles the engine with only
+// Node's built-in modules as externals, so any runtime import of vscode under src/engine fails to resolve. That mode
+// also checks which code is loaded when the extension activates.
 import { build, context, transform } from 'esbuild';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 
@@ -10,7 +10,7 @@ const production = flags.has('--production');
 /** @type {import('esbuild').TransformOptions & import('esbuild').BuildOptions} */
 const output = {
   platform: 'node',
-  // The oldest VS Code of engines.vscode runs extensions on Node 20.
+  // The oldest VS Code version that engines.vscode allows runs extensions on Node 20.
   target: 'node20',
   format: 'cjs',
   minify: production,
@@ -29,9 +29,9 @@ const shared = {
 };
 
 /**
- * What only `import()` names is a file of its own, which is read when it is needed. esbuild splits nothing but ES modules, and VS
- * Code loads CommonJS, so each piece is translated. The engine is a piece that the extension and the program share.
- *
+ * Build options for the extension and the command-line tool. Code that is reached only through `import()` goes into a
+ * separate chunk that loads on demand. esbuild can split only ES modules, but VS Code loads CommonJS, so each chunk is
+ * converted afterward. The engine is a chunk that both entry points share.
  * @type {import('esbuild').BuildOptions}
  */
 const extension = {
@@ -51,7 +51,7 @@ async function writePieces({ outputFiles = [] }) {
   await Promise.all(
     outputFiles.map(async ({ path, text }) => {
       const sourcemap = production ? false : 'inline';
-      // Then `import()` becomes a require() at that moment.
+      // Disabling dynamic imports turns each `import()` into a lazy require().
       const { code } = await transform(text, { ...output, sourcemap, supported: { 'dynamic-import': false } });
       if (production) assertAscii(path, code);
       await writeFile(path, code);
@@ -60,8 +60,9 @@ async function writePieces({ outputFiles = [] }) {
 }
 
 /**
- * For one other character V8 decodes a whole file the slow way, and may keep it in two bytes each. esbuild escapes all but
- * those of regular expressions.
+ * Throws if the code contains a non-ASCII character. A single one makes V8 decode the whole file on its slow path and
+ * possibly store it as two bytes per character. esbuild escapes such characters everywhere except in regular
+ * expressions.
  * @param {string} path
  * @param {string} code
  */
@@ -71,8 +72,7 @@ function assertAscii(path, code) {
 }
 
 /**
- * In pieces of its own, of which a thread reads those of its role.
- *
+ * Build options for the worker. It has its own chunks, and each thread loads only the ones for its role.
  * @type {import('esbuild').BuildOptions}
  */
 const worker = {
@@ -83,12 +83,12 @@ const worker = {
 };
 
 /**
- * The client library is almost half of what activation would read.
+ * Throws if the NATS client library is loaded at activation, where it would make up almost half of the loaded code.
  * @param {import('esbuild').Metafile} metafile
  */
 function assertClientIsReadLater({ outputs }) {
   const entry = 'dist/extension.js';
-  // What the entry names with `import()` is read at activation too.
+  // Chunks that the entry point loads with `import()` are also loaded at activation.
   const atActivation = new Set([entry, ...(outputs[entry]?.imports.map(({ path }) => path) ?? [])]);
   for (const path of atActivation) {
     const { imports = [], inputs = {} } = outputs[path] ?? {};

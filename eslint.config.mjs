@@ -1,4 +1,5 @@
-// Rules. Who may import whom is the drawing in ARCHITECTURE.md, which scripts/arrows.mjs checks.
+// ESLint rules. The allowed imports between modules are defined by the diagram in ARCHITECTURE.md, which
+// scripts/arrows.mjs enforces.
 import js from '@eslint/js';
 import tseslint from 'typescript-eslint';
 
@@ -22,7 +23,10 @@ const replyJson = {
   selector: 'ImportSpecifier[imported.name="parseReplyJson"]',
   message: 'Only what a server sent is read without a look for names that are there twice.',
 };
-/** Only `engine/nats/connection/subject.ts` makes a Subject, from proved tokens: one that is cast could end a line of the protocol. */
+/**
+ * Rule against casts to Subject. Only `engine/nats/connection/subject.ts` may create one, from validated tokens,
+ * because an unvalidated subject could terminate a protocol line.
+ */
 const noCastToSubject = {
   selector:
     ':matches(TSAsExpression, TSTypeAssertion, TSTypePredicate) TSTypeReference[typeName.name="Subject"], ' +
@@ -39,14 +43,14 @@ const noLocale = {
   message: 'Its first call holds up the thread for 20 to 70 ms: use groupDigits.',
 };
 const syntax = [noDefaultExport, noEnum, noCastToSubject, noHiddenNats, noLocale];
-/** What VS Code is given to show passes through src/extension/ui, which takes secrets out of it. */
+/** Rules that route all displayed content through src/extension/ui, which redacts secrets. */
 const shownElsewhere = [
   "CallExpression[callee.object.name='window'][callee.property.name=/^(show(?!TextDocument$)|create|set|with)/]",
   "CallExpression[callee.property.name='registerTextDocumentContentProvider']",
   "NewExpression[callee.name='MarkdownString']",
 ].map((selector) => ({ selector, message: 'Show it by way of src/extension/ui, which takes secrets out.' }));
 
-/** One folder's restriction: `patterns` are import paths it may not use, each with the reason. */
+/** Builds an import restriction for `files`. `patterns` lists the forbidden import paths, each with its reason. */
 function forbid(files, patterns, ignores = []) {
   return { files, ignores, rules: { 'no-restricted-imports': ['error', { patterns }] } };
 }
@@ -71,7 +75,7 @@ const rows = {
 };
 
 export default tseslint.config(
-  // What is in assembly/ looks like TypeScript, and has other types.
+  // The AssemblyScript in assembly/ looks like TypeScript but has different types.
   { ignores: ['out/**', 'dist/**', 'node_modules/**', 'assembly/**'] },
   js.configs.recommended,
   ...tseslint.configs.recommendedTypeChecked.map((config) => ({ ...config, files: ['**/*.ts'] })),
@@ -126,7 +130,7 @@ export default tseslint.config(
   },
   {
     files: ['src/extension/**'],
-    // rowTree.ts makes the views of the trees, and takes secrets out of their rows.
+    // rowTree.ts creates the tree views and redacts secrets from their items.
     ignores: ['src/extension/ui/**', 'src/extension/views/rowTree.ts'],
     rules: { 'no-restricted-syntax': ['error', ...syntax, ...otherJson, replyJson, ...shownElsewhere] },
   },
@@ -137,7 +141,7 @@ export default tseslint.config(
   forbid(['src/extension/**'], [nats, engineInside]),
   forbid(['src/extension/commands/**'], [nats, engineInside, rows], ['src/extension/commands/options/selection.ts']),
   {
-    // What VS Code passes to a command is read in one place.
+    // Command arguments from VS Code are parsed in one place.
     files: ['src/extension/**'],
     ignores: ['src/extension/commands/register.ts'],
     rules: {
@@ -164,7 +168,7 @@ export default tseslint.config(
     },
   },
   {
-    // Test code may use the nats package to make and to read data the way a user's own program would.
+    // Tests may use the nats package to create and read data the way a user's application would.
     files: ['test/unit/**', 'test/server/**'],
     rules: { 'no-restricted-imports': ['error', { patterns: [vscode] }] },
   },

@@ -1,5 +1,5 @@
-// Who may import whom: the drawing in ARCHITECTURE.md is the rule. Fails for an import against the arrows, for a room that
-// is not drawn, and for files that import each other in a circle; types count too.
+// Checks imports against the dependency diagram in ARCHITECTURE.md. Fails on an import that the arrows do not allow, a
+// module that is missing from the diagram, or a circular import. Type-only imports count too.
 import { readFileSync, readdirSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { cruise } from 'dependency-cruiser';
@@ -10,9 +10,9 @@ const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8'
   .map((name) => `src/${name.split(sep).join('/')}`);
 
 /**
- * The drawing, as rooms and those that each points to. A line is a chain, `room -> room, room -> room`, below the half of
- * the code that it is in; every room of one link points to every one of the next.
- *
+ * Parses the diagram into a map from each module to the modules that it points to. Each indented line is a chain, such
+ * as `a -> b, c -> d`, under a heading that names its source directory. Every module in one step of the chain points to
+ * every module in the next step.
  * @returns {Map<string, Set<string>>}
  */
 function readDrawing() {
@@ -44,7 +44,11 @@ function placeOf(name, half) {
   return place;
 }
 
-/** A room and all that can be reached from it along the arrows. @param {string} room @returns {Set<string>} */
+/**
+ * Returns a module and all modules that are reachable from it along the arrows.
+ * @param {string} room
+ * @returns {Set<string>}
+ */
 function reachedFrom(room) {
   const reached = new Set([room]);
   for (const each of reached) for (const next of arrows.get(each) ?? []) reached.add(next);
@@ -52,7 +56,10 @@ function reachedFrom(room) {
 }
 
 const arrows = readDrawing();
-/** A file that is drawn is a room by itself. @param {string} file */
+/**
+ * Returns the module of a file: the file itself if the diagram names it, otherwise its directory.
+ * @param {string} file
+ */
 const roomOf = (file) => (arrows.has(file.slice(0, -3)) ? file.slice(0, -3) : dirname(file));
 /** @param {Set<string>} rooms */
 const filesIn = (rooms) =>

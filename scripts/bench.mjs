@@ -1,4 +1,4 @@
-// npm run bench: how fast this tree and the nats command line back up, verify and restore, side by side.
+// npm run bench: compares the backup, verify and restore speed of this working tree with that of the NATS CLI.
 import { launch } from './launch.mjs';
 
 await launch('bench/main.mjs');

@@ -1,4 +1,5 @@
-// node scripts/check-vsix.mjs FILE: the package that users get is small and holds what it should, all of it and no more.
+// node scripts/check-vsix.mjs FILE: checks that the VSIX is within the size limit and contains exactly the expected
+// files.
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -7,7 +8,7 @@ import { namesInZip } from './tools/unzip.mjs';
 
 const maximumBytes = 1_000_000;
 
-/** As vsce names them. Of dist/ and media/ everything belongs in. */
+/** Expected files, as vsce names them. All files in dist/ and media/ are also expected. */
 const files = [
   '[Content_Types].xml',
   'extension.vsixmanifest',
@@ -32,7 +33,7 @@ function filesOf(name) {
 
 /**
  * @param {Buffer} vsix
- * @returns {string[]} what is wrong
+ * @returns {string[]} A description of each problem.
  */
 function problemsOf(vsix) {
   const expected = new Set([...files, ...filesOf('dist'), ...filesOf('media')]);

@@ -1,4 +1,4 @@
-// npm run demo: a nats-server with sample streams and a VS Code that backs them up, loses one and brings it back.
+// npm run demo: starts a nats-server with sample streams, backs them up from VS Code, then deletes and restores one.
 import { launch } from './launch.mjs';
 
 await launch('demo/main.mjs');

@@ -1,5 +1,6 @@
-// npm run fields: writes the table of the fields that nats-servers know, from their Go source, and the JSON schemas that
-// follow from it. With --schemas only these, after a text of theirs was changed: that needs no Go.
+// npm run fields: generates the table of configuration fields from the nats-server Go source, and the JSON schemas from
+// that table. After changing a schema description, use --schemas to generate only the schemas, which does not require
+// Go.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -13,7 +14,7 @@ const root = join(import.meta.dirname, '..');
 const fieldsFolder = join(root, 'src', 'engine', 'config', 'fields');
 
 async function writeTable() {
-  // Those that the tests run on, and the last one of each minor between them.
+  // The versions that the tests use, plus the last release of each minor version between them.
   const read = [...versions.natsServer, ...versions.natsServerBetween].sort((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   );

@@ -1,4 +1,4 @@
-// npm run l10n: writes l10n/bundle.l10n.json from the texts of src/extension, and names those that cannot be translated.
+// npm run l10n: generates l10n/bundle.l10n.json from the strings in src/extension, and reports untranslatable strings.
 import { writeFileSync } from 'node:fs';
 import { bundleOfSource, bundlePath } from './l10n/bundle.mjs';
 

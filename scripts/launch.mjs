@@ -1,21 +1,21 @@
-// Starts a script of this repository on a machine that has only git, Node 20 or newer and npm. Runs before node_modules
-// exists and on the old Node, so it uses built-in modules only: it installs the packages, then starts Node 24 (the npm
-// package `node`), which is also what VS Code runs extensions on.
+// Starts a repository script on a machine that has only git, npm and Node 20 or later. This file runs on that Node
+// before node_modules exists, so it uses only built-in modules. It installs the packages, then starts Node 24 from the
+// npm package `node`. VS Code also runs extensions on Node 24.
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The repository's folder. */
+/** Root folder of the repository. */
 export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 
 const windows = process.platform === 'win32';
 
-/** Node 24 of the npm package `node`; it is there once {@link launch} has passed. */
+/** Path of Node 24 from the npm package `node`. It exists once {@link launch} has installed the packages. */
 export const node24 = join(root, 'node_modules', 'node', 'bin', windows ? 'node.exe' : 'node');
 
 /**
- * Runs `script` (a path below scripts/) on Node 24 with this process's arguments, and ends with its exit code.
+ * Runs `script` (relative to scripts/) on Node 24 with this process's arguments, and forwards its exit code.
  * @param {string} script
  */
 export async function launch(script) {
@@ -45,7 +45,7 @@ function installPackages() {
     return;
   }
   console.log('packages: npm ci');
-  // With NODE_ENV=production npm would leave out what the scripts run on.
+  // With NODE_ENV=production, npm would omit the dev dependencies that the scripts need.
   const result = spawnSync('npm', ['ci', '--include=dev'], {
     cwd: root,
     stdio: ['ignore', 'inherit', 'inherit'],
@@ -57,7 +57,7 @@ function installPackages() {
 }
 
 /**
- * Whether node_modules holds what package-lock.json asks for. npm leaves its own list of what it installed.
+ * Returns whether node_modules matches package-lock.json, according to npm's record of the installed packages.
  * @param {string} modules
  */
 function isInstalled(modules) {
@@ -74,7 +74,10 @@ function isInstalled(modules) {
   }
 }
 
-/** The binary comes with an install script, which npm may have been told not to run. */
+/**
+ * Throws if Node 24 is unavailable. An install script provides the binary, and npm may be configured to skip such
+ * scripts.
+ */
 function requireNode24() {
   const result = existsSync(node24) ? spawnSync(node24, ['--version'], { encoding: 'utf8' }) : undefined;
   if (result?.stdout?.startsWith('v24.')) return;
@@ -91,12 +94,12 @@ function requireNode24() {
  * @returns {Promise<number>} the exit code
  */
 function runToEnd(script, args) {
-  // Programs that the script starts by name (npx, npm, node) are then the repository's own.
+  // Make programs that the script starts by name (npx, npm, node) resolve to the repository's own copies first.
   const path = [dirname(node24), join(root, 'node_modules', '.bin'), process.env['PATH']].join(delimiter);
   const env = { ...process.env, PATH: path, ...proxySwitch() };
   const child = spawn(node24, ['--enable-source-maps', script, ...args], { cwd: root, env, stdio: 'inherit' });
   for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
-    // On Windows the console sends Ctrl-C to the child too, and `kill` would end the child before it can clean up.
+    // On Windows, the console also sends Ctrl-C to the child, and `kill` would terminate it before it can clean up.
     process.on(signal, () => (windows && signal === 'SIGINT') || child.kill(signal));
   }
   return new Promise((resolve, reject) => {
@@ -105,7 +108,10 @@ function runToEnd(script, args) {
   });
 }
 
-/** Node's own fetch looks at HTTPS_PROXY only when told to. No proxy reaches the servers that tests start here. */
+/**
+ * Returns the proxy environment variables. Node's fetch honors HTTPS_PROXY only with NODE_USE_ENV_PROXY. Localhost is
+ * excluded because a proxy cannot reach the test servers.
+ */
 function proxySwitch() {
   const { env } = process;
   const direct = [env['no_proxy'] || env['NO_PROXY'], 'localhost', '127.0.0.1'].filter(Boolean).join(',');

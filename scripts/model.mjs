@@ -1,5 +1,6 @@
-// npm run model: random streams are backed up at a random moment, restored and compared with what they were, on every
-// version of nats-server. --seed N repeats a run, --runs N has more of them, --server V and --target V name versions.
+// npm run model: backs up random streams at a random moment, restores them and compares them with the originals, on
+// every nats-server version. --seed N repeats a run, --runs N sets the number of runs, and --server V and --target V
+// select versions.
 import { launch } from './launch.mjs';
 
 await launch('testRun/model.mjs');

@@ -1,5 +1,6 @@
-// npm run mutate: changes archives of real nats-servers by the thousand, and tells where the verification calls one whole
-// that its server does not restore, or restores as something else. --seed N repeats, --count N is for each server.
+// npm run mutate: mutates thousands of archives from real servers, and reports any that pass verification but fail to
+// restore or restore with different contents. --seed N repeats a run, and --count N sets the number of archives per
+// server.
 import { launch } from './launch.mjs';
 
 await launch('testRun/mutate.mjs');

@@ -1,4 +1,5 @@
-// npm run package [-- --pre-release]: makes jetstream-backup.vsix of the bundle. What vsce only warns of is a failure here.
+// npm run package [-- --pre-release]: packages the bundle as jetstream-backup.vsix. Warnings from vsce count as
+// failures.
 import { join } from 'node:path';
 import { root } from './launch.mjs';
 import { runProgram } from './tools/runProgram.mjs';
@@ -7,13 +8,13 @@ const vsix = 'jetstream-backup.vsix';
 const vsce = join('node_modules', '@vscode', 'vsce', 'vsce');
 
 /**
- * @param {string[]} args of Node
- * @returns {Promise<boolean>} whether it had nothing to complain of
+ * @param {string[]} args Arguments for Node.
+ * @returns {Promise<boolean>} Whether the program succeeded without warnings.
  */
 async function passes(...args) {
   const { code, output } = await runProgram(process.execPath, args, { cwd: root });
   process.stdout.write(output);
-  // The second form is that of GitHub Actions.
+  // The second pattern is the warning format of GitHub Actions.
   const warned = / WARNING |^::warning::/m.test(output);
   if (warned) console.error(`${vsix} is not fit to be published: mend what the warning above says.`);
   return code === 0 && !warned;

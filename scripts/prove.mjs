@@ -1,5 +1,5 @@
-// npm run prove: whether plans foresee what nats-servers do, on more servers than CI has: those between the pinned ones,
-// behind leaf nodes, in clusters. With --grep TEXT only places whose name holds the text.
+// npm run prove: checks that plans predict server behavior on more setups than CI covers: versions between the pinned
+// ones, leaf nodes and clusters. --grep TEXT runs only the setups whose name contains the text.
 import { launch } from './launch.mjs';
 
 await launch('testRun/prove.mjs');

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
-// Stands where @vscode/test-electron expects the desktop VS Code: takes the same arguments, opens the served VS Code in a
-// headless Chromium, prints what the extension host prints and ends with the code of the tests. The code alone proves
-// nothing (a killed extension host ends with 0): the tests write their own verdict, see test/host/index.ts.
+// Stands in for the desktop VS Code executable in @vscode/test-electron. Accepts the same arguments, opens VS Code
+// Server in headless Chromium, forwards the extension host's output and exits with the tests' exit code. That code is
+// unreliable, because a killed extension host exits with 0, so the tests also write their own results. See
+// test/host/index.ts.
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -13,7 +14,7 @@ import { openPage, startBrowser } from './vscode/browser.mjs';
 import { startVscodeServer } from './vscode/server.mjs';
 
 const { values, positionals } = parseArgs({
-  // The desktop knows many more arguments, none of which matters to the served one.
+  // Desktop VS Code accepts many more arguments, none of which apply to VS Code Server.
   strict: false,
   allowPositionals: true,
   options: {
@@ -25,7 +26,7 @@ const { values, positionals } = parseArgs({
   },
 });
 
-/** test/host/index.ts begins every line of the tests with it: an invisible separator. */
+/** Invisible separator that test/host/index.ts puts at the start of every line of test output. */
 const testOutputMark = '\u2063';
 const logFile = join(root, 'test-results', 'served-vscode.log');
 mkdirSync(dirname(logFile), { recursive: true });
@@ -41,7 +42,7 @@ function required(name) {
   return value;
 }
 
-/** @returns {Promise<number>} the exit code that VS Code gives */
+/** @returns {Promise<number>} The exit code that VS Code reports. */
 async function runTestsInPage() {
   const server = await startVscodeServer({
     server: await getVscodeServer(),
@@ -61,7 +62,7 @@ async function runTestsInPage() {
       ['extensionDevelopmentPath', remote(required('extensionDevelopmentPath'))],
       ['extensionTestsPath', remote(required('extensionTestsPath'))],
     ]);
-    // A busy machine needs long to load the workbench; whoever started this ends it when it hangs.
+    // The workbench loads slowly on a busy machine. The parent process kills this one if it hangs.
     await page.goto(address, { timeout: 0 });
     return Number(await Promise.race([exit, crash]));
   } finally {
@@ -72,7 +73,7 @@ async function runTestsInPage() {
 }
 
 /**
- * Prints what the tests print. The workbench's own log comes by the same way; it goes to a file.
+ * Prints test output. The workbench log arrives on the same channel and is written to a file instead.
  * @param {string} type
  * @param {unknown[]} args
  */

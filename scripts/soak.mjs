@@ -1,5 +1,5 @@
-// npm run soak: searches for faults by machine. Random backups and restores, with random things happening to them, for
-// --minutes N; each line begins with its seed, and --seed N --only repeats it.
+// npm run soak: runs random backups and restores with random fault injection for --minutes N. Each output line starts
+// with its seed, and --seed N --only repeats that scenario.
 import { launch } from './launch.mjs';
 
 await launch('testRun/soak.mjs');

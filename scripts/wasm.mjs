@@ -1,5 +1,6 @@
-// npm run wasm: compiles assembly/ and writes it into src/engine, so that neither a build nor a test needs the compiler. It
-// is fetched from npm when it is needed, for it is a hundred times the size of everything that it is used for.
+// npm run wasm: compiles assembly/ and writes the result into src/engine, so that builds and tests do not need the
+// compiler. The compiler is fetched from npm on demand, because it is a hundred times larger than the code that it
+// compiles.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,7 +12,7 @@ import { sourceHash } from './tools/wasmSource.mjs';
 
 const compiler = 'assemblyscript@0.28.20';
 const target = join(root, 'src', 'engine', 'archive', 'bytes', 'wasmCode.ts');
-/** Pages of 64 KiB for all that `assembly/layout.ts` has a place for. */
+/** Number of 64 KiB memory pages needed for the layout in `assembly/layout.ts`. */
 const pages = 640;
 
 const folder = mkdtempSync(join(tmpdir(), 'wasm-'));

@@ -7,28 +7,30 @@ import { peakMemory, resetPeak, watchPeak } from './memory.mjs';
 import { processorSeconds } from './processor.mjs';
 
 /**
- * What one operation took.
+ * Resources that one operation used.
  * @typedef {object} Cost
  * @property {number} seconds
- * @property {number} processor seconds that processors worked for it
- * @property {number | undefined} memory the most bytes over what its process has while it is idle
+ * @property {number} processor CPU time in seconds.
+ * @property {number | undefined} memory Peak memory in bytes above the idle level of the process.
  */
 
 /**
- * One of those that are compared. Each operation throws what went wrong.
+ * An implementation to benchmark. Each operation throws if it fails.
  * @typedef {object} Contestant
  * @property {string} name
- * @property {(url: string, folder: string) => Promise<Cost>} backup of all streams, into an empty folder
+ * @property {(url: string, folder: string) => Promise<Cost>} backup Backs up all streams into an empty folder.
  * @property {((folder: string) => Promise<Cost>) | undefined} verify
- * @property {(url: string, folder: string) => Promise<Cost>} restore of all, onto a server that has none
+ * @property {(url: string, folder: string) => Promise<Cost>} restore Restores all streams onto a server that has none.
  * @property {() => void} stop
  */
 
 /**
- * This tree: the engine in a process that is already there, as it is in VS Code. Its backup is proved on the way, its restore
- * is proved before and read back after.
+ * Creates the contestant for this working tree. The engine runs in a process that is already started, as it does in VS
+ * Code. A backup is verified while it is written. A restore verifies the backup first and reads the result back
+ * afterward.
  * @param {number} parallel
- * @param {boolean} anew each operation has a new process: an old one would hide memory in what the one before has not given back
+ * @param {boolean} anew Whether to start a new process for each operation. A reused process would hide memory use in
+ * the memory that the previous operation has not released.
  * @returns {Contestant}
  */
 export function ourselves(parallel, anew) {
@@ -48,7 +50,7 @@ export function ourselves(parallel, anew) {
     idle ??= now;
     const worked = processorSeconds([engine.pid]);
     if (order.what !== 'verify') {
-      // As in VS Code, the first thread starts while the command's question is answered. Its memory and its work count.
+      // As in VS Code, the first thread starts while the user answers the prompt. Its memory and CPU time are counted.
       engine.send({ what: 'prepare', kind: order.what });
       await once(engine, 'message');
     }
@@ -72,7 +74,8 @@ export function ourselves(parallel, anew) {
 }
 
 /**
- * The `nats` command line. It verifies one stream at a time, and only archives of servers from 2.15 on.
+ * Creates the contestant for the NATS CLI, which verifies one stream at a time, and only archives from server 2.15 or
+ * later.
  * @param {string} program
  * @param {boolean} verifies
  * @returns {Contestant}

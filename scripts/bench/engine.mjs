@@ -1,4 +1,4 @@
-// The engine in a process of its own, as it runs in VS Code: loaded and idle until it is told what to do.
+// Runs the engine in a separate process. As in VS Code, it is loaded and idle until it receives a command.
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -16,11 +16,11 @@ const require = createRequire(import.meta.url);
 const engine = /** @type {typeof import('../../src/engine/index.js')} */ (
   require(join(root, 'out', 'src', 'engine', 'index.js'))
 );
-// In VS Code the command has asked the server for its streams by then.
+// In VS Code, the command has already loaded the client to list the server's streams.
 require(join(root, 'out', 'src', 'engine', 'nats', 'connection', 'dial.js'));
 const workerFile = join(root, 'dist', 'worker.js');
 const never = new AbortController().signal;
-/** What a quick person takes for a question. */
+/** Time that a fast user needs to answer a prompt. */
 const answerMs = 500;
 
 process.on('message', (/** @type {Order} */ order) => {

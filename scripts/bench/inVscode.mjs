@@ -9,25 +9,25 @@ import { eachAtOnce, makeStreams } from './streams.mjs';
 import { startTarget } from './target.mjs';
 
 /**
- * @typedef {object} InVscode as test/bench/steps.ts measures it
+ * @typedef {object} InVscode A measurement from test/bench/steps.ts.
  * @property {string} what
  * @property {number} seconds
- * @property {number} longestBlock milliseconds
- * @property {number} memory the most bytes of the extension host's process, with VS Code's own
- * @property {number} young what V8 had of these for new objects
- * @property {number} slowness of the processor; 1 is a quiet one
- * @property {number} kept bytes of its heap afterwards, without garbage
+ * @property {number} longestBlock Longest event loop stall in milliseconds.
+ * @property {number} memory Peak memory of the extension host process in bytes, including VS Code's own use.
+ * @property {number} young Part of `memory` that V8 used for its young generation.
+ * @property {number} slowness CPU slowdown factor. 1 is an idle CPU.
+ * @property {number} kept Heap size in bytes afterward, excluding garbage.
  */
 
 /**
  * @typedef {object} Load
- * @property {number} streams of the account, without messages
- * @property {import('./workloads.mjs').Workload} big of one stream; it is reached without a delay
+ * @property {number} streams Number of empty streams in the account.
+ * @property {import('./workloads.mjs').Workload} big Single-stream workload. It runs without added latency.
  */
 
 /**
- * Measures a big stream and a large account in a real VS Code, and prints it.
- * @param {string} version of the server
+ * Benchmarks a large stream and a large account in a real VS Code, and prints the results.
+ * @param {string} version Server version.
  * @param {Load} load
  * @returns {Promise<InVscode[]>}
  */

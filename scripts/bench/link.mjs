@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { root } from '../launch.mjs';
 
 /**
- * The address at which a server is that much further away.
- * @param {string} url of a server on this machine
+ * Starts a relay that adds `roundTripMs` of latency to a server, and returns the URL to connect to.
+ * @param {string} url URL of a server on this machine.
  * @param {number} roundTripMs
  * @returns {Promise<{ url: string, stop: () => void }>}
  */

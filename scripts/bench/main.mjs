@@ -26,7 +26,7 @@ try {
   });
   for (const workload of options.workloads) {
     for (const version of options.servers) await benchWorkload(workload, version, options);
-    // At once: who ends a long bench has what was measured until then.
+    // Print after each workload, so that an interrupted benchmark still shows its results so far.
     printTable(measurements.filter((each) => each.workload === workload.title));
   }
   const inVscode = options.inVscode ? await benchInVscode(options.servers.at(-1) ?? '', options.inVscode) : [];
@@ -59,7 +59,7 @@ async function benchWorkload(workload, version, { runs, parallel }) {
     const bytes = await timed(topic, `making ${workload.title}`, () => makeStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
       say(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} processors`);
-      // Whoever comes second finds warmer caches.
+      // Alternate the order, because the second contestant benefits from warm caches.
       for (const contestant of run % 2 === 1 ? contestants : contestants.toReversed()) {
         const own = join(folder, `${contestant.name} ${run}`);
         for (const [operation, cost] of await measure(nc, contestant, link.url, own, target.pids)) {
@@ -82,13 +82,13 @@ async function benchWorkload(workload, version, { runs, parallel }) {
  * @param {import('./contestants.mjs').Contestant} contestant
  * @param {string} url
  * @param {string} folder
- * @param {readonly (number | undefined)[]} servers their processes
+ * @param {readonly (number | undefined)[]} servers Process IDs of the servers.
  */
 async function measure(nc, { name, backup, verify, restore }, url, folder, servers) {
   const before = await countMessages(nc);
   mkdirSync(folder);
   const costOf = async (/** @type {() => Promise<import('./contestants.mjs').Cost>} */ work) => {
-    // What others have written or deleted would else be flushed by whoever flushes next.
+    // Flush earlier writes and deletions now, or the next operation that flushes would pay for them.
     spawnSync('sync');
     const worked = processorSeconds(servers);
     return { ...(await work()), serverProcessor: processorSeconds(servers) - worked };

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 const lookMs = 20;
 
 /**
- * The most memory that a process has had until now, in bytes; undefined where the system does not tell (only Linux does).
+ * Returns the peak memory of a process so far in bytes, or undefined if it is unavailable. Only Linux reports it.
  * @param {number | undefined} pid
  */
 export function peakMemory(pid) {
@@ -11,7 +11,7 @@ export function peakMemory(pid) {
 }
 
 /**
- * What a process has now, in bytes, which becomes its peak.
+ * Resets the peak memory of a process to its current usage, and returns that usage in bytes.
  * @param {number | undefined} pid
  */
 export function resetPeak(pid) {
@@ -24,9 +24,9 @@ export function resetPeak(pid) {
 }
 
 /**
- * Looks at the peak of a process that somebody else waits for, until that is done.
+ * Polls the peak memory of a process while the caller waits for it to exit.
  * @param {number | undefined} pid
- * @returns {() => number | undefined} ends it
+ * @returns {() => number | undefined} A function that stops polling and returns the peak.
  */
 export function watchPeak(pid) {
   /** @type {number | undefined} */

@@ -2,21 +2,21 @@ import { parseArgs } from 'node:util';
 import versions from '../versions.json' with { type: 'json' };
 import { workloads } from './workloads.mjs';
 
-/** For `--only`: a large account inside VS Code. */
+/** Value of `--only` that selects the benchmark of a large account inside VS Code. */
 const vscodeId = 'vscode';
 
 /**
  * @typedef {object} BenchOptions
  * @property {import('./workloads.mjs').Workload[]} workloads
- * @property {number} runs of each side
- * @property {string[]} servers versions
- * @property {number} parallel streams at once on our side, as the setting of VS Code has it
- * @property {import('./inVscode.mjs').Load | undefined} inVscode what is measured in VS Code, if anything
- * @property {string | undefined} json file for the measurements
+ * @property {number} runs Number of runs for each contestant.
+ * @property {string[]} servers Server versions.
+ * @property {number} parallel Number of streams that the engine processes concurrently, as in the VS Code setting.
+ * @property {import('./inVscode.mjs').Load | undefined} inVscode Workload to measure inside VS Code, if any.
+ * @property {string | undefined} json Output file for the measurements.
  */
 
 /**
- * Throws for what cannot be.
+ * Parses the command-line arguments. Throws if they are invalid.
  * @param {string[]} args
  * @returns {BenchOptions}
  */

@@ -1,18 +1,18 @@
 import { readFileSync } from 'node:fs';
 
-/** Linux tells the times of a process in hundredths of a second on every machine. */
+/** Clock ticks per second. Linux reports process times in hundredths of a second on every machine. */
 const ticksPerSecond = 100;
 
 /**
- * Seconds that processors have worked for these processes, with their threads and the children that have ended; NaN where the
- * system does not tell (only Linux does).
+ * Returns the total CPU time of the processes in seconds, including their threads and exited children. Returns NaN if
+ * it is unavailable. Only Linux reports it.
  * @param {readonly (number | undefined)[]} pids
  */
 export function processorSeconds(pids) {
   try {
     const ticks = pids.flatMap((pid) => {
       const line = readFileSync(`/proc/${pid}/stat`, 'utf8');
-      // After the name, which may hold blanks: utime, stime, cutime and cstime of proc(5).
+      // Skip the process name, which can contain spaces, and read utime, stime, cutime and cstime. See proc(5).
       return line
         .slice(line.lastIndexOf(')') + 2)
         .split(' ')

@@ -1,5 +1,5 @@
-// A link that is longer than it is: every byte arrives later, half a round trip in each direction, and there is no limit to
-// how many are under way. Started by `startRelay`, so that it takes no time of those who are measured.
+// TCP relay that delays every byte by half a round trip in each direction, with no limit on the bytes in flight.
+// `startRelay` runs it as a separate process, so that its CPU time is not charged to the processes being measured.
 import { createConnection, createServer } from 'node:net';
 
 const [port = '', roundTripMs = ''] = process.argv.slice(2);

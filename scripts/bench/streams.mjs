@@ -1,17 +1,19 @@
 import { randomBytes } from 'node:crypto';
 import { StorageType } from 'nats';
 
-/** Bodies are cut from this: half of them compress well, half not at all. */
+/**
+ * Size of the random pool that supplies the incompressible half of the message bodies. The other half compresses well.
+ */
 const poolBytes = 64 * 1024 * 1024;
-/** What is published before the server is asked whether it has kept up. */
+/** Number of bytes to publish before waiting for the server to catch up. */
 const batchBytes = 8 * 1024 * 1024;
 const madeAtOnce = 16;
 
 /**
- * Makes the streams of a workload.
+ * Creates and fills the streams of a workload.
  * @param {import('nats').NatsConnection} nc
  * @param {import('./workloads.mjs').Workload} workload
- * @returns {Promise<number>} bytes of all, as the server counts them
+ * @returns {Promise<number>} Total size of the streams in bytes, as the server reports it.
  */
 export async function makeStreams(nc, { streams, messages, messageSize }) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
@@ -34,7 +36,7 @@ export async function makeStreams(nc, { streams, messages, messageSize }) {
 }
 
 /**
- * Removes every stream, so that a restore has room.
+ * Deletes every stream, so that the backup can be restored.
  * @param {import('nats').NatsConnection} nc
  */
 export async function removeStreams(nc) {
@@ -44,9 +46,9 @@ export async function removeStreams(nc) {
 }
 
 /**
- * How many messages there are, by stream.
+ * Returns the message count of each stream.
  * @param {import('nats').NatsConnection} nc
- * @returns {Promise<string>} sorted lines
+ * @returns {Promise<string>} One line per stream, sorted.
  */
 export async function countMessages(nc) {
   const jsm = await nc.jetstreamManager({ timeout: 60_000 });
@@ -57,7 +59,7 @@ export async function countMessages(nc) {
 }
 
 /**
- * Works on several at once.
+ * Runs `work` for each name with limited concurrency.
  * @param {string[]} names
  * @param {(name: string) => Promise<unknown>} work
  */
@@ -70,7 +72,8 @@ export async function eachAtOnce(names, work) {
 }
 
 /**
- * In a cluster the connected server hears a little later than we do that somebody listens: until then it drops messages.
+ * Publishes the first message, and retries if there are no responders. In a cluster, the connected server learns of a
+ * new stream's subscription slightly after the client does, and drops messages until then.
  * @param {import('nats').NatsConnection} nc
  * @param {string} subject
  * @param {Uint8Array} body
@@ -88,7 +91,7 @@ async function publishFirst(nc, subject, body) {
 }
 
 /**
- * Publishing without an answer to each message is fast, and the server says how far it is.
+ * Waits until the stream holds `count` messages. Polling is faster than waiting for an acknowledgment of each message.
  * @param {import('nats').JetStreamManager} jsm
  * @param {string} name
  * @param {number} count

@@ -1,14 +1,14 @@
 /**
  * @typedef {object} Measurement
- * @property {string} workload its title
- * @property {string} server its version
+ * @property {string} workload Workload title.
+ * @property {string} server Server version.
  * @property {string} operation
  * @property {string} who
  * @property {number} seconds
- * @property {number} processor seconds that processors worked for who did it
- * @property {number} serverProcessor the same for the servers
- * @property {number | undefined} memory bytes over idle
- * @property {number} bytes of all streams
+ * @property {number} processor CPU time of the contestant in seconds.
+ * @property {number} serverProcessor CPU time of the servers in seconds.
+ * @property {number | undefined} memory Peak memory in bytes above the idle level.
+ * @property {number} bytes Total size of all streams.
  */
 
 const header = [
@@ -27,7 +27,7 @@ const header = [
 const widths = [10, 9, 9, 14, 9, 14, 13, 11, 19, 19, 14];
 
 /**
- * Prints both sides of each operation in one row: the middle, the least and the most of its runs.
+ * Prints one row per operation, with the median, minimum and maximum time of both contestants.
  * @param {readonly Measurement[]} measurements
  */
 export function printTable(measurements) {
@@ -39,7 +39,7 @@ export function printTable(measurements) {
 }
 
 /**
- * One row for each operation of a workload on a server. What was not measured is NaN.
+ * Returns one row for each combination of workload, operation and server. Values that were not measured are NaN.
  * @param {readonly Measurement[]} measurements
  */
 export function summarize(measurements) {
@@ -47,7 +47,7 @@ export function summarize(measurements) {
 }
 
 /**
- * In the order in which they come first.
+ * Groups measurements by key, in order of first appearance.
  * @param {readonly Measurement[]} measurements
  * @param {(each: Measurement) => string} keyOf
  */
@@ -61,7 +61,7 @@ function printLine(cells) {
   console.log(cells.map((cell, index) => cell[index < 2 ? 'padEnd' : 'padStart'](widths[index] ?? 0)).join(''));
 }
 
-/** @param {readonly Measurement[]} group of one operation on one server */
+/** @param {readonly Measurement[]} group Measurements of one operation on one server. */
 function rowOf(group) {
   const { workload = '', server = '', operation = '', bytes = NaN } = group[0] ?? {};
   const ours = sideOf(group.filter(({ who }) => who !== 'nats'));
@@ -110,7 +110,7 @@ function spreadOf(values) {
 }
 
 /**
- * A dash where there is nothing to measure.
+ * Formats a number, or returns a dash if it was not measured.
  * @param {number} value
  */
 function fixed(value, digits = 2) {

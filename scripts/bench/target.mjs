@@ -9,11 +9,12 @@ const members = 3;
 const electionMs = 60_000;
 
 /**
- * Starts one server, or a cluster of three.
+ * Starts a standalone server or a three-server cluster.
  * @param {string} program
  * @param {string} folder
  * @param {boolean} cluster
- * @returns {Promise<{ url: string, pids: (number | undefined)[], stop: () => Promise<void> }>} the address of the first one
+ * @returns {Promise<{ url: string, pids: (number | undefined)[], stop: () => Promise<void> }>} `url` is the address of
+ * the first server.
  */
 export async function startTarget(program, folder, cluster) {
   if (!cluster)
@@ -36,7 +37,8 @@ export async function startTarget(program, folder, cluster) {
 }
 
 /**
- * What is asked before the meta group has a leader is never answered.
+ * Waits for a meta leader and returns whether one was elected in time. It retries because a request that is sent before
+ * the election never gets a reply.
  * @param {string} url
  */
 async function hasElected(url) {

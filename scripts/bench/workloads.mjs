@@ -1,15 +1,15 @@
 /**
- * What is backed up and restored, and over which link.
+ * The data to back up and restore, and the network conditions.
  * @typedef {object} Workload
- * @property {string} id for `--only`
+ * @property {string} id Value for `--only`.
  * @property {string} title
  * @property {number} streams
- * @property {number} messages in each stream
- * @property {number} messageSize bytes of one body
- * @property {number} roundTripMs added to the link; 0 is the loopback as it is
- * @property {boolean} cluster three servers instead of one
- * @property {boolean} inQuick whether `--quick` has it
- * @property {boolean} [onlyByName] measured only where `--only` names it
+ * @property {number} messages Number of messages in each stream.
+ * @property {number} messageSize Size of each message body in bytes.
+ * @property {number} roundTripMs Added round-trip latency. 0 means plain loopback.
+ * @property {boolean} cluster Whether to use three servers instead of one.
+ * @property {boolean} inQuick Whether `--quick` includes the workload.
+ * @property {boolean} [onlyByName] Whether the workload runs only if `--only` names it.
  */
 
 /** @type {Workload[]} */

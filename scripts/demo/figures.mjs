@@ -1,4 +1,4 @@
-// One line for each thing that a command's result or the server tells.
+// Formats command results and stream state as one-line summaries.
 
 /**
  * @typedef {import('../../src/engine/results.js').StreamBackupResult} StreamBackupResult

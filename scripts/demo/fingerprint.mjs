@@ -1,18 +1,18 @@
 import { createHash } from 'node:crypto';
 
 /**
- * @typedef {object} Fingerprint what one stream holds, read back from the server
+ * @typedef {object} Fingerprint Summary of a stream's contents, read from the server.
  * @property {number} messages
  * @property {number} bytes
  * @property {number} firstSeq
  * @property {number} lastSeq
- * @property {number} deleted messages missing between the first and the last
- * @property {string} sha256 over every message's sequence, time, subject, headers and body
- * @property {string[]} consumers each with its ack floor and what is pending
+ * @property {number} deleted Number of deleted messages between the first and last sequence.
+ * @property {string} sha256 Hash of every message's sequence, timestamp, subject, headers and body.
+ * @property {string[]} consumers One line per consumer, with its ack floor and pending counts.
  */
 
 /**
- * Reads a whole stream back, message by message.
+ * Reads every message of a stream and returns the stream's fingerprint.
  * @param {import('nats').NatsConnection} nc
  * @param {string} stream
  * @returns {Promise<Fingerprint>}

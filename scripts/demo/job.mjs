@@ -1,4 +1,5 @@
-// The main job, done by the extension inside VS Code: back up the account, verify, lose ORDERS, restore it, compare.
+// The demo scenario, run by the extension in VS Code: back up the account, verify, delete ORDERS, restore it and
+// compare.
 import { archiveLine, backupLine, fingerprintLine, restoreLine } from './figures.mjs';
 import { fingerprintOf } from './fingerprint.mjs';
 
@@ -11,8 +12,8 @@ import { fingerprintOf } from './fingerprint.mjs';
 /**
  * @param {import('./link.mjs').Vscode} vscode
  * @param {import('nats').NatsConnection} nc
- * @param {string} context the name of the NATS context
- * @returns {Promise<boolean>} whether everything came back
+ * @param {string} context Name of the NATS context.
+ * @returns {Promise<boolean>} Whether the restored stream is identical to the original.
  */
 export async function doMainJob(vscode, nc, context) {
   const before = await fingerprintOf(nc, 'ORDERS');

@@ -3,18 +3,17 @@ import { createServer } from 'node:net';
 import { createInterface } from 'node:readline';
 
 /**
- * @typedef {object} Vscode a VS Code that carries out commands
- * @property {(command: string, options: object) => Promise<unknown>} run rejects with what the command rejects with, and when
- *   VS Code ends
- *
+ * @typedef {object} Vscode A VS Code instance that executes commands.
+ * @property {(command: string, options: object) => Promise<unknown>} run Rejects with the command's error, or if VS
+ * Code exits.
  * @typedef {object} Link
- * @property {string} address for the environment variable JETSTREAM_DEMO_LINK of VS Code
+ * @property {string} address Value for VS Code's JETSTREAM_DEMO_LINK environment variable.
  * @property {Promise<Vscode>} connected
  * @property {() => void} close
  */
 
 /**
- * Listens for the driver extension of the demo's VS Code; the first window that connects does the work.
+ * Listens for the driver extension in the demo's VS Code. The first window that connects executes the commands.
  * @returns {Promise<Link>}
  */
 export async function openLink() {

@@ -14,7 +14,10 @@ import { makeSampleData } from './sampleData.mjs';
 import { openVscode } from './vscode.mjs';
 
 const context = 'demo';
-/** VS Code's first start on a slow machine; with a person who has to open the address there is no limit. */
+/**
+ * Timeout in milliseconds for VS Code's first start on a slow machine. It does not apply if the user may have to open
+ * the URL.
+ */
 const connectWithin = 120_000;
 const jobWithin = 180_000;
 
@@ -25,7 +28,7 @@ const interrupted = new Promise((resolve) => {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => resolve(signal));
 });
 
-/** Whether the job was done and everything came back. */
+/** Whether the demo finished and restored all data. */
 let whole = false;
 try {
   await Promise.race([runDemo(), interrupted]);
@@ -81,7 +84,10 @@ async function startServer(folder) {
   return { nc, url: server.url };
 }
 
-/** The version that the demo prefers, else whichever can be had. Throws what was said of the preferred one. */
+/**
+ * Returns the demo's preferred server version, or any other available one. If there is none, throws the error for the
+ * preferred version.
+ */
 async function getAnyNatsServer() {
   const others = versions.natsServer.toReversed().filter((version) => version !== versions.demoServer);
   /** @type {unknown} */
@@ -97,10 +103,10 @@ async function getAnyNatsServer() {
 }
 
 /**
- * A context of the NATS command line, in a configuration folder of the demo's own.
+ * Creates a NATS CLI context in a separate configuration folder for the demo.
  * @param {string} folder
  * @param {string} url
- * @returns {string} for XDG_CONFIG_HOME
+ * @returns {string} The value for XDG_CONFIG_HOME.
  */
 function makeContext(folder, url) {
   const configHome = join(folder, 'config');
@@ -129,7 +135,7 @@ function makeWorkspace(folder) {
 
 /**
  * @template T
- * @param {number | undefined} milliseconds without them it waits as long as it takes
+ * @param {number | undefined} milliseconds Timeout, or undefined to wait indefinitely.
  * @param {Promise<T>} work
  * @param {string} problem
  * @returns {Promise<T>}

@@ -6,10 +6,10 @@ import { killGroup } from '../tools/processTree.mjs';
 import { endWithThisProcess } from '../tools/runProgram.mjs';
 
 /**
- * Starts a nats-server with JetStream on 127.0.0.1; its port is the system's choice.
+ * Starts a nats-server with JetStream on 127.0.0.1, on a port that the operating system assigns.
  * @param {string} program
- * @param {string} folder for its store and its log
- * @param {string} [more] text added to its configuration
+ * @param {string} folder Folder for the server's data and log.
+ * @param {string} [more] Text to append to the server configuration.
  * @returns {Promise<{ url: string, pid: number | undefined, stop: () => Promise<void> }>}
  */
 export async function startNatsServer(program, folder, more = '') {
@@ -42,7 +42,7 @@ export async function startNatsServer(program, folder, more = '') {
   }
 }
 
-/** @param {string} portsFile written by the server when it listens */
+/** @param {string} portsFile File that the server writes once it is listening. */
 function urlIn(portsFile) {
   try {
     return /** @type {{ nats?: string[] }} */ (JSON.parse(readFileSync(portsFile, 'utf8'))).nats?.[0];

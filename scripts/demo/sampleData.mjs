@@ -4,8 +4,8 @@ const orders = 1_200;
 const audits = 300;
 
 /**
- * Fills an empty server: ORDERS with the durable consumers NEW and DISPATCH, both in the middle of their work; AUDIT
- * with headers and deleted messages; the key-value bucket `settings`.
+ * Fills an empty server with sample data: ORDERS, partly consumed by the durable consumers NEW and DISPATCH; AUDIT,
+ * with headers and deleted messages; and the key-value bucket `settings`.
  * @param {import('nats').NatsConnection} nc
  */
 export async function makeSampleData(nc) {
@@ -48,7 +48,7 @@ async function makeOrders(nc) {
 }
 
 /**
- * Acknowledges some messages of a consumer and takes more that stay unacknowledged.
+ * Fetches messages from a consumer, acknowledges the first `done`, and leaves the next `open` unacknowledged.
  * @param {import('nats').JetStreamClient} js
  * @param {string} name
  * @param {number} done

@@ -12,19 +12,18 @@ import { linkExtension, writeUserSettings } from '../vscode/userData.mjs';
 
 /**
  * @typedef {object} OpenedVscode
- * @property {string | undefined} address where a person sees it in a browser; undefined for a window
- * @property {Promise<unknown>} ended when the person closes the window; never for the served one
- * @property {() => Promise<void>} jobDone the window that did the job is not needed any more
+ * @property {string | undefined} address URL to open in a browser. Undefined for a desktop window.
+ * @property {Promise<unknown>} ended Resolves when the user closes the window. Never resolves for VS Code Server.
+ * @property {() => Promise<void>} jobDone Closes the headless browser that ran the demo, if there is one.
  * @property {() => Promise<void>} close
- *
  * @typedef {object} Opening
- * @property {string} folder for everything that VS Code writes
+ * @property {string} folder Folder for everything that VS Code writes.
  * @property {string} workspace
- * @property {NodeJS.ProcessEnv} env that extensions see
+ * @property {NodeJS.ProcessEnv} env Environment variables for the extensions.
  */
 
 /**
- * Opens a VS Code with this extension and the demo's driver: a desktop window where there can be one, else a served one.
+ * Opens VS Code with this extension and the demo driver. Uses a desktop window if possible, otherwise VS Code Server.
  * @param {Opening} opening
  * @returns {Promise<OpenedVscode>}
  */
@@ -50,7 +49,7 @@ function openWindow(program, { workspace, env, userDataDir, extensionsDir }) {
   const args = [
     ...[workspace, `--user-data-dir=${userDataDir}`, `--extensions-dir=${extensionsDir}`, '--new-window'],
     ...['--disable-workspace-trust', '--disable-updates', '--skip-welcome', '--skip-release-notes'],
-    // Chromium's sandbox refuses to run as root, and needs a helper that the download cannot install.
+    // Chromium's sandbox does not run as root, and needs a helper binary that the download cannot install.
     ...(process.platform === 'linux' ? ['--no-sandbox'] : []),
   ];
   const child = spawn(program, args, {
@@ -69,7 +68,8 @@ function openWindow(program, { workspace, env, userDataDir, extensionsDir }) {
 }
 
 /**
- * A terminal of VS Code itself sets variables that would make the new one join it, or run as plain Node.
+ * Removes the variables that VS Code's integrated terminal sets. They would make the new instance attach to the running
+ * one, or run as plain Node.
  * @param {NodeJS.ProcessEnv} env
  */
 function withoutVscode(env) {
@@ -97,8 +97,8 @@ async function openServed({ workspace, env, userDataDir, extensionsDir }) {
 }
 
 /**
- * A VS Code that is served runs extensions once a browser shows it: a headless one does the job. Without one the person
- * has to open the address; nobody does with --once.
+ * Opens the URL in a headless browser, because VS Code Server runs extensions only while a browser is connected. If the
+ * browser fails, asks the user to open the URL, or throws if the output is not a terminal.
  * @param {string} address
  */
 async function openPage(address) {

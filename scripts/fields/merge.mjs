@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 
 /**
- * One table of what several versions declare, as `DeclaredField` of src/engine/config/fields/fieldTypes.ts has it: by
- * struct and name, in the order of the newest version; what is gone stands where it was last.
+ * Merges the fields of several server versions into one table of `DeclaredField` (see
+ * src/engine/config/fields/fieldTypes.ts), keyed by struct and field name. The order follows the newest version, and a
+ * removed field keeps its last position.
  * @param {Map<string, import('./reflect.mjs').ReflectedStruct[]>} versions oldest first
  */
 export function mergeVersions(versions) {
@@ -21,8 +22,8 @@ export function mergeVersions(versions) {
 }
 
 /**
- * The names in all lists.
- * @param {{ name: string }[][]} lists the newest last: its order counts
+ * Returns the union of the names in all lists.
+ * @param {{ name: string }[][]} lists Oldest first. The order of the newest list takes precedence.
  */
 function inOrder(lists) {
   /** @type {string[]} */
@@ -70,7 +71,8 @@ function mergeField(name, declared) {
 }
 
 /**
- * Words may come and go. Those of the newest version count: `any`, which 2.9 reads as a storage, is none that it has.
+ * Strips the enum values from a field's type, because they can differ between versions. Only the newest version's
+ * values are used. For example, 2.9 accepts `any` as a storage type but does not implement it.
  * @param {import('./reflect.mjs').ReflectedField} field
  */
 function withoutWords(field) {

@@ -6,19 +6,18 @@ import { runProgramOk } from '../tools/runProgram.mjs';
 import { timed } from '../tools/say.mjs';
 
 /**
- * A member of a configuration as main.go prints it.
+ * A configuration field, as main.go prints it.
  * @typedef {object} ReflectedField
  * @property {string} name
  * @property {string | { words: string[], alias?: string }} type
- * @property {string} [members] the struct that has them
+ * @property {string} [members] Name of the struct that declares the nested fields.
  * @property {object} [default]
- *
  * @typedef {{ name: string, fields: ReflectedField[] }} ReflectedStruct
  */
 
 /**
- * The structs of a configuration in the Go source of nats-servers, by version, in the order given. Needs Go, and nothing
- * is left behind but what Go keeps in its own caches.
+ * Reads the configuration structs from the Go source of each nats-server version, in the given order. Requires Go.
+ * Leaves no files behind except in Go's caches.
  * @param {string[]} versions
  * @returns {Promise<Map<string, ReflectedStruct[]>>}
  */
@@ -32,7 +31,7 @@ export async function reflectServers(versions) {
     for (const version of versions) {
       await timed(`nats-server ${version}`, 'reading its fields', () =>
         alone('go-install', async () => {
-          // Each version with the libraries of its own day.
+          // Start with a new module, so that each version builds with its own dependency versions.
           for (const name of ['go.mod', 'go.sum']) rmSync(join(folder, name), { force: true });
           await go('mod', 'init', 'fields');
           await go('get', `github.com/nats-io/nats-server/v2@v${version}`);

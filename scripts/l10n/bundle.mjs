@@ -5,10 +5,10 @@ import { readTexts } from './readTexts.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
-/** The English bundle, which translations are made of. */
+/** Path of the English bundle, which is the source for translations. */
 export const bundlePath = join(root, 'l10n', 'bundle.l10n.json');
 
-/** The bundle as the source has it, sorted, and what in the source cannot be translated. */
+/** Extracts the sorted bundle from the source code, along with a list of the strings that cannot be translated. */
 export function bundleOfSource() {
   const texts = readdirSync(join(root, 'src', 'extension'), { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts'))

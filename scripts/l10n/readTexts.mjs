@@ -2,16 +2,16 @@ import ts from 'typescript';
 
 /**
  * @typedef {object} Texts
- * @property {string[]} messages what `t` and `countOf` ask the bundle for
- * @property {string[]} problems what keeps a text from being translated, each with its file and line
+ * @property {string[]} messages Messages that `t` and `countOf` look up in the bundle.
+ * @property {string[]} problems Problems that prevent translation, each with its file and line.
  */
 
-/** The one file that makes a message itself, of the engine's count. */
+/** The only file that may build a message dynamically, from the engine's formatted count. */
 const counting = 'src/extension/ui/format.ts';
 
 /**
- * The texts of a source file of the extension.
- * @param {string} path in the repository, with `/`
+ * Extracts the translatable strings from a source file of the extension.
+ * @param {string} path Path relative to the repository root, with `/` separators.
  * @param {string} source
  * @returns {Texts}
  */
@@ -83,7 +83,8 @@ function isEnglishHelper(node) {
 }
 
 /**
- * A word and a space, or one word with a capital. One word in lower case cannot be told from an id.
+ * Returns whether a string literal looks like prose: it has a word and a space, or is one capitalized word. A single
+ * lowercase word is indistinguishable from an ID.
  * @param {ts.Node} node
  */
 function isProse(node) {
@@ -97,7 +98,8 @@ function isProse(node) {
 }
 
 /**
- * Types, what menus go by, errors of programming, and what a comment gives a reason for.
+ * Returns whether a node is exempt from translation: a type, a menu context value, a programming error, or code with a
+ * comment that gives the reason.
  * @param {ts.Node} node
  */
 function staysEnglish(node) {

@@ -2,17 +2,17 @@
  * @typedef {object} Failure
  * @property {string} file
  * @property {string} title
- * @property {string} error with its stack
- * @property {string} evidence the state of what the test used
+ * @property {string} error Error message and stack trace.
+ * @property {string} evidence State of the resources that the test used.
  */
 
-/** Failures that are told in full: one fault may fail very many tests. */
+/** Maximum number of failures to report in full. A single bug can fail many tests. */
 const inFull = 12;
 const errorLines = 25;
 const evidenceLines = 80;
 
 /**
- * What a reader of the run's output needs to find the cause of each failure, bounded.
+ * Formats each failure with the details needed to diagnose it, truncated to limit the output size.
  * @param {Failure[]} failures
  * @returns {string[]}
  */
@@ -26,7 +26,7 @@ export function describeFailures(failures) {
 
 /**
  * @param {string} text
- * @param {number} count of lines
+ * @param {number} count Maximum number of lines.
  */
 function first(text, count) {
   const lines = text.trimEnd().split('\n');

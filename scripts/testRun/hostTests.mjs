@@ -1,5 +1,5 @@
-// Runs test/host inside a real VS Code. With the path of a VSIX that file is installed and tested, not this folder. The
-// verdict is what the tests write themselves (testProcess.mjs).
+// Runs test/host in a real VS Code. If given the path of a VSIX, installs and tests that file instead of the working
+// tree. The result comes from the files that the tests write (see testProcess.mjs).
 import { join } from 'node:path';
 import { messageOf } from '../tools/say.mjs';
 import { runInside } from '../vscode/inside.mjs';

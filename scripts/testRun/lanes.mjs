@@ -1,19 +1,20 @@
 import { availableParallelism, cpus } from 'node:os';
 import { setImmediate } from 'node:timers';
 
-/** The share of all processors that must have been idle since the last look for one more to begin. */
+/** Minimum idle CPU fraction since the last poll that allows another job to start. */
 const idleEnough = 0.2;
 
 /**
  * @typedef {object} LanesOptions
- * @property {number} [least] as many are always under way; one more than there are processors unless told
- * @property {() => number} [idle] the share of the processors that was idle since the last call, 0 to 1
- * @property {number} [lookEvery] milliseconds between two looks at it
+ * @property {number} [least] Number of jobs that can run regardless of load. Default: the CPU count plus one.
+ * @property {() => number} [idle] Returns the idle CPU fraction since the last call, from 0 to 1.
+ * @property {number} [lookEvery] Interval between calls to `idle`, in milliseconds.
  */
 
 /**
- * Lets work of several kinds run side by side. Tests wait for most of their time for what servers do by the clock, so more
- * begin than there are processors while those are idle. What takes longest begins first: at the end nothing waits for it.
+ * Schedules concurrent jobs. Tests spend most of their time waiting on server timers, so the scheduler starts more jobs
+ * than there are CPUs while the CPUs are idle. The longest jobs start first, so that they do not delay the end of the
+ * run.
  */
 export class Lanes {
   running = 0;
@@ -31,7 +32,7 @@ export class Lanes {
 
   /**
    * @template T
-   * @param {number} seconds that it takes, as far as that is known
+   * @param {number} seconds Estimated duration.
    * @param {() => Promise<T>} work
    * @returns {Promise<T>}
    */
@@ -48,7 +49,7 @@ export class Lanes {
     }
   }
 
-  /** Later, so that all that begins to wait in the same moment is compared. */
+  /** Starts queued jobs. This is deferred so that all jobs queued in the same tick are ranked together. */
   fill() {
     setImmediate(() => {
       while (this.waiting.length > 0 && this.running < this.least) this.begin();
@@ -57,7 +58,7 @@ export class Lanes {
     });
   }
 
-  /** One at a time: what it costs shows at the next look. */
+  /** Starts at most one job if the CPUs are idle enough, because its load shows only at the next poll. */
   look() {
     if (this.idle() >= idleEnough) this.begin();
     if (this.waiting.length === 0) this.rest();

@@ -5,11 +5,11 @@ import { root } from '../launch.mjs';
 import { runProgramOk } from '../tools/runProgram.mjs';
 
 /**
- * The tests of one folder below out/test by their full titles. Titles are made by code, so one process reads all files; it
- * runs no test.
+ * Lists the full titles of the tests in a folder under out/test. Titles are generated at runtime, so one process loads
+ * all the files without running any test.
  * @param {string} name
  * @param {NodeJS.ProcessEnv} [env]
- * @returns {Promise<{ fullTitle: string, file: string }[]>} each with the absolute path of its file
+ * @returns {Promise<{ fullTitle: string, file: string }[]>} Each title with the absolute path of its file.
  */
 export async function listTests(name, env = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'titles-'));

@@ -14,7 +14,7 @@ import { useScratchFolder } from './scratchFolder.mjs';
 import { Tally } from './tally.mjs';
 import { runTestProcess } from './testProcess.mjs';
 
-/** Of the tests inside VS Code, beside others on two cores, as in `seconds.json`. */
+/** Estimated duration of the extension host tests while sharing two cores with other tests, as in `seconds.json`. */
 const hostSeconds = 500;
 
 useScratchFolder();
@@ -26,12 +26,12 @@ try {
   tally.fail('npm test', messageOf(error));
 }
 const code = tally.close();
-// What is still being fetched after a failure says nothing after the closing line.
+// Exit explicitly, so that downloads still in progress after a failure print nothing after the summary line.
 process.stdout.write('', () => process.exit(code));
 
 /** @param {import('./options.mjs').TestOptions} options */
 async function runTests(options) {
-  // Programs are fetched while TypeScript compiles; the unit tests need none of them.
+  // Download the binaries while TypeScript compiles. The unit tests need none of them.
   const programs = options.server || options.host ? getPrograms(tally) : Promise.resolve({});
   const vscode = options.host ? getServedVscode() : Promise.resolve(false);
   programs.catch(() => {});
@@ -58,7 +58,10 @@ async function build() {
   await runProgramOk(process.execPath, ['esbuild.mjs', '--production'], { cwd: root });
 }
 
-/** The compiler leaves behind what it once made of a test that is gone; mocha would run it for ever. */
+/**
+ * Deletes compiled tests whose source no longer exists. The compiler leaves them behind, and Mocha would keep running
+ * them.
+ */
 function removeStaleTests() {
   const compiled = join(root, 'out', 'test');
   if (!existsSync(compiled)) return;
@@ -71,7 +74,7 @@ function removeStaleTests() {
 /**
  * @param {import('./options.mjs').TestOptions} options
  * @param {NodeJS.ProcessEnv} programs
- * @param {boolean} served whether there is a VS Code that a browser shows
+ * @param {boolean} served Whether VS Code Server is available.
  */
 async function runInVscode({ vsix, grep }, programs, served) {
   if (!served && (await getDesktopVscode()).path === undefined) {
@@ -85,7 +88,7 @@ async function runInVscode({ vsix, grep }, programs, served) {
   );
 }
 
-/** @returns {Promise<boolean>} whether the VS Code that a browser shows, and the browser, are there */
+/** @returns {Promise<boolean>} Whether both VS Code Server and the browser are available. */
 async function getServedVscode() {
   try {
     await Promise.all([getVscodeServer(), getChromium()]);

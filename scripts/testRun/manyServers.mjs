@@ -6,8 +6,8 @@ import { messageOf, timed } from '../tools/say.mjs';
 import versions from '../versions.json' with { type: 'json' };
 
 /**
- * Runs a compiled program on more servers than CI has: those that are pinned for tests, and those between them.
- * @param {string[]} program its path in this repository, and its arguments
+ * Runs a compiled program with more server versions than CI uses: the pinned test versions and the ones between them.
+ * @param {string[]} program Path relative to the repository root, followed by the arguments.
  */
 export async function runOnManyServers(program) {
   try {

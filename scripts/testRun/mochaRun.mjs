@@ -8,16 +8,17 @@ import { runTestProcess } from './testProcess.mjs';
 /**
  * @typedef {object} MochaRun
  * @property {string | undefined} grep
- * @property {NodeJS.ProcessEnv} env with JETSTREAM_TEST_TALLY, the folder for what the tests say of themselves
+ * @property {NodeJS.ProcessEnv} env Environment, including JETSTREAM_TEST_TALLY, the folder in which the tests write
+ * their results.
  * @property {import('./lanes.mjs').Lanes} lanes
  */
 
 /**
- * Runs the tests of one folder below test/ in plain Node. Where its `.mocharc.json` lets files run side by side, at most
- * `jobs` of them do, each in a process of its own.
+ * Runs the tests of a folder under test/ in plain Node. If its `.mocharc.json` sets `jobs`, up to that many files run
+ * concurrently, each in its own process.
  * @param {string} name
  * @param {MochaRun} run
- * @returns {Promise<string[]>} what went wrong beyond failed tests
+ * @returns {Promise<string[]>} Problems other than failed tests.
  */
 export async function runMocha(name, { lanes, grep, env }) {
   const folder = join('out', 'test', name);
@@ -40,7 +41,8 @@ export async function runMocha(name, { lanes, grep, env }) {
 }
 
 /**
- * All test files of a folder, or those with a test that is asked for: each would have a process of its own for nothing.
+ * Returns the test files of a folder. With `grep`, returns only files that have a matching test, to avoid starting
+ * needless processes.
  * @param {string} name
  * @param {string | undefined} grep
  * @param {NodeJS.ProcessEnv} env
@@ -64,8 +66,8 @@ function secondsOf(title) {
 }
 
 /**
- * @param {{ files: string, timeout: number, grep: string | undefined }} options `files` is a path or a pattern;
- *   `timeout` is the limit for one test in milliseconds
+ * @param {{ files: string, timeout: number, grep: string | undefined }} options `files` is a path or a glob. `timeout`
+ * is the per-test timeout in milliseconds.
  */
 function mochaArguments({ files, timeout, grep }) {
   return [

@@ -6,10 +6,10 @@ import { parseArgs } from 'node:util';
  * @typedef {object} TestOptions
  * @property {boolean} unit
  * @property {boolean} server
- * @property {boolean} host inside VS Code, and clicks
- * @property {string | undefined} vsix an absolute path; tested instead of this folder
- * @property {string | undefined} grep a regular expression; only tests whose full title matches it are run
- * @property {boolean} screenshots whether click tests save screenshots
+ * @property {boolean} host Whether to run the extension host tests and the click tests.
+ * @property {string | undefined} vsix Absolute path of a VSIX to test instead of the working tree.
+ * @property {string | undefined} grep Regular expression that a test's full title must match.
+ * @property {boolean} screenshots Whether click tests save screenshots.
  */
 
 /** Matches the titles of the quick tier: those without the tag `@full`. */

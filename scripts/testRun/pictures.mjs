@@ -23,7 +23,7 @@ try {
   process.exitCode = 1;
 }
 
-/** The marketplaces take no SVG. */
+/** Renders the icon as a PNG, because the marketplaces do not accept SVG. */
 async function drawIcon() {
   const browser = await startBrowser();
   try {

@@ -3,9 +3,9 @@ import { getNatsCli, getNatsServer, getOldNatsCli, natsServerVariable } from '..
 import { messageOf } from '../tools/say.mjs';
 
 /**
- * Gets the servers and the command line that the tests use, side by side.
- * @param {import('./tally.mjs').Tally} tally told what could not be had
- * @returns {Promise<NodeJS.ProcessEnv>} how the tests find them, see test/support/servers/tools.ts
+ * Fetches the nats-server and NATS CLI binaries for the tests concurrently.
+ * @param {import('./tally.mjs').Tally} tally Records the binaries that are unavailable.
+ * @returns {Promise<NodeJS.ProcessEnv>} Environment variables with the paths. See test/support/servers/tools.ts.
  */
 export async function getPrograms(tally) {
   /** @type {NodeJS.ProcessEnv} */

@@ -5,7 +5,7 @@ import { say } from '../tools/say.mjs';
 import { describeFailures } from './failures.mjs';
 
 /**
- * What one process of tests says of itself, see test/support/tallyReporter.ts.
+ * Results that one test process reports. See test/support/tallyReporter.ts.
  * @typedef {object} RunTally
  * @property {number} passed
  * @property {number} failed
@@ -13,7 +13,7 @@ import { describeFailures } from './failures.mjs';
  * @property {import('./failures.mjs').Failure[]} failures
  */
 
-/** Adds up what the test runs say of themselves and what could not be run. */
+/** Aggregates the results of all test processes and tracks the tests that could not run. */
 export class Tally {
   passed = 0;
   failed = 0;
@@ -23,16 +23,16 @@ export class Tally {
   /** @type {import('./failures.mjs').Failure[]} */
   failures = [];
   /**
-   * What failed beyond single tests.
+   * Failures that do not belong to a single test.
    * @type {string[]}
    */
   problems = [];
 
   /**
-   * Runs tests that write their own tally.
+   * Runs tests that write their own result files, and adds those results to the totals.
    * @param {string} topic
-   * @param {(env: NodeJS.ProcessEnv) => Promise<string[]>} run gets the environment for the tests' processes; resolves
-   *   with what is wrong beyond failed tests
+   * @param {(env: NodeJS.ProcessEnv) => Promise<string[]>} run Receives the environment for the test processes, and
+   * resolves with any problems other than failed tests.
    */
   async add(topic, run) {
     const folder = mkdtempSync(join(tmpdir(), 'tally-'));
@@ -66,7 +66,7 @@ export class Tally {
   }
 
   /**
-   * Something that cannot be had on this machine. In CI nothing may be left out.
+   * Records tests that cannot run on this machine. In CI, this counts as a failure.
    * @param {string} what
    * @param {string} why
    */
@@ -76,8 +76,8 @@ export class Tally {
   }
 
   /**
-   * Prints the closing lines, with all that is known of each failure; the last one is `N passed, N failed, N skipped`.
-   * @returns {number} the exit code
+   * Prints the summary, with the details of each failure. The last line is `N passed, N failed, N skipped`.
+   * @returns {number} The exit code.
    */
   close() {
     for (const each of this.notRun) say('not run', each);
@@ -89,7 +89,7 @@ export class Tally {
 }
 
 /**
- * What had failed in processes that did not come to their end.
+ * Reads the failures that were recorded by processes that did not finish.
  * @param {string} folder
  * @returns {import('./failures.mjs').Failure[]}
  */

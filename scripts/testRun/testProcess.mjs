@@ -4,21 +4,25 @@ import { root } from '../launch.mjs';
 import { runProgram } from '../tools/runProgram.mjs';
 import { say } from '../tools/say.mjs';
 
-/** Milliseconds after which tests hang: they and all that they started are ended. The longest take two minutes on two quiet cores. */
+/**
+ * Timeout in milliseconds after which a test process and its descendants are killed. The slowest takes two minutes on
+ * two idle cores.
+ */
 const hangsAfter = 30 * 60_000;
 
 /**
  * @typedef {object} TestProcess
  * @property {string} title
- * @property {string[]} args of Node
- * @property {NodeJS.ProcessEnv} env with JETSTREAM_TEST_TALLY, the folder for what the tests say of themselves
+ * @property {string[]} args Arguments for Node.
+ * @property {NodeJS.ProcessEnv} env Environment, including JETSTREAM_TEST_TALLY, the folder in which the tests write
+ * their results.
  */
 
 /**
- * Runs tests in a process of their own: what hangs or crashes is then one of them, and is named. Its output is printed in
- * one piece, as others run beside it.
+ * Runs tests in a separate process, so that a hang or crash is isolated and can be attributed. The output is printed in
+ * one block, because other processes run concurrently.
  * @param {TestProcess} run
- * @returns {Promise<string[]>} what went wrong beyond failed tests
+ * @returns {Promise<string[]>} Problems other than failed tests.
  */
 export async function runTestProcess({ title, args, env }) {
   const tally = join(env['JETSTREAM_TEST_TALLY'] ?? '', title.replaceAll('/', '-'));

@@ -4,8 +4,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { cacheFolder } from './cache.mjs';
 
 /**
- * Runs work of one name by one process of this machine at a time; the others wait, whatever clone they are of. What is
- * built by several at once is built by each of them more slowly, and package managers refuse a second one.
+ * Runs `work` under a named lock that all processes and clones on this machine share. Concurrent builds slow each other
+ * down, and package managers reject a second instance.
  * @template T
  * @param {string} name
  * @param {() => Promise<T>} work
@@ -27,7 +27,7 @@ function take(lock) {
   const mine = `${lock}.${process.pid}`;
   writeFileSync(mine, String(process.pid));
   try {
-    // Unlike a file that is made and then written to, a link is there with its content or not at all.
+    // A hard link appears atomically with its content, unlike a file that is created and then written.
     linkSync(mine, lock);
     return true;
   } catch {
@@ -39,7 +39,7 @@ function take(lock) {
 }
 
 /**
- * Whether the process that took the lock still runs.
+ * Returns whether the process that holds the lock is still running.
  * @param {string} lock
  */
 function isHeld(lock) {

@@ -1,5 +1,5 @@
-// Finds a program of one exact version, or gets it: from the environment, the path, the cache, the official release,
-// Go, Debian, in this order.
+// Finds or installs an exact version of a program. Sources, in order: an environment variable, PATH, the cache, the
+// official release, Go and Debian.
 import {
   chmodSync,
   closeSync,
@@ -23,19 +23,19 @@ import { messageOf, say, timed } from './say.mjs';
 
 /**
  * @typedef {object} Binary
- * @property {string} name the program's, and its folder's in the cache
+ * @property {string} name Name of the program and of its cache folder.
  * @property {string} version
- * @property {string} variable the environment variable that may name a path
+ * @property {string} variable Environment variable that can override the path.
  * @property {import('./download.mjs').Release} release
  * @property {string} goPackage
  * @property {string} [debianPackage]
  */
 
-/** A program that could not be had; the message says how to get it. */
+/** Error for a program that could not be obtained. The message explains how to install it. */
 export class UnavailableError extends Error {}
 
 /**
- * The absolute path of the program. Throws {@link UnavailableError}.
+ * Returns the absolute path of a program, and installs it if necessary. Throws {@link UnavailableError}.
  * @param {Binary} binary
  * @returns {Promise<string>}
  */
@@ -49,7 +49,7 @@ export async function getBinary(binary) {
   const cached = join(folder, fileName(binary));
   if (existsSync(cached)) return await checked(binary, cached, 'in the cache');
   await alone(`${binary.name}-${binary.version}`, async () => {
-    // Another clone may have got it meanwhile.
+    // Another clone may have installed it while this process waited for the lock.
     if (!existsSync(cached)) await install(binary, folder);
   });
   if (existsSync(cached)) return cached;
@@ -60,7 +60,7 @@ export async function getBinary(binary) {
 }
 
 /**
- * Tries one way after the other, and says why each one did not work.
+ * Tries each installation method in order, and logs the reason for each failure.
  * @param {Binary} binary
  * @param {string} folder
  */
@@ -94,7 +94,7 @@ async function fromRelease(binary, folder) {
   writeFileSync(join(folder, fileName(binary)), content, { mode: 0o755 });
 }
 
-/** What a person's own work may ask of Go, such as programs for another system, is not for these. */
+/** Environment that clears the developer's own Go settings, such as a cross-compilation target. */
 const plainGo = { GOFLAGS: '', GOOS: '', GOARCH: '', GOEXPERIMENT: '', GO111MODULE: '', HOME: homedir() };
 
 /**
@@ -104,12 +104,12 @@ const plainGo = { GOFLAGS: '', GOOS: '', GOARCH: '', GOEXPERIMENT: '', GO111MODU
 async function fromGo(binary, folder) {
   const options = { env: { GOBIN: folder, ...plainGo } };
   const build = () => runProgramOk('go', ['install', `${binary.goPackage}@v${binary.version}`], options);
-  // One build uses every core, and the next one finds in Go's cache what both need.
+  // Build one at a time. Each build uses every core, and the next one reuses shared dependencies from Go's cache.
   await alone('go-install', build);
 }
 
 /**
- * Takes the program out of the package, so that nothing is installed and no root is needed.
+ * Extracts the program from its Debian package, which needs neither a system installation nor root.
  * @param {Binary} binary
  * @param {string} folder
  */
@@ -121,7 +121,7 @@ async function fromDebian(binary, folder) {
   if (!version.startsWith(`${binary.version}-`)) throw new Error(`the package has version ${version}`);
   const temporary = mkdtempSync(join(tmpdir(), 'debian-'));
   try {
-    // apt gives up its rights before it downloads, to a user who must be able to write here.
+    // apt downloads as an unprivileged user, who needs write access here.
     chmodSync(temporary, 0o777);
     await runProgramOk('apt-get', ['download', name], { cwd: temporary });
     const file = readdirSync(temporary).find((each) => each.endsWith('.deb')) ?? '';
@@ -164,8 +164,8 @@ async function versionOf(program) {
 }
 
 /**
- * Version managers put a script where the program should be. Tests read the program's file, and a signal for it would
- * reach the shell alone.
+ * Returns whether a file is a real binary rather than a version manager's shim script. Tests read the binary's
+ * contents, and a signal sent to a shim would reach only the shell.
  * @param {string} path
  */
 function isBinary(path) {

@@ -2,15 +2,15 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } f
 import { homedir, hostname } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 
-/** Where programs are kept for all clones on this machine: `<cache>/<name>/<version>/`. */
+/** Returns the tool cache that all clones on this machine share. Its layout is `<cache>/<name>/<version>/`. */
 export function cacheFolder() {
   const own = process.env['JETSTREAM_BACKUP_CACHE'];
   return resolve(own || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'));
 }
 
 /**
- * Fills a folder of the cache. `fill` gets a neighbour that is renamed into place when it is done, so that another
- * run on this machine sees all of it or nothing. When both get there the first one stays.
+ * Fills a cache folder atomically. `fill` writes to a sibling folder that is then renamed into place, so other runs
+ * never see partial contents. If two runs fill the same folder, the first one wins.
  * @param {string} folder
  * @param {(temporary: string) => Promise<void>} fill
  */
@@ -30,11 +30,14 @@ export async function fillCacheFolder(folder, fill) {
   }
 }
 
-/** In the name of a folder that is being filled, before the process that fills it. The cache may be shared with containers. */
+/**
+ * Marker that precedes the process ID in a temporary folder's name. It includes the hostname because containers may
+ * share the cache.
+ */
 const ownerMark = `-${hostname()}-`;
 
 /**
- * Removes what processes of this machine began and did not end, because they were killed.
+ * Removes the temporary folders that killed processes on this machine left behind.
  * @param {string} folder
  */
 function removeLeftOver(folder) {

@@ -19,7 +19,8 @@ const places = {
 };
 
 /**
- * The path of a Chromium or Chrome; gets one if there is none. Throws with the ways to get one.
+ * Returns the path of Chromium or Chrome, and installs one if necessary. Throws with installation instructions if that
+ * fails.
  * @returns {Promise<string>}
  */
 export function getChromium() {
@@ -42,20 +43,20 @@ async function chooseChromium() {
   );
 }
 
-/** One that runs: an installation that was killed half-way leaves the program without its libraries. */
+/** Finds a browser that runs. An interrupted installation can leave the executable without its libraries. */
 async function findChromium() {
   const given = process.env['CHROMIUM'];
   if (given) return given;
   const known = process.platform === 'darwin' || process.platform === 'win32' ? places[process.platform] : [];
   for (const path of [...names.flatMap(onPath), ...known, chromium.executablePath()]) {
-    // On Windows a browser does not tell its version, it opens a window.
+    // On Windows, --version opens a window instead of printing the version.
     if (!existsSync(path)) continue;
     if (process.platform === 'win32' || (await runProgram(path, ['--version'])).code === 0) return path;
   }
   return undefined;
 }
 
-/** Playwright's own download, where its host answers. */
+/** Downloads Playwright's Chromium build if its CDN is reachable. */
 async function fromPlaywright() {
   if (!(await answers('https://cdn.playwright.dev'))) return;
   await timed('Chromium', 'getting it from cdn.playwright.dev', () =>
@@ -67,10 +68,10 @@ async function fromDebian() {
   if ((await findChromium()) !== undefined || process.getuid?.() !== 0) return;
   if ((await runProgram('apt-get', ['--version'])).code !== 0) return;
   const install = async () => {
-    // Another clone may have installed it meanwhile.
+    // Another clone may have installed it while this process waited for the lock.
     if ((await findChromium()) !== undefined) return;
     const env = { DEBIAN_FRONTEND: 'noninteractive' };
-    // Both mend what an installation left that was killed half-way; else apt refuses to begin.
+    // `dpkg --configure` and `--fix-broken` repair an interrupted installation, which would otherwise block apt.
     await runProgram('dpkg', ['--configure', '-a'], { env });
     await runProgram('apt-get', ['update']);
     const chromium = ['install', '--fix-broken', '-y', '--no-install-recommends', 'chromium', 'fonts-dejavu-core'];

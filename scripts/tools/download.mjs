@@ -5,16 +5,17 @@ import { fileInZip } from './unzip.mjs';
 
 /**
  * @typedef {object} Release
- * @property {string} url a `.zip` or `.tar.gz` archive
- * @property {string} sums the list of SHA-256 sums that names the archive
+ * @property {string} url URL of a `.zip` or `.tar.gz` archive.
+ * @property {string} sums URL of the SHA-256 checksum list that includes the archive.
  */
 
-/** A host that cannot be reached must not hold anybody up: other ways of getting the thing come after this one. */
+/** Response timeout in milliseconds. It is short so that an unreachable host does not delay the fallback methods. */
 const answerWithin = 6_000;
 const bodyWithin = 300_000;
 
 /**
- * Downloads into memory. Throws when the host does not answer within six seconds, or the body not within five minutes.
+ * Downloads a URL into memory. Throws if the host does not respond within six seconds, or if the body takes more than
+ * five minutes.
  * @param {string} url
  * @returns {Promise<Buffer>}
  */
@@ -48,7 +49,7 @@ export async function downloadProgram({ url, sums }, fileName) {
 }
 
 /**
- * Downloads a file that a list of SHA-256 sums (lines of `<hex>  <name>`) names, and checks it.
+ * Downloads a file and verifies it against a SHA-256 checksum list, whose lines have the form `<hex> <name>`.
  * @param {string} url
  * @param {string} sumsUrl
  */
@@ -65,7 +66,7 @@ async function downloadChecked(url, sumsUrl) {
 }
 
 /**
- * Whether a host answers at all, quickly.
+ * Returns whether a host responds promptly and without a server error.
  * @param {string} url
  */
 export async function answers(url) {

@@ -3,7 +3,8 @@ import { getBinary } from './binary.mjs';
 import { natsCliRelease, natsServerRelease } from './natsReleases.mjs';
 
 /**
- * The environment variable that names a nats-server of this version, for these scripts and for the tests.
+ * Returns the name of the environment variable that holds the path of a nats-server version, for the scripts and the
+ * tests.
  * @param {string} version
  */
 export function natsServerVariable(version) {
@@ -11,8 +12,8 @@ export function natsServerVariable(version) {
 }
 
 /**
- * The path of a nats-server. Throws `UnavailableError`.
- * @param {string} version one of versions.json
+ * Returns the path of a nats-server binary. Throws `UnavailableError`.
+ * @param {string} version A version from versions.json.
  */
 export function getNatsServer(version) {
   return getBinary({
@@ -25,12 +26,15 @@ export function getNatsServer(version) {
   });
 }
 
-/** The path of the `nats` command line. Throws `UnavailableError`. */
+/** Returns the path of the NATS CLI. Throws `UnavailableError`. */
 export function getNatsCli() {
   return natsCli(versions.natsCli, 'NATS_CLI');
 }
 
-/** The path of the last `nats` command line that wrote configuration backups (`nats backup`). Throws `UnavailableError`. */
+/**
+ * Returns the path of the last NATS CLI version that wrote configuration backups (`nats backup`). Throws
+ * `UnavailableError`.
+ */
 export function getOldNatsCli() {
   return natsCli(versions.natsCliOld, 'NATS_CLI_OLD');
 }

@@ -2,7 +2,7 @@
 
 /**
  * @typedef {object} ReleaseTarget
- * @property {string} origin the host that serves the releases
+ * @property {string} origin Host that serves the releases.
  * @property {NodeJS.Platform} platform
  * @property {NodeJS.Architecture} arch
  */

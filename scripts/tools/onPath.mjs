@@ -2,9 +2,9 @@ import { existsSync, statSync } from 'node:fs';
 import { delimiter, isAbsolute, join } from 'node:path';
 
 /**
- * Where the path has a program, in its order: absolute paths, since whoever gets one may look from another folder, or
- * read the file. What the path says of the current folder is left out.
- * @param {string} name without `.exe`
+ * Returns every location of a program on PATH, in order. Relative PATH entries are ignored, because callers may use the
+ * result from another working directory or read the file.
+ * @param {string} name Program name without `.exe`.
  * @returns {string[]}
  */
 export function onPath(name) {

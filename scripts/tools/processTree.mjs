@@ -27,7 +27,7 @@ export function killTree(pid) {
 
 /**
  * Sends a signal to the process group that a process leads. Does nothing if there is no such group.
- * @param {number | undefined} pid of a process that was started with `detached`
+ * @param {number | undefined} pid ID of a process that was started with `detached`.
  * @param {NodeJS.Signals} signal
  */
 export function killGroup(pid, signal) {
@@ -52,7 +52,7 @@ function sendSignal(pid, signal) {
  * @returns {number[]}
  */
 function findChildren(parents) {
-  // In a group of its own, so that a second Ctrl-C does not cut the listing short.
+  // Run ps in a separate process group, so that a second Ctrl-C does not interrupt the listing.
   const options = { encoding: /** @type {const} */ ('utf8'), detached: true };
   const { stdout, error } = spawnSync('ps', ['-A', '-o', 'pid=,ppid='], options);
   if (error !== undefined) {

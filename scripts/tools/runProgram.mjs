@@ -2,26 +2,24 @@ import { spawn } from 'node:child_process';
 import { killGroup, killTree } from './processTree.mjs';
 
 /**
- * Milliseconds after which a program hangs unless told. What takes a minute on a quiet machine has taken ten on one where
- * others build too, and was killed just before its end.
+ * Default timeout in milliseconds. It is generous because a one-minute build can take ten minutes on a busy machine.
  */
 const hangsAfter = 40 * 60_000;
 
 /**
  * @typedef {object} RunOptions
  * @property {string} [cwd]
- * @property {NodeJS.ProcessEnv} [env] added to this process's own
- * @property {number} [timeout] milliseconds until the program hangs: it and what it started are killed then
- * @property {boolean} [show] its output goes to this terminal as it comes, instead of into the result
- *
+ * @property {NodeJS.ProcessEnv} [env] Variables to add to this process's environment.
+ * @property {number} [timeout] Timeout in milliseconds, after which the program and its descendants are killed.
+ * @property {boolean} [show] Whether to stream the output to this terminal instead of capturing it.
  * @typedef {object} RunResult
- * @property {number} code 127 when there is no such program, 1 when it was killed
- * @property {string} output both streams, as they came; empty with `show`
+ * @property {number} code Exit code: 127 if the program was not found, 1 if it was killed.
+ * @property {string} output Interleaved stdout and stderr. Empty with `show`.
  */
 
 /**
- * Runs a program to its end, without a standard input. Never throws.
- * @param {string} program a path, or a name on the path
+ * Runs a program to completion without stdin. Never throws.
+ * @param {string} program A path, or a command name on PATH.
  * @param {string[]} args
  * @param {RunOptions} [options]
  * @returns {Promise<RunResult>}
@@ -32,7 +30,8 @@ export function runProgram(program, args, options = {}) {
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
       stdio: options.show ? ['ignore', 'inherit', 'inherit'] : ['ignore', 'pipe', 'pipe'],
-      // npm and npx are batch files on Windows. A group of its own elsewhere, so that it can be ended as a whole.
+      // npm and npx are batch files on Windows. On other systems, use a separate process group so that it can be killed
+      // as a unit.
       shell: process.platform === 'win32' && /^(npm|npx)$/.test(program),
       detached: process.platform !== 'win32',
     });
@@ -49,14 +48,14 @@ export function runProgram(program, args, options = {}) {
       resolve({ code, output: Buffer.concat(chunks).toString() + note });
     };
     child.on('error', (error) => finish('code' in error && error.code === 'ENOENT' ? 127 : 1, error.message));
-    // What it left behind would keep its output open.
+    // Kill leftover descendants, which would keep the output pipes open.
     child.on('exit', () => killGroup(child.pid, 'SIGKILL'));
     child.on('close', (code, signal) => finish(code ?? 1, signal === null ? '' : `ended by ${signal}`));
   });
 }
 
 /**
- * Like {@link runProgram}, and throws with what it printed unless it ended with 0.
+ * Runs {@link runProgram} and returns the output. Throws with the end of the output if the exit code is not 0.
  * @param {string} program
  * @param {string[]} args
  * @param {RunOptions} [options]
@@ -78,7 +77,7 @@ const started = new Set();
  * Kills a detached process and its descendants when this process exits or is interrupted. A detached process does not
  * receive Ctrl-C from the terminal.
  * @param {number | undefined} pid
- * @returns {() => void} call it when the process has exited
+ * @returns {() => void} A function to call when the process has exited.
  */
 export function endWithThisProcess(pid) {
   if (pid === undefined) return () => {};

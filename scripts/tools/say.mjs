@@ -1,5 +1,5 @@
 /**
- * Prints what a script is doing; `topic` is the thing it is done to.
+ * Prints a progress message with `topic` as its prefix.
  * @param {string} topic
  * @param {string} text
  */
@@ -8,7 +8,7 @@ export function say(topic, text) {
 }
 
 /**
- * The text of anything thrown.
+ * Returns the message of any thrown value.
  * @param {unknown} error
  */
 export function messageOf(error) {
@@ -16,7 +16,7 @@ export function messageOf(error) {
 }
 
 /**
- * Says what is done and, at its end, how long it took.
+ * Prints a progress message, runs `work`, and then prints the elapsed time.
  * @template T
  * @param {string} topic
  * @param {string} text

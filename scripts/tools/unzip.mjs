@@ -13,7 +13,7 @@ export function fileInZip(zip, wanted) {
 }
 
 /**
- * The names of all files in a zip archive.
+ * Returns the names of all files in a zip archive.
  * @param {Buffer} zip
  * @returns {string[]}
  */
@@ -22,7 +22,7 @@ export function namesInZip(zip) {
 }
 
 /**
- * The entries of the central directory, each with where it begins.
+ * Yields the name and offset of each central directory entry.
  * @param {Buffer} zip
  */
 function* entriesOf(zip) {
@@ -38,7 +38,7 @@ function* entriesOf(zip) {
 
 /**
  * @param {Buffer} zip
- * @param {number} entry where its entry of the central directory begins
+ * @param {number} entry Offset of the file's central directory entry.
  * @param {string} name
  */
 function contentAt(zip, entry, name) {

@@ -11,9 +11,10 @@ const topic = `VS Code ${versions.vscode}`;
 const cachePath = join(cacheFolder(), 'vscode');
 
 /**
- * The path of the desktop VS Code, or the reason why there is none: no display, or a host that does not answer.
- * JETSTREAM_VSCODE=served asks for none, JETSTREAM_VSCODE=/path/to/code names one. JETSTREAM_VSCODE=oldest asks for the
- * oldest that the manifest admits, and throws without it: no other one may pass in its place.
+ * Returns the path of desktop VS Code, or the reason that it is unavailable, such as no display or an unreachable
+ * download host. JETSTREAM_VSCODE=served disables the desktop version, and JETSTREAM_VSCODE=/path/to/code selects an
+ * executable. JETSTREAM_VSCODE=oldest selects the oldest version that the manifest allows, and throws instead of
+ * falling back to another.
  * @returns {Promise<{ path: string } | { path?: never, why: string }>}
  */
 export async function getDesktopVscode() {

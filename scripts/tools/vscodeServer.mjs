@@ -1,5 +1,5 @@
-// The VS Code that a browser shows: the server build inside the npm package `code-server`, for machines that the desktop
-// VS Code's update host does not answer, and for tests that click.
+// Provides VS Code Server, the browser-based build inside the npm package `code-server`. It is used for click tests,
+// and on machines that cannot reach the download host of desktop VS Code.
 import { existsSync, rmSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -13,7 +13,7 @@ import { say, timed } from './say.mjs';
 const topic = `VS Code server (code-server ${versions.codeServer})`;
 
 /**
- * The folder of the VS Code server, installed into the cache if it is not there.
+ * Returns the folder of VS Code Server, and installs it into the cache if necessary.
  * @returns {Promise<string>}
  */
 export async function getVscodeServer() {
@@ -21,7 +21,7 @@ export async function getVscodeServer() {
   const server = join(folder, 'lib', 'vscode');
   const isThere = () => existsSync(join(server, 'out', 'server-main.js'));
   const get = async () => {
-    // Another clone may have got it meanwhile.
+    // Another clone may have installed it while this process waited for the lock.
     if (!isThere()) await fillCacheFolder(folder, install);
   };
   if (!isThere()) await timed(topic, 'getting it from the npm registry', () => alone('code-server', get));
@@ -42,23 +42,25 @@ async function install(folder) {
   const archive = join(folder, packed.filename);
   await extract({ file: archive, cwd: dirname(dirname(unpacked)), strip: 1, filter: isVscode });
   rmSync(archive);
-  // Its own shrinkwrap pins these; nothing is compiled.
+  // The package's shrinkwrap file pins these dependencies. Nothing is compiled in this step.
   const modules = ['install', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'];
   await runProgramOk('npm', modules, { cwd: unpacked });
   await compileLogger(unpacked);
 }
 
-/** @param {string} path inside the package */
+/** @param {string} path Path inside the package. */
 function isVscode(path) {
   return path.startsWith('package/lib/vscode/');
 }
 
 /**
- * Without this native module every output channel is blank. It is all that is compiled, where a compiler is at hand.
+ * Compiles the native logger module if a compiler is available. Without it, every output channel is blank. No other
+ * native module is compiled.
  * @param {string} server
  */
 async function compileLogger(server) {
-  // It uses only Node's stable binary interface, so the headers of any Node do; else they are downloaded.
+  // The module uses only the stable Node-API, so headers from any Node version work. If none are installed, they are
+  // downloaded.
   const headers = ['/usr', '/usr/local'].find((prefix) => existsSync(join(prefix, 'include', 'node', 'node_api.h')));
   const env = {
     JOBS: 'max',
@@ -73,7 +75,7 @@ async function compileLogger(server) {
 }
 
 /**
- * npm may print warnings around its JSON.
+ * Parses the JSON array in npm's output, which may be surrounded by warnings.
  * @param {string} output
  * @returns {unknown}
  */

@@ -3,7 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 
-/** SHA-256 of what `npm run wasm` compiles, which the result names: so a test sees that it was not forgotten. */
+/**
+ * Returns the SHA-256 of the sources that `npm run wasm` compiles. The generated file records it, so that a test can
+ * detect a stale build.
+ */
 export function sourceHash() {
   const folder = join(root, 'assembly');
   const hash = createHash('sha256');

@@ -12,7 +12,7 @@ const flags = [
 ];
 
 /**
- * Starts a headless Chromium; it ends with this process at the latest.
+ * Starts a headless Chromium that exits no later than this process.
  * @returns {Promise<import('playwright-core').Browser>}
  */
 export async function startBrowser() {
@@ -20,7 +20,10 @@ export async function startBrowser() {
   return await chromium.launch({ executablePath, args: flags });
 }
 
-/** Without a graphics card a bar that runs, or an icon that turns, keeps a processor busy for as long as it is shown. */
+/**
+ * Script that disables progress animations. Without a GPU, a progress bar or spinner keeps a CPU busy while it is
+ * visible.
+ */
 const standStill = `{
   const sheet = new CSSStyleSheet();
   sheet.replaceSync('.progress-bit, .codicon, .codicon::before { animation: none !important }');
@@ -28,7 +31,7 @@ const standStill = `{
 }`;
 
 /**
- * A page for VS Code, in which signs of progress do not move.
+ * Opens a page for VS Code with progress animations disabled.
  * @param {import('playwright-core').Browser} browser
  */
 export async function openPage(browser) {

@@ -10,15 +10,15 @@ import { getVscodeServer } from '../tools/vscodeServer.mjs';
 import { installVsix } from './server.mjs';
 import { writeUserSettings } from './userData.mjs';
 
-/** Written by servedVscode.mjs. */
+/** Log file that servedVscode.mjs writes. */
 const logFile = join(root, 'test-results', 'served-vscode.log');
 
 /**
- * Has a real VS Code run a module in its extension host: the desktop one where it can be had, else the served one. VS Code
- * calls the module's `run`, and ends with it.
- * @param {string} entry path of the compiled module below `out`
- * @param {{ vsix?: string | undefined, env?: NodeJS.ProcessEnv, inactive?: boolean }} [options] `vsix` is installed and used
- * instead of this folder; `inactive` leaves it to the module to activate the extension
+ * Runs a module in the extension host of a real VS Code: the desktop version if available, otherwise VS Code Server. VS
+ * Code calls the module's `run` and exits when it finishes.
+ * @param {string} entry Path of the compiled module, relative to `out`.
+ * @param {{ vsix?: string | undefined, env?: NodeJS.ProcessEnv, inactive?: boolean }} [options] `vsix` is installed and
+ * used instead of the working tree. With `inactive`, the module must activate the extension itself.
  */
 export async function runInside(entry, { vsix, env = {}, inactive = false } = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'vsc'));
@@ -39,7 +39,7 @@ export async function runInside(entry, { vsix, env = {}, inactive = false } = {}
       extensionDevelopmentPath: vsix === undefined ? unpacked : emptyExtension(folder),
       extensionTestsPath: join(root, 'out', entry),
       launchArgs: [workspace, `--user-data-dir=${userDataDir}`, `--extensions-dir=${extensionsDir}`],
-      // The contexts of whoever runs this stay out of it.
+      // Isolate the run from the developer's own contexts.
       extensionTestsEnv: { ...process.env, XDG_CONFIG_HOME: join(folder, 'config'), ...env },
     });
   } catch (error) {
@@ -64,7 +64,7 @@ async function install(vsix, desktop, folders) {
 }
 
 /**
- * The extension without the events that activate it at the start of VS Code.
+ * Creates a copy of the extension without activation events, so that it does not activate at startup.
  * @param {string} folder
  */
 function inactiveCopy(folder) {
@@ -78,7 +78,8 @@ function inactiveCopy(folder) {
 }
 
 /**
- * VS Code runs a module only together with an extension under development; this one leaves the installed one alone.
+ * Creates an empty extension. VS Code runs a test module only with an extension under development, and this one does
+ * not shadow the installed VSIX.
  * @param {string} folder
  */
 function emptyExtension(folder) {

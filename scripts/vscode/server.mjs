@@ -8,26 +8,28 @@ import { endWithThisProcess, runProgramOk } from '../tools/runProgram.mjs';
 
 /**
  * @typedef {object} VscodeServerOptions
- * @property {string} server the folder of the VS Code server (tools/vscodeServer.mjs)
+ * @property {string} server Folder of VS Code Server. See tools/vscodeServer.mjs.
  * @property {string} userDataDir
  * @property {string} extensionsDir
- * @property {boolean} [trust] whether every workspace is trusted; true unless set
- * @property {boolean} [testDriver] takes extension and tests from the page's payload; hides notifications
- * @property {NodeJS.ProcessEnv} [env] added to this process's own; extensions see it
- *
+ * @property {boolean} [trust] Whether every workspace is trusted. Default: true.
+ * @property {boolean} [testDriver] Whether to load the extension and tests from the page's payload and hide
+ * notifications.
+ * @property {NodeJS.ProcessEnv} [env] Variables to add to this process's environment. Extensions inherit them.
  * @typedef {object} VscodeServer
- * @property {string} authority host and port
- * @property {(folder?: string, payload?: [string, string][]) => string} pageOf the address that opens a folder, or a window without one
+ * @property {string} authority Host and port.
+ * @property {(folder?: string, payload?: [string, string][]) => string} pageOf Returns the URL that opens a folder, or
+ * an empty window if no folder is given.
  * @property {() => string} log
- * @property {() => Promise<void>} stop ends the server and its extension hosts
+ * @property {() => Promise<void>} stop Stops the server and its extension hosts.
  */
 
-/** Milliseconds after which a VS Code that does not listen yet hangs. */
+/** Timeout in milliseconds for VS Code Server to start listening. */
 const startWithin = 10 * 60_000;
 const endWithin = 3_000;
 
 /**
- * Starts a VS Code server on 127.0.0.1 with a port that the system chose. Only who knows its page's address gets in.
+ * Starts VS Code Server on 127.0.0.1, on a port that the operating system assigns. Access requires the token in the
+ * page URL.
  * @param {VscodeServerOptions} options
  * @returns {Promise<VscodeServer>}
  */
@@ -50,7 +52,7 @@ export async function startVscodeServer(options) {
     const timer = setTimeout(() => killGroup(child.pid, 'SIGKILL'), endWithin);
     await ended;
     clearTimeout(timer);
-    // Extension hosts that outlived the server itself.
+    // Kill any extension hosts that outlived the server.
     killGroup(child.pid, 'SIGKILL');
     forget();
   };

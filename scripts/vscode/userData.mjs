@@ -2,7 +2,7 @@ import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../launch.mjs';
 
-/** Settings that keep a fresh VS Code from showing or asking what has nothing to do with the work. */
+/** Settings that suppress unrelated prompts and UI in a new VS Code profile. */
 const quiet = {
   'chat.disableAIFeatures': true,
   'extensions.autoCheckUpdates': false,
@@ -10,7 +10,7 @@ const quiet = {
   'extensions.ignoreRecommendations': true,
   'git.openRepositoryInParentFolders': 'never',
   'remote.autoForwardPorts': false,
-  // Else the extension host looks through the files of all processes for ports every two seconds, forwarded or not.
+  // Otherwise, the extension host scans all processes for ports every two seconds, even with forwarding disabled.
   'remote.autoForwardPortsSource': 'output',
   'security.workspace.trust.startupPrompt': 'never',
   'telemetry.telemetryLevel': 'off',
@@ -26,9 +26,9 @@ const quiet = {
 };
 
 /**
- * Makes a user data folder, as both the served and the desktop VS Code read it.
+ * Creates a user data folder that works with both VS Code Server and desktop VS Code.
  * @param {string} userDataDir
- * @param {Record<string, unknown>} [settings] on top of the quiet ones
+ * @param {Record<string, unknown>} [settings] Settings that override the defaults.
  */
 export function writeUserSettings(userDataDir, settings = {}) {
   mkdirSync(join(userDataDir, 'User'), { recursive: true });
@@ -36,10 +36,10 @@ export function writeUserSettings(userDataDir, settings = {}) {
 }
 
 /**
- * Puts this repository into an extensions folder as if it were installed; it runs its bundle in dist/.
+ * Links this repository into an extensions folder as if it were installed. VS Code then runs the bundle in dist/.
  * @param {string} extensionsDir
- * @param {string} [folder] another extension's
- * @param {string} [name] of the folder in `extensionsDir`
+ * @param {string} [folder] Folder of another extension to link instead.
+ * @param {string} [name] Name of the link in `extensionsDir`.
  */
 export function linkExtension(extensionsDir, folder = root, name = 'jetstream-backup.jetstream-backup-0.0.0') {
   mkdirSync(extensionsDir, { recursive: true });

@@ -19,9 +19,9 @@ import { Steps, untilIdle } from './steps';
 const setsInFolder = 1000;
 
 /**
- * What `npm run bench` has VS Code run. The server at `JETSTREAM_BENCH_URL` has a large account; the one at
- * `JETSTREAM_BENCH_OTHER` one big stream, in whose place that account is restored. The figures go to the file that
- * `JETSTREAM_BENCH_RESULT` names.
+ * Runs the VS Code part of `npm run bench`. The server at `JETSTREAM_BENCH_URL` has a large account. The server at
+ * `JETSTREAM_BENCH_OTHER` has one large stream, which is later replaced by a restore of that account. The results are
+ * written to the file at `JETSTREAM_BENCH_RESULT`.
  */
 export async function run(): Promise<void> {
   const {
@@ -83,7 +83,10 @@ async function manySets(steps: Steps, folder: string): Promise<void> {
   owned.dispose();
 }
 
-/** Every change on the disk has the view renewed, with all that is open in it. */
+/**
+ * Measures opening and refreshing a large backup set. Every change on disk refreshes the view, including all expanded
+ * rows.
+ */
 async function largeSet(steps: Steps, folder: string): Promise<void> {
   const owned = new Disposables();
   const { sets, tree } = await backupsTree(owned, folder);
@@ -98,13 +101,16 @@ async function largeSet(steps: Steps, folder: string): Promise<void> {
   owned.dispose();
 }
 
-/** In the real view, which stays open: only with rows of its own can the bench tell when VS Code has them. */
+/**
+ * Measures listing the account in a real tree view, which stays open. The benchmark needs its own rows to detect when
+ * VS Code has received them.
+ */
 async function listAccount(steps: Steps, owned: Disposables): Promise<Drift> {
   const { tree, drift } = createContextsTree(owned);
   const view = owned.add(createRowView(viewIds.contexts, tree));
   const context = (await tree.getChildren()).find((row) => row.context === 'bench');
   assert.ok(context);
-  // The tests' own modules have the client library as many files, where the bundle has one.
+  // Preload the client library. Test code loads it as many files, whereas the bundle has only one.
   await import('../../src/engine/nats/connection/dial.js');
   await view.reveal(context);
   await untilIdle();
@@ -132,7 +138,7 @@ async function copyAccount(steps: Steps, drift: Drift, directory: string): Promi
   await steps.measure('account: restore', () => restore(source));
 }
 
-/** What VS Code itself takes for a long branch. */
+/** Measures VS Code's own overhead for a tree with many rows. */
 async function bareRows(steps: Steps, owned: Disposables): Promise<void> {
   const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
   const treeDataProvider = {

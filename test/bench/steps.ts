@@ -4,32 +4,35 @@ import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { measureThread, slowness } from '../support/vscode/threadLoad';
 
-/** The thread is idle when it works for less than `mostMs` within `forMs`. */
+/** Idle threshold: the thread counts as idle if it uses less than `mostMs` of CPU time within `forMs`. */
 const idle = { forMs: 2000, mostMs: 200 };
 
-/** One thing that was measured in VS Code's extension host. */
+/** One measurement from VS Code's extension host. */
 export interface InVscode {
   what: string;
   seconds: number;
-  /** Milliseconds during which nothing else on VS Code's thread had its turn. */
+  /** Longest event loop stall of the extension host, in milliseconds. */
   longestBlock: number;
-  /** The most bytes of the extension host's process, with VS Code's own. */
+  /** Peak memory of the extension host process in bytes, including VS Code's own use. */
   memory: number;
-  /** What V8 had of these for new objects, which it lets grow while any extension makes many. */
+  /** Part of `memory` that is V8's young generation, which grows while any extension allocates heavily. */
   young: number;
-  /** Bytes of its thread's heap that are in use afterwards, without garbage. */
+  /** Heap in use afterward in bytes, after garbage collection. */
   kept: number;
-  /** How many times slower than a quiet one the processor was afterwards. */
+  /** CPU slowdown relative to an idle machine, measured afterward. */
   slowness: number;
 }
 
-/** Measures one thing after the other, and writes all figures to a file after each. */
+/** Runs measurements in sequence, and writes all results to a file after each one. */
 export class Steps {
   private readonly measured: InVscode[] = [];
 
   constructor(private readonly file: string) {}
 
-  /** The seconds are those of `body`; blocks and memory also of what it leaves to be done, such as rows to be drawn. */
+  /**
+   * Measures `body`. The duration covers only `body`. Stalls and memory also cover the work that it defers, such as
+   * rendering rows.
+   */
   async measure<T>(what: string, body: () => PromiseLike<T>): Promise<T> {
     let seconds = 0;
     let peak = { memory: 0, young: 0 };
@@ -51,7 +54,7 @@ export class Steps {
   }
 }
 
-/** VS Code's own extensions start on the same thread. */
+/** Waits until the thread is idle. VS Code's built-in extensions start on the same thread. */
 export async function untilIdle(): Promise<void> {
   for (;;) if ((await measureThread(() => delay(idle.forMs))).total < idle.mostMs) return;
 }

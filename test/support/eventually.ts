@@ -2,8 +2,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { patienceMs } from './patience';
 
 /**
- * Waits until `body` no longer throws, looking again every 50 ms, and returns what it returns. When the patience of all
- * tests has come to its end, its last error is thrown.
+ * Calls `body` every 50 ms until it stops throwing, and returns its result. Rethrows the last error once the shared
+ * test timeout `patienceMs` has elapsed.
  */
 export async function eventually<T>(body: () => Promise<T> | T): Promise<T> {
   const deadline = Date.now() + patienceMs;

@@ -2,25 +2,26 @@ import { setTimeout as delay } from 'node:timers/promises';
 
 type Tell = () => string | Promise<string>;
 
-/** Lines of one thing that a failure tells. */
+/** Maximum number of lines that each resource adds to a failure report. */
 const longest = 40;
-/** Milliseconds that a thing has to tell its state; one that hangs must not hold up the others. */
+/** Timeout in milliseconds for a resource to report its state, so that a hung resource does not block the others. */
 const within = 20_000;
 
 const things = new Map<Tell, string>();
 let asked: Promise<unknown> = Promise.resolve();
 
 /**
- * Has a failing test tell the state of something that it uses: in CI its output is all that there is.
+ * Registers a resource whose state is included in the report of a failing test. In CI, that output is the only
+ * diagnostic information.
  *
- * @returns call it when the thing ends
+ * @returns A function that unregisters the resource.
  */
 export function tellsOnFailure(name: string, tell: Tell): () => void {
   things.set(tell, name);
   return () => void things.delete(tell);
 }
 
-/** The state of all that runs now, asked for at once. */
+/** Collects the state of all registered resources concurrently. */
 export function gatherEvidence(): Promise<string> {
   const texts = [...things].map(async ([tell, name]) => {
     const late = delay(within, 'it did not tell its state in time', { ref: false });
@@ -32,7 +33,7 @@ export function gatherEvidence(): Promise<string> {
   return all;
 }
 
-/** Whatever tells its state must stay as it is until this resolves. */
+/** Waits for any state collection in progress. Resources must not be changed or released until it resolves. */
 export async function evidenceGathered(): Promise<void> {
   await asked;
 }

@@ -1,6 +1,6 @@
 /**
- * Milliseconds after which a condition that does not hold yet never will. Only a dead program reaches it: tests wait for
- * the condition itself, and a busy machine may take twenty times as long as a quiet one. It is below the time limit of a
- * test (`.mocharc.json`), so that what was waited for is named.
+ * Timeout in milliseconds for any condition that a test waits for. Only a hang should reach it: tests poll for the
+ * condition itself, and a busy machine can be 20 times slower than an idle one. It is shorter than the test timeout in
+ * `.mocharc.json`, so that the failure names the condition.
  */
 export const patienceMs = 180_000;

@@ -7,14 +7,14 @@ interface Failure {
   file: string;
   title: string;
   error: string;
-  /** The state of what the test used, see evidence.ts. */
+  /** State of the resources that the test used. See evidence.ts. */
   evidence: string;
 }
 
 /**
- * Mocha's usual reporter, which also writes `{passed, failed, skipped: [full title], failures}` into the folder that
- * JETSTREAM_TEST_TALLY names. The tests' own process writes it at the very end: without the file a run has failed,
- * whatever its exit code. scripts/testRun adds the tallies up, and prints the failures at its end.
+ * Mocha's spec reporter, extended to write `{passed, failed, skipped: [full title], failures}` to the folder in
+ * JETSTREAM_TEST_TALLY. The test process writes the file last, so a run without it has failed regardless of its exit
+ * code. scripts/testRun sums the results and prints the failures at the end.
  */
 class TallyReporter extends reporters.Spec {
   constructor(runner: Runner, options: MochaOptions) {
@@ -29,7 +29,7 @@ class TallyReporter extends reporters.Spec {
       failures.push(failure);
       void gatherEvidence().then((text) => {
         failure.evidence = text;
-        // For the case that a later test hangs and the process is ended.
+        // Save the failures now, in case a later test hangs and the process is killed.
         if (folder && existsSync(folder))
           writeFileSync(join(folder, `${process.pid}.partial`), JSON.stringify(failures));
       });
@@ -42,5 +42,5 @@ class TallyReporter extends reporters.Spec {
   }
 }
 
-// The one form in which mocha takes a reporter by its path.
+// Mocha requires this export form for a reporter that it loads by path.
 export = TallyReporter;

@@ -1,4 +1,4 @@
-// Runs inside the demo's VS Code, beside the real extension: connects to scripts/demo and carries out its commands.
+// Runs in the demo's VS Code alongside the real extension. Connects to scripts/demo and executes the commands it sends.
 const { connect } = require('node:net');
 const { createInterface } = require('node:readline');
 const { commands } = require('vscode');
@@ -8,7 +8,7 @@ function activate() {
   const [port, token] = (process.env['JETSTREAM_DEMO_LINK'] ?? '').split(':');
   if (!port) return;
   const socket = connect(Number(port), '127.0.0.1', () => send({ token }));
-  // The demo has ended, or another window of this VS Code does the work.
+  // An error means that the demo has exited or that another window of this VS Code is running the commands.
   socket.on('error', () => socket.destroy());
   createInterface({ input: socket }).on('line', (line) => void carryOut(JSON.parse(line)));
 

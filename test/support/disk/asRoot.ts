@@ -1,12 +1,15 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { promisify } from 'node:util';
 
-/** Runs a program as root: as whoever runs the tests, or through a sudo that asks nothing, as on the hosted runners. */
+/**
+ * Runs a program as root: directly if the tests run as root, otherwise through passwordless sudo, as on hosted CI
+ * runners.
+ */
 export async function asRoot(program: string, ...args: string[]): Promise<void> {
   await promisify(execFile)(...rootCommand(program, args));
 }
 
-/** The same, and waits for its end. */
+/** Runs a program as root like {@link asRoot}, but synchronously. */
 export function asRootSync(program: string, ...args: string[]): void {
   execFileSync(...rootCommand(program, args), { stdio: 'pipe' });
 }

@@ -34,8 +34,8 @@ export async function createSampleSet(backupFolder: string, streams: string[], f
 
 /**
  * Creates the partial set of the context `local` that a killed process leaves behind and returns its path.
- *
- * @param stagingFolder folder in which the set is prepared, so that it appears in `backupFolder` already abandoned
+ * @param stagingFolder Folder in which the set is prepared, so that it is already abandoned when it appears in
+ * `backupFolder`.
  */
 export async function createAbandonedSet(backupFolder: string, stagingFolder: string): Promise<string> {
   const { path } = await newSet(stagingFolder, ['A']);

@@ -1,6 +1,7 @@
 /**
- * Inside a `describe`: the returned function keeps a thing for the test that runs, and ends it after the test, whether
- * that passed or not; the newest first. What is left running would keep the whole run from ending.
+ * Returns a function that registers a resource for cleanup after the current test, whether the test passes or fails.
+ * Resources are released in reverse order. A resource left running would keep the test process from exiting. Call this
+ * inside a `describe`.
  */
 export function useCleanUp(): <T>(thing: T, end: (thing: T) => Promise<void>) => T {
   const ends: (() => Promise<void>)[] = [];

@@ -2,8 +2,8 @@ import { mkdirSync } from 'node:fs';
 import { asRootSync } from './asRoot';
 
 /**
- * Runs `body` with a folder on a file system of its own that holds so many MiB. Mounting one takes Linux and root, or
- * sudo that asks nothing, as on the hosted runners; {@link canMount} tells.
+ * Runs `body` with a folder on a separate file system of `megabytes` MiB. Mounting it requires Linux, and either root
+ * or passwordless sudo, as on hosted CI runners. Check with {@link canMount}.
  */
 export async function withFullDisk(
   folder: string,
@@ -19,7 +19,7 @@ export async function withFullDisk(
   }
 }
 
-/** Whether this machine lets a test mount a small file system. */
+/** Returns whether tests can mount a small file system on this machine. */
 export function canMount(): boolean {
   if (process.platform !== 'linux') return false;
   try {

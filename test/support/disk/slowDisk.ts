@@ -5,23 +5,22 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../../src/engine/errors';
 import { asRoot } from './asRoot';
 
-/** A file system of its own whose writes can be held up in the kernel, as those of a disk that does not keep up. */
+/** A separate file system whose writes can be blocked in the kernel, to simulate a slow disk. */
 export interface SlowDisk {
   readonly folder: string;
-  /** Flushes what was written; from then on every write waits until {@link thaw}. */
+  /** Flushes pending writes, then blocks all further writes until {@link thaw}. */
   freeze(): Promise<void>;
   thaw(): Promise<void>;
-  /** Is frozen again and again until the signal aborts, for longer than it writes. */
+  /** Freezes and thaws the disk repeatedly until the signal aborts. It is frozen for longer than it is writable. */
   stutter(signal: AbortSignal): Promise<void>;
 }
 
-/** Milliseconds of {@link SlowDisk.stutter}. A server gives a snapshot up after 5 s without an acknowledgement. */
+/** Phase durations of {@link SlowDisk.stutter}. A server aborts a snapshot after 5 s without an acknowledgment. */
 const [frozenMs, thawedMs] = [120, 60];
 
 /**
- * Runs `body` with a disk of so many MiB. It is a file that is mounted (the space is taken only as it is written to), and
- * frozen with `fsfreeze`. That takes Linux, root or a sudo that asks nothing, and loop devices; {@link whyNoSlowDisk}
- * tells.
+ * Runs `body` with a disk of `megabytes` MiB. The disk is a mounted sparse file that is frozen with `fsfreeze`. This
+ * requires Linux, loop devices, and either root or passwordless sudo. Check with {@link whyNoSlowDisk}.
  */
 export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) => Promise<T>): Promise<T> {
   const around = mkdtempSync(join(tmpdir(), 'slow-disk-'));
@@ -37,7 +36,7 @@ export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) 
       return await body(disk);
     } finally {
       await disk.thaw();
-      // Whatever still has a file open there keeps the space, but not the folder.
+      // A lazy unmount releases the folder even if a file is still open. The space is freed when that file is closed.
       await asRoot('umount', '--lazy', folder);
     }
   } finally {
@@ -45,7 +44,7 @@ export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) 
   }
 }
 
-/** What keeps this machine from having a slow disk; undefined if nothing does. */
+/** Returns the reason that this machine cannot provide a slow disk, or undefined if it can. */
 export async function whyNoSlowDisk(): Promise<string | undefined> {
   if (process.platform !== 'linux') return 'a file system is frozen on Linux only';
   try {

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
 /**
- * Inside a `describe`: a temporary folder of each test's own, removed after it. The returned function gives its path,
- * or that of something in it.
+ * Creates a temporary folder for each test and deletes it afterward. The returned function resolves paths in that
+ * folder. Call this inside a `describe`.
  */
 export function useTempDir(): (...parts: string[]) => string {
   let folder = '';
@@ -15,7 +15,10 @@ export function useTempDir(): (...parts: string[]) => string {
   return (...parts) => join(folder, ...parts);
 }
 
-/** Inside a `describe`: one temporary folder for all its tests, made at once and removed after them. */
+/**
+ * Immediately creates a temporary folder that all tests of a suite share, and deletes it after the last test. Call this
+ * inside a `describe`.
+ */
 export function keptTempDir(): (...parts: string[]) => string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'jetstream-backup-')));
   after(() => rmSync(folder, { recursive: true, force: true }));

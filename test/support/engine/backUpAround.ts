@@ -3,7 +3,7 @@ import type { BackupResult } from '../../../src/engine/results';
 import { startRelay } from '../servers/relay';
 import { runBackup, type Ran } from './engineRun';
 
-/** Text in the traffic of a backup that marks a moment. */
+/** Strings in a backup's network traffic that identify points at which it can be paused. */
 export const moments = {
   /** The stream has been listed, and the server has not seen the snapshot request. */
   beforeSnapshot: 'STREAM.SNAPSHOT.',
@@ -13,7 +13,10 @@ export const moments = {
   beforeTail: 'STREAM.MSG.GET.',
 } as const;
 
-/** Runs a backup that stands still at each given moment until its action has finished. Every moment must occur. */
+/**
+ * Runs a backup and pauses it at each given point until that point's action has finished. Throws if a point is never
+ * reached.
+ */
 export async function backUpAround(
   request: BackupRequest,
   actions: Partial<Record<keyof typeof moments, () => Promise<unknown>>>,

@@ -1,4 +1,7 @@
-/** A process of its own for the engine: it does what {@link EngineProcess} asks for, and tells its memory meanwhile. */
+/**
+ * Child process of {@link EngineProcess}. It runs the requested engine operations and periodically reports its memory
+ * use.
+ */
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import { replaceStreams } from '../../../src/engine/jobs/replace/replaceStreams';
 import { planRestore } from '../../../src/engine/jobs/restore/planRestore';

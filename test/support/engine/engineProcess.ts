@@ -21,7 +21,7 @@ export type EngineReport =
   | { kind: 'result'; result: unknown }
   | { kind: 'failed'; error: string; code: ErrorCode };
 
-/** A run that rejected, or whose process ended; then without a code. */
+/** Error for an operation that rejected or whose process exited. It has no code if the process exited. */
 export class EngineError extends Error {
   constructor(
     message: string,
@@ -31,15 +31,15 @@ export class EngineError extends Error {
   }
 }
 
-/** The engine in a process of its own, whose resident memory is then the engine's. */
+/** Runs the engine in a child process, so that its resident memory can be measured in isolation. */
 export class EngineProcess {
-  /** MiB of resident memory at the last look, 20 ms ago or less. */
+  /** Resident memory in MiB, sampled every 20 ms. */
   resident = 0;
-  /** The most since {@link forgetPeak}. */
+  /** Peak resident memory in MiB since {@link forgetPeak}. */
   peak = 0;
-  /** Whether the run made progress: from then on it must end with a result. */
+  /** Whether the operation has reported progress. After that, it must finish with a result. */
   begun = false;
-  /** What all runs told. */
+  /** Log messages from all operations. */
   readonly messages: string[] = [];
   private readonly child: ChildProcess;
   private settle: { resolve: (result: unknown) => void; reject: (error: Error) => void } | undefined;
@@ -72,7 +72,7 @@ export class EngineProcess {
     return this.run({ verb: 'replace', request }) as Promise<RestoreResult>;
   }
 
-  /** As a person cancels what runs now. */
+  /** Cancels the current operation, as a user would. */
   cancel(): void {
     if (this.child.connected) this.child.send('cancel');
   }

@@ -11,22 +11,22 @@ import type { BackupRequest } from '../../../src/engine/jobs/backup/backupReques
 
 const never = new AbortController().signal;
 
-/** The compiled worker beside the engine under test. */
+/** Path of the compiled worker of the engine under test. */
 export const workerFile = join(repositoryRoot, 'out', 'src', 'engine', 'worker.js');
 
-/** Settings for a server without credentials. */
+/** Returns connection settings for a server without authentication. */
 export function plainSettings(url: string, context = 'test'): ConnectionSettings {
   return { context, servers: [new URL(url).host], credentials: {}, apiPrefix: '$JS.API' };
 }
 
-/** Everything a run told, and its result. */
+/** The result of an operation, with all of its events and log messages. */
 export interface Ran<Result> {
   result: Result;
   messages: string[];
   events: RunEvent<Result>[];
 }
 
-/** Takes a run to its end. */
+/** Runs an operation to completion and collects its events. */
 export async function finishRun<Result>(run: AsyncIterable<RunEvent<Result>>): Promise<Ran<Result>> {
   const events: RunEvent<Result>[] = [];
   for await (const event of run) events.push(event);
@@ -36,7 +36,7 @@ export async function finishRun<Result>(run: AsyncIterable<RunEvent<Result>>): P
   return { result: last.result, messages, events };
 }
 
-/** A backup with data of every stream of a server. */
+/** Returns a request to back up every stream of a server, including its data. */
 export function backupRequest(
   settings: ConnectionSettings,
   backupFolder: string,
@@ -56,7 +56,7 @@ export function backupRequest(
   };
 }
 
-/** A restore of every stream of a source, onto a server that has none of them. */
+/** Returns a request to restore every stream of a source onto a server that has none of them. */
 export function restoreRequest(
   settings: ConnectionSettings,
   source: string,
@@ -65,12 +65,12 @@ export function restoreRequest(
   return { settings, source, existing: 'fail', overrides: {}, cleanUp: [], parallel: 2, workerFile, ...more };
 }
 
-/** Takes a backup to its end. */
+/** Runs a backup to completion. */
 export async function runBackup(request: BackupRequest, signal: AbortSignal = never): Promise<Ran<BackupResult>> {
   return await finishRun(backup(request, signal));
 }
 
-/** Plans a restore and carries it out. */
+/** Plans a restore and runs it. */
 export async function runRestore(
   request: RestoreRequest,
   signal: AbortSignal = never,
@@ -79,7 +79,10 @@ export async function runRestore(
   return { plan, ...(await finishRun(restore(request, plan, signal))) };
 }
 
-/** Sends what a plan refuses all the same: what the server does then, is why the plan refuses it. */
+/**
+ * Restores even the streams that the plan rejects, so that a test can show the server behavior that justifies the
+ * rejection.
+ */
 export async function restoreRefused(request: RestoreRequest, plan: RestorePlan): Promise<StreamRestoreResult[]> {
   const streams = plan.streams.map((planned) =>
     planned.action === 'refused' ? { ...planned, action: 'restore' as const } : planned,

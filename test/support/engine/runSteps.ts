@@ -17,19 +17,19 @@ import { backupRequest, finishRun, restoreRequest, runBackup, workerFile } from 
 
 const never = new AbortController().signal;
 
-/** Where the commands of steps act. */
+/** Accounts and folders that the commands of guided steps use. */
 export interface StepPlaces {
-  /** The account of the mirror. */
+  /** Connection to the mirror's account. */
   here: ConnectionSettings;
-  /** That of its origin, where it is another one. */
+  /** Connection to the origin's account, if it differs from the mirror's. */
   home?: ConnectionSettings;
-  /** Gets the backups on the way. */
+  /** Folder for the backups that the steps create. */
   folder: string;
-  /** With configuration files of the origin. */
+  /** Folder with the origin's configuration files. */
   files?: string;
 }
 
-/** Does what the commands of steps do, with all that a person would confirm. */
+/** Runs the engine operations behind the commands of guided steps, as if the user confirmed every prompt. */
 export async function runSteps(steps: readonly GuidedStep[], places: StepPlaces): Promise<void> {
   for (const { command, text, between } of steps) {
     const result = command === undefined ? undefined : await run(command, places, between);
@@ -71,7 +71,7 @@ async function run(
       const promotion = decidePromotion(seen, wanted);
       if (promotion.way === 'copy') return await copy([stream], promotion.restore, places);
       return await withClient(`nats://${settings.servers[0]}`, async (nc) => {
-        // Whoever cancels once the origin is given up is too late.
+        // Cancel as soon as the origin is deleted. At that point, cancellation must have no effect.
         const late = new AbortController();
         nc.subscribe(`$JS.API.STREAM.DELETE.${seen.origin}`, { callback: () => late.abort() });
         await nc.flush();

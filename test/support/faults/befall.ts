@@ -3,17 +3,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { BroadcastChannel, isMainThread } from 'node:worker_threads';
 import { effectOn } from './plan';
 
-/** Where a thread asks the test for its hook. */
+/** Name of the broadcast channel on which a worker thread asks the test thread to run the hook. */
 export const hookChannel = 'jetstream-backup-fault-hook';
 
 let hook: () => Promise<void> = () => Promise.resolve();
 
-/** What calls of the test's own thread run. */
+/** Sets the hook to run for calls that the test thread itself makes. */
 export function setHook(body: () => Promise<void>): void {
   hook = body;
 }
 
-/** To be awaited before a call that may be the one that a fault is for. @throws what the system would */
+/**
+ * Applies the planned fault if this call is its target. Await it before each intercepted call.
+ *
+ * @throws The simulated system error.
+ */
 export async function befall(call: string, place: string | number): Promise<void> {
   const hit = effectOn(call, place);
   if (hit === undefined) return;
@@ -22,7 +26,7 @@ export async function befall(call: string, place: string | number): Promise<void
   perform(call, hit);
 }
 
-/** The same for a call that its thread waits for. */
+/** Applies the planned fault if this synchronous call is its target. */
 export function befallSync(call: string, place: string | number): void {
   const hit = effectOn(call, place);
   if (hit !== undefined) perform(call, hit);
@@ -42,7 +46,7 @@ function perform(call: string, { effect, state }: NonNullable<ReturnType<typeof 
   }
 }
 
-/** An error as Node makes it of the system's number: `ENOSPC`. */
+/** Creates the error that Node would throw for a system error code such as `ENOSPC`. */
 export function systemError(code: string, call: string): NodeJS.ErrnoException {
   const numbers: Record<string, number> = constants.errno;
   return Object.assign(new Error(`${code}: by a test, ${call}`), { code, errno: -(numbers[code] ?? 0), syscall: call });

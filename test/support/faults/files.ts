@@ -7,7 +7,7 @@ const ofPath = ['mkdir', 'rename', 'rm', 'rmdir', 'utimes', 'stat', 'lstat'] as 
 const ofHandle = ['read', 'write', 'writeFile', 'sync', 'stat'] as const;
 const ofNumber = ['writeSync', 'fsyncSync', 'fdatasyncSync'] as const;
 
-/** Puts faults between the code of this thread and the file system. */
+/** Wraps this thread's file system functions for fault injection. */
 export function interceptFiles(): void {
   const paths = new Map<unknown, string>();
   replace(fs, 'openSync', (original) => (path, ...rest) => {

@@ -1,17 +1,19 @@
 import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads';
 
-/** What becomes of a call: the system refuses it, or it takes longer, or something else happens just before it. */
+/** Effect of a fault on a call: fail with a system error, add a delay, or run a hook just before the call. */
 export type Effect = { fail: string } | { lateMs: number } | 'hook';
 
-/** Plain data that every thread gets as it starts. */
+/** Serializable description of a fault, which every thread receives at startup. */
 export interface FaultPlan {
-  /** Names of the calls that count, such as `writeSync`. */
+  /** Names of the calls to count, such as `writeSync`. */
   calls: readonly string[];
-  /** Only calls for this folder and what is in it, or for a socket to this port. */
+  /** Folder or remote port. Only calls on paths in this folder, or on sockets connected to this port, are counted. */
   place: string | number;
-  /** Which of them it is, from 1, whatever thread makes it. A file that is read or written in pieces counts once. */
+  /**
+   * One-based index of the call to hit, across all threads. Consecutive reads or writes of one file count as one call.
+   */
   nth: number;
-  /** Each of those pieces counts. */
+  /** Whether consecutive reads or writes of one file are counted separately. */
   everyPiece?: boolean;
   effect: Effect;
   shared: SharedArrayBuffer;
@@ -20,7 +22,10 @@ export interface FaultPlan {
 const key = 'jetstream-backup-faults';
 const textLength = 1000;
 
-/** In shared memory: how many calls were counted, whether the hook has run, then the name of the call that was hit. */
+/**
+ * Fault state in shared memory: the call count, a flag for whether the hook has run, and the name of the call that was
+ * hit.
+ */
 export class SharedState {
   static readonly size = 8 + textLength;
   private readonly numbers: Int32Array;
@@ -43,7 +48,7 @@ export class SharedState {
     this.text.set(Buffer.from(call).subarray(0, textLength));
   }
 
-  /** Holds this thread until the hook has run in that of the test. */
+  /** Blocks this thread until the hook has run on the test thread. */
   waitForHook(): void {
     Atomics.wait(this.numbers, 1, 0);
   }
@@ -54,15 +59,15 @@ export class SharedState {
   }
 }
 
-/** Threads that begin from now on have the plan; this one too. */
+/** Sets the fault plan for this thread and for all threads that start afterward. */
 export function setPlan(plan: FaultPlan | undefined): void {
   setEnvironmentData(key, plan);
 }
 
-/** The last call of this thread that was counted. */
+/** The last call that was counted on this thread. */
 let last = '';
 
-/** What becomes of this call, if it is the one that is meant; and the state in which that is noted. */
+/** Counts a call. If it is the fault's target, returns the effect and the shared state that records the hit. */
 export function effectOn(call: string, place: string | number): { effect: Effect; state: SharedState } | undefined {
   const plan = getEnvironmentData(key) as FaultPlan | undefined;
   if (plan === undefined || !plan.calls.includes(call) || !isIn(plan.place, place)) return undefined;

@@ -1,4 +1,4 @@
-/** Loaded by every worker thread before its own code, see {@link withFault}. */
+/** Every worker thread loads this file before its own code. See {@link withFault}. */
 import { interceptFiles } from './files';
 import { interceptSockets } from './sockets';
 import { interceptWorkers } from './workers';

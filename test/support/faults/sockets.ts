@@ -3,7 +3,7 @@ import { systemError } from './befall';
 import { effectOn } from './plan';
 import { replace } from './replace';
 
-/** Puts faults between the code of this thread and its connections: `write`, and `data` for what is read. */
+/** Wraps this thread's sockets for fault injection. The call names are `write` for sending and `data` for receiving. */
 export function interceptSockets(): void {
   replace(
     Socket.prototype,
@@ -13,7 +13,7 @@ export function interceptSockets(): void {
         const socket = this as Socket;
         const lateMs = befallSocket(socket, 'write');
         if (lateMs !== undefined) {
-          // It delivers in order once its time has passed.
+          // Corking delays the data without reordering it.
           socket.cork();
           setTimeout(() => socket.uncork(), lateMs);
         }
@@ -33,7 +33,11 @@ export function interceptSockets(): void {
   );
 }
 
-/** A connection that fails is gone. @returns how late the call is to be */
+/**
+ * Applies the planned fault to a socket call. A failure destroys the socket.
+ *
+ * @returns The delay to apply in milliseconds, if any.
+ */
 function befallSocket(socket: Socket, call: string): number | undefined {
   const effect = effectOn(call, socket.remotePort ?? 0)?.effect;
   if (effect === undefined) return undefined;

@@ -3,17 +3,17 @@ import './preload';
 import { hookChannel, setHook } from './befall';
 import { SharedState, setPlan, type Effect, type FaultPlan } from './plan';
 
-/** One call that the engine makes, in whatever thread, and what becomes of it. */
+/** Selects one call that the engine makes, on any thread, and the effect to apply to it. */
 export interface Fault extends Pick<FaultPlan, 'calls' | 'place' | 'nth' | 'everyPiece'> {
   effect: Exclude<Effect, 'hook'> | (() => Promise<void>);
 }
 
 /**
- * Runs `body` while a fault waits for its call. The code under test has no part in it: the functions of Node are replaced,
- * in this thread by importing `preload`, and in each worker that begins meanwhile.
+ * Runs `body` with a fault armed. The code under test needs no hooks, because Node's own functions are wrapped: on this
+ * thread by importing `preload`, and in every worker that starts while `body` runs.
  *
- * @param body may ask for the call that was hit until now
- * @returns what `body` returns, and the call that was hit: none if there were not so many
+ * @param body Receives a function that returns the call that was hit so far, if any.
+ * @returns The result of `body`, and the call that was hit, which is undefined if there were too few matching calls.
  */
 export async function withFault<T>(
   fault: Fault,

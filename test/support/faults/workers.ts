@@ -3,7 +3,7 @@ import threads, { Worker, type WorkerOptions } from 'node:worker_threads';
 
 const preload = ['--require', join(__dirname, 'preload.js')];
 
-/** Has the threads that this one starts be open to faults too. */
+/** Enables fault injection in the worker threads that this thread starts. */
 export function interceptWorkers(): void {
   threads.Worker = class extends Worker {
     constructor(file: string | URL, options: WorkerOptions = {}) {

@@ -24,36 +24,38 @@ import { mutateTar } from './mutateTar';
 import { sampleArchives } from './sampleArchives';
 
 /**
- * What no archive can know: whether this server takes the configuration (it then says by which rule), knows each word of
- * it, and has room.
+ * Matches rejections that archive verification cannot predict: the server rejects the configuration with an error code,
+ * does not recognize one of its values, or lacks storage or memory.
  */
 const ownMatters = /\(10\d{3}\)$|can not unmarshal "\\"[a-z][a-z0-9_]*\\""|^insufficient (storage|memory) resources/;
 
-/** Milliseconds that the verification of a few kilobytes may take on the busiest machine. */
+/** Timeout in milliseconds for verifying a few kilobytes, generous enough for a heavily loaded machine. */
 const longestVerification = 60_000;
 
 export interface CampaignOptions {
   version: string;
-  /** That of the first archive; each further one has the next. */
+  /** Seed of the first archive. It is incremented for each further archive. */
   seed: number;
-  /** Archives to make; fewer where `enough` milliseconds are over before and one was whole. */
+  /**
+   * Number of archives to generate. The run stops early after `enough` milliseconds if at least one archive was intact.
+   */
   count: number;
   enough?: number;
 }
 
 export interface CampaignResult {
   archives: number;
-  /** Those that were called whole, and so were restored. */
+  /** Number of archives that passed verification as intact. */
   whole: number;
-  /** Milliseconds of the longest verification. */
+  /** Duration of the slowest verification in milliseconds. */
   longest: number;
-  /** Each with the seed that repeats it. */
+  /** Problems found, each with the seed that reproduces it. */
   faults: string[];
 }
 
 /**
- * Changes archives that a real server made, and holds the verification to its word: what it calls whole the server
- * restores, with just the messages, sequences and consumers that were told; and it comes to an end.
+ * Mutates archives from a real server and checks the verifier against that server. Verification must terminate, and an
+ * archive that passes must restore with exactly the reported messages, sequences and consumers.
  */
 export async function runCampaign({
   version,
@@ -111,7 +113,7 @@ class Judge {
     rmSync(this.folder, { recursive: true, force: true });
   }
 
-  /** A server can end from what it is given, or never be done with it. */
+  /** Whether the server still responds. A mutated archive can crash or hang it. */
   get isAlive(): boolean {
     return this.answers && !this.nc.isClosed();
   }
@@ -126,13 +128,17 @@ class Judge {
     if (typeof verified === 'string') return { whole: false, took, ...(verified === '' ? {} : { fault: verified }) };
     if (verified.oddMessages !== undefined) return { whole: false, took };
     if (!this.isSent(sample.config, verified)) return { whole: true, took };
-    // A server may stumble over the remains of the stream before, which it removes after its answer.
+    // Retry once. The server deletes the previous stream's files after it replies, which can make the next restore
+    // fail.
     let fault = await this.restore(changed, verified);
     if (fault !== undefined && this.isAlive) fault = await this.restore(changed, verified);
     return { whole: true, took, ...(fault === undefined ? {} : { fault }) };
   }
 
-  /** Whether a plan sends it to this server: not every server can read what is whole. */
+  /**
+   * Returns whether a restore plan would send the archive to this server. Not every version can read every intact
+   * archive.
+   */
   private isSent(config: RawArchive['config'], summary: ArchiveSummary): boolean {
     const { version } = this.server;
     if (summary.consumers.some((consumer) => endsByWaiting(consumer.config, version) !== undefined)) return false;
@@ -145,7 +151,10 @@ class Judge {
     }
   }
 
-  /** What the archive holds; a text where it is not whole, which is a fault unless it is empty. */
+  /**
+   * Returns the archive's summary if it is intact, an empty string if it is damaged, or a message if the verifier
+   * itself failed.
+   */
   private async verify({ config, bytes }: RawArchive): Promise<ArchiveSummary | string> {
     const archivePath = join(this.folder, 'archive');
     writeFileSync(archivePath, bytes);
@@ -159,7 +168,10 @@ class Judge {
     }
   }
 
-  /** What would make a server restore something else than the archive holds is changed on the way. */
+  /**
+   * Returns the bytes that a restore would send, including the rewrites that keep the server from restoring different
+   * contents.
+   */
   private async asSent({ bytes, config }: RawArchive, summary: ArchiveSummary): Promise<Buffer> {
     const { streamIndexVersion } = serverRules(this.server.version);
     const chunks: Uint8Array[] = [];

@@ -1,13 +1,13 @@
 import type { JetStreamManager } from 'nats';
 import type { ArchiveSummary, SequencePair } from '../../../src/engine/model';
 
-/** More sequences than these are not asked for one by one. */
+/** Maximum sequence range for which messages are read back individually. */
 const mostRead = 2000;
 
 /**
- * What a server has of a stream against what its archive was said to hold: figures, messages that can be read, and where
- * each consumer stands. Undefined where all is the same. Of an archive that is not exact the messages are the most there
- * can be.
+ * Compares a restored stream with its archive summary: the counts, the readable messages and the position of each
+ * consumer. Returns the difference, or undefined if they match. If the summary is not exact, its message count is an
+ * upper bound.
  */
 export async function compareRestored(
   jsm: JetStreamManager,
@@ -18,7 +18,7 @@ export async function compareRestored(
   const { messages, firstSeq, lastSeq, exact } = summary;
   const first = lastSeq === 0n && state.first_seq === 1 ? 0 : state.first_seq;
   if (!exact && state.messages > messages) return `told at most ${messages} messages, found ${state.messages}`;
-  // A server may tell a place before the first message as any of them.
+  // A server may report a position before the first message as any earlier sequence, so normalize it.
   const place = (consumer: number, seq: number) => `${consumer}/${Math.max(seq, state.first_seq - 1)}`;
   const told = [
     ...(exact ? [messages, Number(firstSeq)] : []),
@@ -49,7 +49,10 @@ function positionOf(
   return `${name} ${pair(position.delivered)} ${pair(position.ackFloor)} ${pendingOf(config['max_deliver'], position.ackPending)}`;
 }
 
-/** A server leaves out those that were delivered as often as they may be. */
+/**
+ * Formats the pending ack count. It is not comparable with a delivery limit, because the server omits messages that
+ * reached the limit.
+ */
 function pendingOf(maxDeliver: unknown, ackPending: number): string {
   return Number(maxDeliver ?? -1) > 0 ? 'some' : String(ackPending);
 }

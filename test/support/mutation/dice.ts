@@ -1,4 +1,4 @@
-/** Random choices that one number repeats: the same seed throws the same. */
+/** Seeded pseudorandom generator. The same seed produces the same choices. */
 export class Dice {
   private state: number;
 
@@ -6,7 +6,7 @@ export class Dice {
     this.state = seed >>> 0;
   }
 
-  /** From 0 to `bound` - 1. */
+  /** Returns an integer from 0 to `bound` - 1. */
   below(bound: number): number {
     // Mulberry32.
     this.state = (this.state + 0x6d2b79f5) >>> 0;

@@ -4,7 +4,7 @@ import { mutateOrder } from './mutateBytes';
 
 const hasHeaders = 2 ** 31;
 
-/** A record of a message block in its parts. */
+/** A parsed record of a message block. */
 interface Part {
   sequence: bigint;
   time: bigint;
@@ -13,7 +13,11 @@ interface Part {
   body: Buffer;
 }
 
-/** A message block with a record changed, lost, doubled or moved, and the hash of each right. @param key text of the hash's key */
+/**
+ * Changes, drops, duplicates or moves one record of a message block, and recomputes every record hash.
+ *
+ * @param key Text from which the hash key is derived.
+ */
 export async function mutateBlock(block: Buffer, key: string, dice: Dice): Promise<Buffer> {
   let parts = partsOf(block);
   if (parts.length === 0) return block;
@@ -37,7 +41,7 @@ export async function mutateBlock(block: Buffer, key: string, dice: Dice): Promi
   return Buffer.concat(await Promise.all(parts.map((each) => recordOf(each, key))));
 }
 
-/** Moves where the subject, or the headers, end: no hash of a record tells. */
+/** Moves the boundary between the body and the subject or headers. The record hash cannot detect this change. */
 function shiftBorder(part: Part, dice: Dice): void {
   const { subject, headers, body } = part;
   const distance = dice.below(9) - 4;

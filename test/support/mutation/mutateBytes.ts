@@ -1,7 +1,7 @@
 import { uvarint } from '../../unit/archive/makeArchive';
 import type { Dice } from './dice';
 
-/** Numbers at which something changes its kind. */
+/** Boundary values at which a number's encoding or type changes. */
 const edges = [
   0n,
   1n,
@@ -17,7 +17,7 @@ const edges = [
   2n ** 64n - 1n,
 ];
 
-/** Changes, cuts, doubles or moves some bytes, as faults of disks and programs do. */
+/** Changes, deletes, truncates, duplicates or moves some bytes, to simulate disk and software faults. */
 export function mutateBytes(bytes: Buffer, dice: Dice): Buffer {
   const at = dice.below(bytes.length);
   const end = Math.min(bytes.length, at + 1 + dice.below(dice.oneIn(2) ? 8 : 600));
@@ -45,7 +45,7 @@ export function mutateBytes(bytes: Buffer, dice: Dice): Buffer {
   }
 }
 
-/** A list with an element left out, doubled, or in another place. */
+/** Returns a copy of a list with one element removed, duplicated or moved. */
 export function mutateOrder<T>(values: readonly T[], dice: Dice): T[] {
   const changed = [...values];
   const [from, to] = [dice.below(values.length), dice.below(values.length)];
@@ -56,7 +56,7 @@ export function mutateOrder<T>(values: readonly T[], dice: Dice): T[] {
   return changed;
 }
 
-/** Text of JSON with one of its numbers, or a few of its characters, changed. */
+/** Changes one number or a few characters in a JSON text. */
 export function mutateJson(bytes: Buffer, dice: Dice): Buffer {
   const text = bytes.toString();
   const numbers = [...text.matchAll(/(?<=[:,[])-?\d+/g)];

@@ -4,7 +4,7 @@ import { mutateBytes, mutateJson, mutateOrder } from './mutateBytes';
 
 const magicSize = 8;
 
-/** An entry of archive V2 in its parts; times stay as they were written. */
+/** A parsed entry of a V2 archive. The timestamp keeps its raw encoded value. */
 interface Entry {
   time: bigint;
   sequence: bigint;
@@ -13,7 +13,7 @@ interface Entry {
   body: Buffer;
 }
 
-/** The content of an archive V2 with something changed inside one of its entries, or in their order. */
+/** Mutates one entry of a decompressed V2 archive, or the order of the entries. */
 export function mutateNatsArchive(plain: Buffer, dice: Dice): Buffer {
   let entries = entriesOf(plain);
   const entry = dice.pick(entries);

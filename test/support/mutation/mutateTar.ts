@@ -3,7 +3,7 @@ import type { Dice } from './dice';
 import { mutateBytes, mutateJson, mutateOrder } from './mutateBytes';
 import { mutateBlock } from './mutateBlock';
 
-/** A file of a tar with both its headers as they were written. */
+/** A file in a tar archive, with its raw extended and regular headers. */
 export interface TarFile {
   extended: Buffer;
   header: Buffer;
@@ -12,8 +12,8 @@ export interface TarFile {
 }
 
 /**
- * The content of an archive V1 with something changed inside, and every checksum around it made right again, so that the
- * change is met by what reads it last.
+ * Mutates a decompressed V1 archive. It usually recomputes the enclosing checksums, so that the mutation reaches the
+ * innermost parser.
  */
 export async function mutateTar(plain: Buffer, stream: string, dice: Dice): Promise<Buffer> {
   let files = filesOf(plain);
@@ -44,7 +44,10 @@ async function mutateFile({ path, content }: TarFile, stream: string, dice: Dice
   return path.endsWith('meta.inf') ? mutateJson(content, dice) : mutateBytes(content, dice);
 }
 
-/** What a server checks: the sums of configurations, the index's own hash, and the last bytes of the last block in it. */
+/**
+ * Recomputes what a server checks: the configuration checksums, the index hash, and the index's copy of the last bytes
+ * of the last block.
+ */
 async function mendChecksums(files: TarFile[], stream: string): Promise<void> {
   const contentOf = (path: string) => files.find((file) => file.path === path)?.content;
   for (const file of files) {
@@ -65,7 +68,7 @@ async function mendChecksums(files: TarFile[], stream: string): Promise<void> {
   }
 }
 
-/** The files of a tar, in its order. */
+/** Parses a tar archive into its files, in archive order. */
 export function filesOf(plain: Buffer): TarFile[] {
   const files: TarFile[] = [];
   let extended = Buffer.alloc(0);
@@ -83,7 +86,7 @@ export function filesOf(plain: Buffer): TarFile[] {
   return files;
 }
 
-/** A file with its headers, and zeros to the end of its last block. */
+/** Serializes a file with its headers and zero padding to the end of its last block. */
 export function tarBytes({ extended, header, content }: TarFile): Buffer[] {
   const sized = Buffer.from(header);
   sized.write(`${content.length.toString(8).padStart(11, '0')}\0`, 124, 'latin1');
@@ -100,7 +103,7 @@ function withChecksum(changed: Buffer): Buffer {
   return header;
 }
 
-/** Cut or filled with zeros to a multiple of `size`, at least one. */
+/** Truncates or zero-pads the bytes to a nonzero multiple of `size`. */
 function sameSize(bytes: Buffer, size: number): Buffer {
   return Buffer.concat([bytes, Buffer.alloc(size)], Math.max(size, Math.floor(bytes.length / size) * size));
 }

@@ -2,10 +2,10 @@ import { AckPolicy, headers, type JetStreamManager, type NatsConnection } from '
 import { patienceMs } from '../patience';
 import { takeSnapshot, type RawArchive } from '../servers/rawArchive';
 
-/** Small streams of everything that an archive shows in its own way, as the server itself saves them. */
+/** Returns server snapshots of small streams that together cover the features that an archive encodes differently. */
 export async function sampleArchives(nc: NatsConnection): Promise<RawArchive[]> {
   const jsm = await nc.jetstreamManager();
-  // With its last stream a server removes the account's folder too.
+  // Keep one stream, because the server deletes the account folder along with its last stream.
   await jsm.streams.add({ name: 'ALWAYS', subjects: ['always'] });
   await makeMixed(nc, jsm);
   await makeLatest(nc, jsm);
@@ -18,7 +18,7 @@ export async function sampleArchives(nc: NatsConnection): Promise<RawArchive[]> 
   return archives;
 }
 
-/** Headers, empty bodies, deletes, and consumers that stand in the middle. */
+/** Creates a stream with headers, empty bodies, deleted messages, an unused consumer and a partly acknowledged one. */
 async function makeMixed(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'MIXED', subjects: ['mixed.>'] });
   const js = nc.jetstream();
@@ -34,13 +34,13 @@ async function makeMixed(nc: NatsConnection, jsm: JetStreamManager): Promise<voi
   for await (const message of some) if (message.seq < 4 || message.seq % 2 === 0) await message.ackAck();
 }
 
-/** Removed by a limit, which leaves no trace in the blocks. */
+/** Creates a stream whose older messages were removed by a limit, which leaves no trace in the blocks. */
 async function makeLatest(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'LATEST', subjects: ['latest.>'], max_msgs_per_subject: 1 });
   for (let id = 1; id <= 30; id++) await nc.jetstream().publish(`latest.${id % 7}`, `value ${id}`);
 }
 
-/** A byte limit has a server cut its blocks small. */
+/** Creates a stream with several blocks. A byte limit makes the server use small blocks. */
 async function makeBlocks(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'BLOCKS', subjects: ['blocks'], max_bytes: 200_000 });
   for (let id = 1; id <= 40; id++) await nc.jetstream().publish('blocks', `${id} `.repeat(1200));

@@ -12,10 +12,10 @@ import { startCluster, type Cluster } from './cluster';
 
 const never = new AbortController().signal;
 
-/** Messages of a stream that {@link AccountCluster.make} makes. */
+/** Number of messages in each stream that {@link AccountCluster.make} creates. */
 export const placedMessages = 20;
 
-/** A cluster with an account of the application, another one, and that of the system; each server is tagged with its name. */
+/** A cluster with two application accounts and a system account. Each server is tagged with its name. */
 export class AccountCluster {
   private constructor(readonly cluster: Cluster) {}
 
@@ -50,7 +50,10 @@ export class AccountCluster {
     return found;
   }
 
-  /** A stream with messages, whose replicas are on just these servers at first, and may go anywhere afterwards. */
+  /**
+   * Creates a stream with messages on the first of `servers`, removes its placement constraint, and scales it to one
+   * replica per listed server.
+   */
   async make(name: string, servers: readonly string[], more: Partial<StreamConfig> = {}): Promise<void> {
     await withClient(this.cluster.url, async (nc, jsm) => {
       const config = { name, subjects: [name], ...more };
@@ -58,7 +61,7 @@ export class AccountCluster {
       const nowhere: object = { placement: undefined };
       await jsm.streams.update(name, { ...config, num_replicas: 1, ...nowhere });
       for (let id = 1; id <= placedMessages; id += 1) {
-        // Where the stream is on another server, its subject takes a moment to be known here.
+        // If the stream is on another server, its subject interest takes a moment to reach this one.
         await eventually(() => nc.jetstream().publish(name, `message ${id}`, { msgID: String(id) }));
       }
       if (servers.length === 1) return;

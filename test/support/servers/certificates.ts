@@ -1,19 +1,19 @@
 import { createPublicKey, generateKeyPairSync, randomBytes, sign } from 'node:crypto';
 import { isIPv4 } from 'node:net';
 
-/** A certificate and its private key as PEM texts. */
+/** A certificate and its private key in PEM format. */
 export interface Certificate {
   cert: string;
   key: string;
 }
 
-/** What a test asks of a certificate; everything else is as plain as can be. */
+/** Options for a test certificate. All other fields are minimal. */
 export interface CertificateRequest {
-  /** DNS names and IPv4 addresses that the holder may go by. */
+  /** Subject alternative names: DNS names and IPv4 addresses. */
   names?: string[];
-  /** The authority that signs; without it the certificate signs itself and is an authority. */
+  /** Signing CA. If omitted, the certificate is a self-signed CA. */
   issuer?: Certificate;
-  /** Ended an hour ago instead of ending in a day. */
+  /** Whether the certificate expired an hour ago. By default, it expires in one day. */
   expired?: boolean;
 }
 
@@ -24,7 +24,7 @@ const oids = {
   ecdsaWithSha256: '2a8648ce3d040302',
 };
 
-/** Makes an X.509 certificate (ECDSA P-256) in memory, so that tests need no `openssl` on the machine. */
+/** Creates an X.509 certificate (ECDSA P-256) in memory, so that the tests do not need `openssl`. */
 export function makeCertificate(commonName: string, request: CertificateRequest = {}): Certificate {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   const own = { name: commonName, key: privateKey };
@@ -46,7 +46,7 @@ export function makeCertificate(commonName: string, request: CertificateRequest 
   return { cert: pem('CERTIFICATE', certificate), key };
 }
 
-/** Names by key, so that an issuer's need not be parsed out of its certificate again. */
+/** Common names by private key, which avoids parsing the issuer's name from its certificate. */
 const names = new Map<string, string>();
 
 function nameOf({ key }: Certificate): string {
@@ -55,7 +55,7 @@ function nameOf({ key }: Certificate): string {
   return name;
 }
 
-/** An empty list of extensions is malformed. */
+/** Returns whether the certificate needs extensions. An empty extension list would be malformed. */
 function hasExtensions({ names: altNames, issuer }: CertificateRequest): boolean {
   return altNames !== undefined || issuer === undefined;
 }
@@ -99,7 +99,7 @@ const octets = (content: Buffer) => der(0x04, content);
 const oid = (hex: string) => der(0x06, Buffer.from(hex, 'hex'));
 const bitString = (content: Buffer) => der(0x03, Buffer.from([0]), content);
 
-/** A positive integer: the first bit is cleared, and the first byte is never 0. */
+/** Encodes a positive DER integer. Clears the sign bit and avoids a leading zero byte. */
 function integer(bytes: Buffer): Buffer {
   return der(0x02, Buffer.from([((bytes[0] ?? 0) & 0x7f) | (bytes.length > 1 ? 0x40 : 0)]), bytes.subarray(1));
 }

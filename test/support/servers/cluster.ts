@@ -6,39 +6,43 @@ import { isTaken, steadyPort } from './steadyPort';
 import { natsServerVersions } from './tools';
 
 const usualSize = 3;
-/** Another program may have a port that was chosen for routes. */
+/** Maximum attempts to start a cluster. Another process may be using a port that was chosen for routes. */
 const attempts = 5;
 
-/** Real nats-servers with routes to each other, three unless told. */
+/** A cluster of real nats-server processes. Default size: 3. */
 export interface Cluster {
   readonly name: string;
   readonly version: string;
   readonly servers: readonly NatsServer[];
-  /** Of the first server. */
+  /** URL of the first server. */
   readonly url: string;
-  /** Ends all whatever their state. Safe to call twice. */
+  /** Stops all servers regardless of their state. Safe to call twice. */
   stop(): Promise<void>;
 }
 
 export interface ClusterOptions {
   version: string;
-  /** For where people see it; else one that no other cluster has. */
+  /** Cluster name, for cases in which it is displayed. Default: a unique name. */
   name?: string;
   size?: number;
-  /** Text added to the configuration of each server, or that of a server by its name: `n1`, `n2`, `n3`. */
+  /** Text to add to each server's configuration, or a function that returns it for a server name: `n1`, `n2`, `n3`. */
   config?: string | ((server: string) => string);
-  /** The JetStream domain of all. */
+  /** JetStream domain of all servers. */
   domain?: string;
   /**
-   * Servers with little storage, which get a stream of one replica only by its tags. For those that a test kills: 2.9.10 gives
-   * new streams to whichever had the most free disk at its start, also in the first minutes after that is gone.
+   * Servers with little storage, which receive an R1 stream only through placement tags. Use this for servers that a
+   * test kills: 2.9.10 assigns new streams to the server that had the most free disk space at startup, even in the
+   * first minutes after that server goes down.
    */
   small?: readonly string[];
-  /** Where the route to a `host:port` is dialled instead. For two servers: more tell each other of the direct way. */
+  /**
+   * Maps a route's `host:port` to the address to dial instead. Works only with two servers, because larger clusters
+   * gossip their direct addresses.
+   */
   routeVia?: (address: string) => Promise<string>;
 }
 
-/** Starts a cluster and resolves when each of its servers can take part in a stream. */
+/** Starts a cluster and resolves when every server can host a stream replica. */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   const name = options.name ?? `test-${crypto.randomUUID()}`;
   const servers = await startServers(name, options);
@@ -82,11 +86,14 @@ async function startServers(name: string, options: ClusterOptions): Promise<Nats
   }
 }
 
-/** A stream with a replica on every server can be made only when all are there and have a leader. */
+/**
+ * Checks readiness by creating a stream with a replica on every server, which requires all servers and a meta leader.
+ */
 async function probe(servers: readonly NatsServer[]): Promise<void> {
   for (const [index, server] of servers.entries()) {
     const name = `PROBE-${index}`;
-    // Not the patient client: until there is a leader nobody answers, and the request must be sent again.
+    // Use a plain client with its short timeout. A request that is sent before the election gets no reply and must be
+    // retried.
     const nc = await connect({ servers: server.url });
     try {
       const jsm = await nc.jetstreamManager();
@@ -95,7 +102,7 @@ async function probe(servers: readonly NatsServer[]): Promise<void> {
     } finally {
       await nc.close();
     }
-    // Each has a folder of its own for it.
+    // Each server has its own folder for the stream.
     await Promise.all(servers.map(({ port }) => storeSettled(port, name)));
   }
 }

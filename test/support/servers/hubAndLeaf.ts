@@ -4,15 +4,15 @@ import { eventually } from '../eventually';
 import { withClient } from '../streams/sampleStreams';
 import { startNatsServer } from './natsServer';
 
-/** A hub whose JetStream is asked through a leaf node that has one of its own. */
+/** A hub whose JetStream API is reached through a leaf node that also runs JetStream. */
 export interface HubAndLeaf {
-  /** Of a client that is connected to the leaf node and asks the hub, by its domain. */
+  /** Settings for a client that connects to the leaf node and addresses the hub by its domain. */
   readonly settings: ConnectionSettings;
-  /** Ends both whatever their state. */
+  /** Stops both servers regardless of their state. */
   stop(): Promise<void>;
 }
 
-/** Starts both and resolves when the hub answers through the leaf node. */
+/** Starts a hub and a leaf node, and resolves when the hub responds through the leaf node. */
 export async function startHubAndLeaf(hubVersion: string, leafVersion: string): Promise<HubAndLeaf> {
   const listen = 'leafnodes { listen: "127.0.0.1:-1" }';
   const hub = await startNatsServer({ version: hubVersion, domain: 'hub', config: listen, threads: 2 });

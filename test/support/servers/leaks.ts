@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import type { ContextFile } from '../../../src/engine/contexts/contextFile';
 import { emptyContextFile } from '../../../src/engine/contexts/contextFile';
 
-/** One kind of credential: what a person pastes, and the parts of it that nothing may show. */
+/** A sample credential: the value that a user pastes, and the parts of it that must never be displayed. */
 export interface Credential {
   kind: string;
   value: string;
@@ -16,7 +16,7 @@ const jwtBlock = `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT
 const creds = `${jwtBlock}\n\n-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`;
 const pem = '-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBgkqhkiG9w0BAQEF\n-----END PRIVATE KEY-----\n';
 
-/** Keys, which their shape tells wherever they stand. */
+/** Credentials that are recognizable by their format in any field. */
 export const keys: readonly Credential[] = [
   { kind: 'an NKEY seed', value: seed, secrets: [seed] },
   { kind: 'a JWT', value: jwt, secrets: [jwt, 'c2lnbmF0dXJl'] },
@@ -25,7 +25,7 @@ export const keys: readonly Credential[] = [
   { kind: 'the text of a PEM key', value: pem, secrets: ['MIIEvQIBADANBgkqhkiG9w0BAQEF'] },
 ];
 
-/** Passwords and tokens, which nothing tells from other words. */
+/** Passwords and tokens, which are indistinguishable from ordinary text. */
 export const passwords: readonly Credential[] = [
   ...['hunter2', 'geheim', 'op:hunter2', 'p@ss/w:rd%', 'a/b?c#d', 'x7!', '/hunter2', 'env://hunter2', 'ge,heim'].map(
     (value) => ({ kind: `the password ${value}`, value, secrets: [value.replace(/^(?:\w+:(?:\/\/)?|ge,)/, '')] }),
@@ -33,7 +33,7 @@ export const passwords: readonly Credential[] = [
   { kind: 'an address with a user', value: 'nats://joe:hun@ter2@127.0.0.1:1', secrets: ['hun@ter2', 'ter2'] },
 ];
 
-/** Fields that hold a secret or lead to one, and fields in which people look for the place of theirs. */
+/** Context fields that hold or reference a secret, and fields into which users might paste one by mistake. */
 export const secretFields = [
   'password',
   'token',
@@ -55,15 +55,18 @@ const withPartner: Record<string, ContextFile> = {
   key: { cert: '/nowhere/cert.pem' },
 };
 
-/** A context with the value in one field, and with what makes that field count. */
+/** Returns a context with `value` in one field, plus any companion field that it needs to take effect. */
 export function contextWith(field: string, value: string, url: string): ContextFile {
   return { url, ...withPartner[field], [field]: value };
 }
 
-/** Every text field of a context. */
+/** Names of all string fields of a context. */
 export const textFields = Object.keys(emptyContextFile).filter((field) => emptyContextFile[field] === '');
 
-/** Fails where anything of it shows a secret: message, stack, causes, code, fields, hidden ones too. */
+/**
+ * Asserts that a value contains no secret anywhere, including its message, stack, causes, code and non-enumerable
+ * fields.
+ */
 export function assertNoSecret(shown: unknown, { kind, secrets }: Credential, where: string): void {
   const text =
     typeof shown === 'string' ? shown : inspect(shown, { depth: 10, showHidden: true, maxStringLength: null });

@@ -3,8 +3,9 @@ import type { NatsConnection, StreamInfo } from 'nats';
 import { eventually } from '../eventually';
 
 /**
- * Waits until two of a stream's three servers have elected a leader that misses the third, as they do seconds after its restore
- * has failed there. An answer alone is no sign of that: a group that stays without a leader answers too.
+ * Waits until two of a stream's three servers have elected a leader that reports the third replica as missing. This
+ * happens seconds after a restore fails on the third server. A reply alone is not enough, because a leaderless group
+ * also replies.
  */
 export async function untilLedWithoutOne(nc: NatsConnection, stream: string): Promise<void> {
   await eventually(async () => {

@@ -10,7 +10,7 @@ export interface NatsCliResult {
   stderr: string;
 }
 
-/** Runs the real `nats` command line; its contexts come from a folder of its own unless `configHome` is given. */
+/** Runs the real NATS CLI. It reads contexts from `configHome`, or from an empty temporary folder by default. */
 export async function natsCli(args: string[], options: { configHome?: string } = {}): Promise<NatsCliResult> {
   const home = options.configHome ?? mkdtempSync(join(tmpdir(), 'nats-cli-'));
   try {
@@ -20,7 +20,10 @@ export async function natsCli(args: string[], options: { configHome?: string } =
   }
 }
 
-/** Backs up an account into one folder, as the last `nats` command line that could do it: with the last stream's data. */
+/**
+ * Backs up an account into one folder with the last NATS CLI version that supported this. Only the last stream's data
+ * is kept.
+ */
 export async function oldNatsBackup(url: string, folder: string): Promise<void> {
   const home = mkdtempSync(join(tmpdir(), 'nats-cli-'));
   try {
@@ -32,7 +35,7 @@ export async function oldNatsBackup(url: string, folder: string): Promise<void> 
   }
 }
 
-/** Like {@link natsCli}, and fails with what the command printed unless it exits with 0. */
+/** Runs {@link natsCli} and returns its stdout. Throws with the command's output if the exit code is not 0. */
 export async function natsCliOk(args: string[], options: { configHome?: string } = {}): Promise<string> {
   const result = await natsCli(args, options);
   if (result.code !== 0) {
@@ -42,7 +45,7 @@ export async function natsCliOk(args: string[], options: { configHome?: string }
 }
 
 function run(args: string[], configHome: string, program = natsCliPath()): Promise<NatsCliResult> {
-  // NATS_URL, NATS_CONTEXT, NATS_USER and more would lead to the server of whoever runs the tests.
+  // Drop NATS_URL, NATS_CONTEXT, NATS_USER and similar variables, which would point at the developer's own server.
   const others = Object.entries(process.env).filter(([name]) => !name.startsWith('NATS_'));
   const env = { ...Object.fromEntries(others), XDG_CONFIG_HOME: configHome, NO_COLOR: '1' };
   return new Promise((resolve) => {

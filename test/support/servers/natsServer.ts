@@ -11,23 +11,25 @@ import { natsServerPath } from './tools';
 
 export interface NatsServerOptions {
   version: string;
-  /** Text added to the configuration file: authorization, accounts, tls, limits. */
+  /** Text to add to the configuration file, such as authorization, accounts, TLS or limits. */
   config?: string;
-  /** JetStream is on unless this is false. */
+  /** Whether JetStream is enabled. Default: true. */
   jetstream?: boolean;
-  /** Bytes that JetStream may have in files; by the free space of the disk unless told. */
+  /** JetStream file storage limit in bytes. By default, the server derives it from the free disk space. */
   maxFileStore?: number;
-  /** The JetStream domain; without it the server has none. */
+  /** JetStream domain. Default: none. */
   domain?: string;
-  /** A data folder that outlives this process; without it the server has one of its own, removed at stop. */
+  /** Data directory that outlives the server. Default: a temporary directory that is deleted on stop. */
   storeDirectory?: string;
-  /** That of an earlier server, to come back at the same address; without it a free one is found. */
+  /** Client port, for restarting at an earlier server's address. Default: a free port. */
   port?: number;
-  /** Limits the server's threads, and with them how many 1 MiB blocks it compresses ahead in a snapshot. */
+  /**
+   * Maximum number of server threads. This also limits how many 1 MiB blocks the server compresses ahead in a snapshot.
+   */
   threads?: number;
 }
 
-/** A real nats-server of a test's own. */
+/** A real nats-server process that a test owns. */
 export interface NatsServer {
   readonly version: string;
   readonly host: string;
@@ -37,24 +39,24 @@ export interface NatsServer {
   readonly pid: number;
   readonly storeDirectory: string;
   log(): string;
-  /** Sends any signal: SIGSTOP for a stalled server, SIGKILL for a dead one. */
+  /** Sends a signal, such as SIGSTOP to simulate a stall or SIGKILL to simulate a crash. */
   signal(signal: NodeJS.Signals): void;
-  /** Has the server end by itself, as its operator would: it tells the others of its cluster. */
+  /** Shuts the server down gracefully, so that it notifies the rest of its cluster. */
   end(): Promise<void>;
-  /** Starts a server that has ended once more, at its address and with its data. This one is stopped after that one. */
+  /** Restarts an exited server with the same address and data. Stop the returned server before stopping this one. */
   again(): Promise<NatsServer>;
-  /** Ends the process whatever its state and removes its folder. Safe to call twice. */
+  /** Kills the process regardless of its state and deletes its folder. Safe to call twice. */
   stop(): Promise<void>;
 }
 
-/** The data folders of the running servers, by port. */
+/** Data directories of the running servers, by port. */
 const stores = new Map<number, string>();
 
 /**
- * Waits until the server at a port has removed the folder of a deleted stream, which it does after its answer. With the
- * last stream it removes the account's folder too, unless it looked before that was empty: for that it has half a second.
- * Sometimes a stream's folder stays for good, as 2.14.9 may flush an index into it behind the removal; that one is in
- * nobody's way.
+ * Waits until the server on `port` has removed a deleted stream's folder, which it does after replying. After the last
+ * stream, the server also removes the account folder, unless that folder was not yet empty when it checked, so that
+ * wait is limited to 500 ms. The stream folder sometimes remains permanently, because 2.14.9 can flush an index into it
+ * after the removal. Such a folder is harmless.
  */
 export async function storeSettled(port: number, stream: string): Promise<void> {
   const store = join(stores.get(port) ?? '', 'jetstream');
@@ -69,14 +71,14 @@ export async function storeSettled(port: number, stream: string): Promise<void> 
   });
 }
 
-/** Starts a server on 127.0.0.1 and resolves when it accepts clients. */
+/** Starts a server on 127.0.0.1 and resolves when it accepts connections. */
 export async function startNatsServer(options: NatsServerOptions): Promise<NatsServer> {
   if (options.port !== undefined) return await startAt(options, options.port);
   for (;;) {
     try {
       return await startAt(options, steadyPort());
     } catch (error) {
-      // Only that of its clients is chosen here; for another one it would never end.
+      // Retry only for the client port. No other port is chosen here, so retrying another conflict would loop forever.
       if (!(error instanceof PortTakenError)) throw error;
     }
   }
@@ -92,7 +94,7 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
   const most = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
   const enabled = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${most} }`;
   const jetstream = options.jetstream === false ? '' : enabled;
-  // Last, where it counts: a server without this folder would share that of all others.
+  // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);
   const args = ['--addr', '127.0.0.1', '--port', String(clientPort), '--ports_file_dir', folder];
   const child = spawn(natsServerPath(options.version), [...args, '--config', configFile], {
@@ -129,7 +131,7 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
   }
 }
 
-/** Runs `body` with a server that is stopped whatever happens. */
+/** Runs `body` with a server, and stops the server even if `body` throws. */
 export async function withNatsServer<T>(
   options: NatsServerOptions,
   body: (server: NatsServer) => Promise<T>,
@@ -142,7 +144,7 @@ export async function withNatsServer<T>(
   }
 }
 
-/** The last lines of a server's log that are more than information. */
+/** Returns the last warning, error and fatal lines of a server log. */
 function complaintsIn(log: string): string {
   const lines = log.split('\n').filter((line) => /\[(WRN|ERR|FTL)\]/.test(line));
   return lines.slice(-8).join('\n');

@@ -1,23 +1,23 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { createAccount, createOperator, createUser, type KeyPair } from 'nkeys.js';
 
-/** A user of {@link Operator}. */
+/** A user in the account of an {@link Operator}. */
 export interface OperatorUser {
   jwt: string;
   seed: string;
-  /** The text of a credentials file. */
+  /** Contents of the user's credentials file. */
   creds: string;
 }
 
-/** Seconds since 1970 at which a user's JWT ends, and whether it is good without its seed. */
+/** Options for a user JWT: its expiry in Unix seconds, and whether it is a bearer token that needs no seed. */
 export interface UserOptions {
   expires?: number;
   bearer?: boolean;
 }
 
-/** A server in operator mode, with one account that has JetStream: what a hosted NATS looks like. */
+/** Operator mode setup with one JetStream account, as in a hosted NATS service. */
 export interface Operator {
-  /** For the server's configuration file. */
+  /** Text for the server's configuration file. */
   config: string;
   makeUser(name: string, options?: UserOptions): OperatorUser;
   makeSystemUser(): OperatorUser;
@@ -27,10 +27,13 @@ const unlimited = { subs: -1, data: -1, payload: -1 };
 const accountLimits = { ...unlimited, imports: -1, exports: -1, wildcards: true, conn: -1, leaf: -1 };
 const jetStreamLimits = { mem_storage: -1, disk_storage: -1, streams: -1, consumer: -1 };
 
-/** Limits of an account's JWT for streams of one replica, `R1`, and of others. */
+/** JetStream limits in an account JWT, keyed by replica tier, such as `R1`. */
 export type TieredLimits = Record<string, Partial<typeof jetStreamLimits> & Record<string, number | boolean>>;
 
-/** @param tiers limits of the account by replicas; without them it has none */
+/**
+ * Creates an operator with its accounts.
+ * @param tiers Account limits by replica tier. Default: unlimited.
+ */
 export function makeOperator(tiers?: TieredLimits): Operator {
   const operator = createOperator();
   const system = createAccount();
@@ -69,7 +72,7 @@ function makeUser(account: KeyPair, name: string, { expires, bearer }: UserOptio
   return { jwt, seed, creds };
 }
 
-/** A NATS JWT: signed by the issuer's key over its first two parts. */
+/** Encodes a NATS JWT. The issuer's key signs the header and the claims. */
 function encode(issuer: KeyPair, subject: KeyPair, name: string, nats: object, exp?: number): string {
   const claims = {
     jti: createHash('sha256').update(randomUUID()).digest('hex').toUpperCase(),

@@ -3,15 +3,19 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { storeSettled } from './natsServer';
 import { patienceMs } from '../patience';
 
-/** Milliseconds until a request counts as lost: a cluster that has no leader at the moment never answers it. */
+/** Request timeout in milliseconds. A cluster never replies to a request that arrives while it has no leader. */
 const answerWithinMs = 30_000;
 
-/** "error creating store": the folder of a deleted stream of that name, or of its account, is just being removed. */
+/**
+ * Error code for "error creating store". It occurs while the server is still removing the folder of a deleted stream
+ * with the same name, or the account folder.
+ */
 const storeFailed = 10077;
 
 /**
- * A client for what a test prepares and looks at. It waits for a busy server where the library gives up after 5 s, and
- * hides that servers answer a deletion before the stream's folder is gone, until which they refuse its name.
+ * Connects a client for test setup and assertions. It uses long timeouts for busy servers instead of the library's 5 s.
+ * It also works around a race: a server confirms a stream deletion before the folder is removed, and rejects the name
+ * until then.
  */
 export async function connectPatiently(options: ConnectionOptions): Promise<NatsConnection> {
   const nc = await connect({ timeout: patienceMs, ...options });

@@ -4,7 +4,7 @@ import { patienceMs } from '../patience';
 
 const chunkSize = 128 * 1024;
 
-/** What a server gives for a snapshot request, byte by byte. */
+/** The unmodified response to a snapshot request, with the archive bytes. */
 export interface RawArchive {
   config: { name: string; [field: string]: unknown };
   state: { [field: string]: unknown };
@@ -18,7 +18,7 @@ interface Answer {
   error?: { code: number; err_code?: number; description: string };
 }
 
-/** Takes a snapshot by the protocol alone, with nothing of the engine. */
+/** Takes a snapshot using the raw protocol, independently of the engine. */
 export async function takeSnapshot(nc: NatsConnection, stream: string): Promise<RawArchive> {
   const inbox = createInbox();
   const chunks: Buffer[] = [];
@@ -40,10 +40,10 @@ export async function takeSnapshot(nc: NatsConnection, stream: string): Promise<
 }
 
 /**
- * Begins a restore under any name, sends a part of it, and nothing more: what then happens is the server's matter.
+ * Starts a restore under any name, sends the first `upTo` bytes and then stops, leaving the server to handle the stall.
  *
- * @param config instead of the archive's own
- * @returns where the next bytes would go
+ * @param other Fields that override the archive's configuration.
+ * @returns The subject to which the next chunk would be sent.
  */
 export async function restorePart(
   nc: NatsConnection,
@@ -57,13 +57,17 @@ export async function restorePart(
   for (let at = 0; at < upTo; at += chunkSize) {
     const chunk = bytes.subarray(at, Math.min(upTo, at + chunkSize));
     const send = () => nc.request(subject, chunk, { timeout: patienceMs });
-    // Where another server restores it, that takes a moment to be known here.
+    // If another server handles the restore, its subscription takes a moment to reach this one.
     await (at === 0 ? eventually(send) : send());
   }
   return subject;
 }
 
-/** Has a server restore whatever bytes these are. @returns what it refuses them with, if it does */
+/**
+ * Sends an archive to the server for restore without validating it.
+ *
+ * @returns The server's error description if it rejects the archive.
+ */
 export async function restoreRaw(
   nc: NatsConnection,
   { config, state, bytes }: RawArchive,

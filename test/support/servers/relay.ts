@@ -5,38 +5,46 @@ import { Transform } from 'node:stream';
 export interface RelayOptions {
   /** `host:port` */
   target: string;
-  /** Bytes a second in each direction; unlimited when absent. */
+  /** Bandwidth limit in each direction, in bytes per second. Default: unlimited. */
   bytesPerSecond?: number;
-  /** Milliseconds by which these bytes come late, and all behind them on their connection; other connections go on. */
+  /**
+   * Returns a delay in milliseconds for a chunk. Later chunks on the same connection wait too; other connections do
+   * not.
+   */
   late?: (bytes: Buffer) => number;
-  /** If it returns a promise, these bytes and all behind them on their connection wait for it. */
+  /**
+   * Optionally returns a promise that holds back a chunk, and later chunks on the same connection, until it resolves.
+   */
   hold?: (bytes: Buffer) => Promise<unknown> | undefined;
 }
 
-/** A link to a server that can be slow, go silent, or be cut. */
+/** A TCP proxy to a server that can simulate a slow, stalled or broken connection. */
 export interface Relay {
   readonly url: string;
-  /** Bytes that came from the server so far. */
+  /** Number of bytes received from the server so far. */
   readonly received: number;
-  /** Bytes that went to the server so far. */
+  /** Number of bytes sent to the server so far. */
   readonly sent: number;
-  /** Resolves when so many bytes have passed in both directions together. */
+  /** Resolves when the total traffic in both directions reaches `bytes`. */
   passed(bytes: number): Promise<void>;
-  /** Nothing passes any more, and no end can tell: a dead link. */
+  /** Stops forwarding in both directions without closing the connections, so that neither side is notified. */
   freeze(): void;
-  /** What the server says from now on is lost; what it is told arrives. */
+  /** Discards all further data from the server. Data from the client is still forwarded. */
   holdAnswers(): void;
-  /** The same from the moment on in which a request with this text passes; resolves then. */
+  /**
+   * Starts discarding data from the server when a request that contains `text` passes through, and resolves at that
+   * point.
+   */
   holdAnswerTo(text: string): Promise<void>;
-  /** Has the server seem to say this too. */
+  /** Sends `text` to the clients as if it came from the server. */
   say(text: string): void;
-  /** Ends every connection at once; later ones are accepted. */
+  /** Closes all connections immediately. New connections are still accepted. */
   drop(): void;
-  /** Ends every connection at once; later ones are refused. */
+  /** Closes all connections immediately and refuses new ones. */
   cut(): Promise<void>;
 }
 
-/** Starts a relay on 127.0.0.1. It ends with `cut`. */
+/** Starts a relay on 127.0.0.1. Call `cut` to stop it. */
 export async function startRelay({ target, ...pace }: RelayOptions): Promise<Relay> {
   const [host = '', port = ''] = target.split(':');
   const sockets = new Set<Socket>();
@@ -104,7 +112,7 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
   };
 }
 
-/** Lets bytes through no faster than told, and holds back whoever writes. */
+/** Creates a stream that applies the relay's delays and bandwidth limit, with backpressure on the writer. */
 function throttle(
   { bytesPerSecond, late, hold }: Omit<RelayOptions, 'target'>,
   count: (bytes: number) => void,

@@ -1,17 +1,20 @@
 import { randomInt } from 'node:crypto';
 
-/** Systems give ports from 32768 on to whoever asks for any, and to every outgoing connection. */
+/**
+ * Port range below the ephemeral ports. From 32768 up, the operating system assigns ports to listeners on port 0 and to
+ * outgoing connections.
+ */
 const [first, end] = [10_000, 32_768];
 
 /**
- * A port that no program gets by chance, so that a server that goes can come back at its address. Another test may have
- * chosen the same: whoever listens there must be ready to choose again, see {@link isTaken}.
+ * Returns a random non-ephemeral port, so that a stopped server can restart at the same address. Another test may pick
+ * the same port, so the caller must be prepared to retry. See {@link isTaken}.
  */
 export function steadyPort(): number {
   return randomInt(first, end);
 }
 
-/** Whether an error or a log says that somebody else listens at an address. */
+/** Returns whether an error message or log reports that an address is already in use. */
 export function isTaken(text: string): boolean {
   return /address already in use|EADDRINUSE/.test(text);
 }

@@ -3,14 +3,14 @@ import { connect, type AddressInfo, type Socket } from 'node:net';
 import { createServer } from 'node:tls';
 import type { Certificate } from './certificates';
 
-/** Something in front of a server that ends TLS: behind it everything is plain text. */
+/** A proxy that terminates TLS and forwards plain text to a server. */
 export interface TlsBalancer {
   readonly port: number;
-  /** Ends every connection at once; later ones are refused. */
+  /** Closes all connections immediately and refuses new ones. */
   close(): Promise<void>;
 }
 
-/** Starts one on 127.0.0.1 in front of the server at `port`. */
+/** Starts a TLS-terminating proxy on 127.0.0.1 for the server on `port`. */
 export async function startTlsBalancer({ cert, key }: Certificate, port: number): Promise<TlsBalancer> {
   const sockets = new Set<Socket>();
   const server = createServer({ cert, key }, (client) => {
@@ -21,7 +21,7 @@ export async function startTlsBalancer({ cert, key }: Certificate, port: number)
     }
     client.pipe(upstream).pipe(client);
   });
-  // A client that speaks no TLS never gets past the handshake.
+  // Track raw sockets too, because a client without TLS never completes the handshake.
   server.on('connection', (socket: Socket) => sockets.add(socket));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');

@@ -14,13 +14,15 @@ export const repositoryRoot = join(__dirname, '..', '..', '..', '..');
 const versions = JSON.parse(readFileSync(join(repositoryRoot, 'scripts', 'versions.json'), 'utf8')) as Versions;
 const missing = new Set((process.env['JETSTREAM_TEST_MISSING_SERVERS'] ?? '').split(',').filter(Boolean));
 
-/** The server versions that this run tests: the oldest, the newest with archive V1 and the newest with archive V2. */
+/** Server versions under test: the oldest supported, the newest with archive V1, and the newest with archive V2. */
 export const natsServerVersions: readonly string[] = versions.natsServer.filter((version) => !missing.has(version));
 
-/** The last of each minor between those, which `npm run prove` alone looks at. */
+/**
+ * The last release of each minor version between the tested ones. Only extended runs such as `npm run prove` use them.
+ */
 export const natsServersBetween: readonly string[] = versions.natsServerBetween;
 
-/** Whether this version makes and reads archive V2. */
+/** Returns whether a server version writes and reads archive V2. */
 export function hasArchiveV2(version: string): boolean {
   const [major = 0, minor = 0] = version.split('.').map(Number);
   return major > 2 || minor >= 15;
@@ -30,12 +32,12 @@ export function natsServerPath(version: string): string {
   return toolPath(`NATS_SERVER_${version.replaceAll('.', '_')}`, 'nats-server', version);
 }
 
-/** The `nats` command line that backups are exchanged with. */
+/** Returns the path of the NATS CLI that is used to test backup interoperability. */
 export function natsCliPath(): string {
   return toolPath('NATS_CLI', 'nats', versions.natsCli);
 }
 
-/** The last `nats` command line that wrote configuration backups (`nats backup`). */
+/** Returns the path of the last NATS CLI version that wrote configuration backups (`nats backup`). */
 export function oldNatsCliPath(): string {
   return toolPath('NATS_CLI_OLD', 'nats', versions.natsCliOld);
 }

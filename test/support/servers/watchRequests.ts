@@ -1,6 +1,6 @@
 import { connect, type NatsConnection } from 'nats';
 
-/** What is asked of the server's JetStream API from now on. */
+/** Records the subjects of all subsequent JetStream API requests to a server. */
 export async function watchRequests(url: string): Promise<{ subjects: string[]; connection: NatsConnection }> {
   const connection = await connect({ servers: url });
   const subjects: string[] = [];

@@ -6,15 +6,18 @@ import { withClient } from './sampleStreams';
 export interface BigStreamOptions {
   name: string;
   megabytes: number;
-  /** Bytes of one message's body; 32 KiB unless told. */
+  /** Size of each message body in bytes. Default: 32 KiB. */
   messageSize?: number;
   replicas?: number;
   credentials?: { user: string; pass: string };
-  /** Every other body compresses well. */
+  /** Whether every other message body is highly compressible. */
   mixed?: boolean;
 }
 
-/** Fills a stream with bodies that do not compress, so that an archive is as large as its stream, unless it is `mixed`. */
+/**
+ * Creates a stream with incompressible message bodies, so that its archive is as large as the stream, unless `mixed` is
+ * set.
+ */
 export async function makeBigStream(url: string, options: BigStreamOptions): Promise<void> {
   const { name, megabytes, messageSize = 32 * 1024, replicas = 1, credentials, mixed = false } = options;
   const body = async (...[nc, jsm]: Parameters<Parameters<typeof withClient>[1]>) => {
@@ -31,7 +34,7 @@ export async function makeBigStream(url: string, options: BigStreamOptions): Pro
       for (; batch.length < 64 && id < count; id += 1) {
         const data = mixed && id % 2 === 1 ? Buffer.alloc(messageSize, `order ${id}, `) : randomBytes(messageSize);
         const publish = () => js.publish(`${name.toLowerCase()}.${id % 100}`, data);
-        // The connected server of a cluster hears a moment later that another one takes these.
+        // In a cluster, the stream's subject interest takes a moment to reach the connected server.
         if (id === 0) await eventually(publish);
         else batch.push(publish());
       }

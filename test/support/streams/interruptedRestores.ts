@@ -8,9 +8,8 @@ import { withClient } from './sampleStreams';
 /**
  * Creates a healthy stream ORDERS in a cluster, and the leftovers of three interrupted restores: SAVED has some of its
  * 60 messages, NAME is only a reserved name, and EMPTY is an empty stream that lacks one of its three replicas.
- *
- * @param restoring the connection that uploads the partial archives
- * @param backups the folder that receives a complete backup of SAVED, for context `shop`
+ * @param restoring Connection that uploads the partial archives.
+ * @param backups Folder that receives a complete backup of SAVED, for the context `shop`.
  */
 export async function createInterruptedRestores(
   url: string,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { hash64, hashKeys } from '../../../src/engine/archive/bytes/highwayHash';
 import type { NatsServer } from '../servers/natsServer';
 
-/** Makes a stream of a stopped standalone server (2.12+) require a newer server, as after a downgrade. */
+/** Marks a stream on a stopped standalone server (2.12+) as requiring a newer server, to simulate a downgrade. */
 export function requireNewerServer({ storeDirectory }: NatsServer, stream: string): void {
   const folder = join(storeDirectory, 'jetstream', '$G', 'streams', stream);
   const path = join(folder, 'meta.inf');

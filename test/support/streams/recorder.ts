@@ -1,12 +1,12 @@
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 
-/** A bare TCP listener that says one thing to whoever connects and keeps what it is sent. */
+/** A plain TCP listener that sends a fixed greeting to each client and records the data that it receives. */
 export interface Recorder {
   readonly port: number;
   received(): string;
-  /** How many connections were accepted so far. */
+  /** Returns the number of connections accepted so far. */
   connections(): number;
-  /** Resolves when the next connection has ended. */
+  /** Resolves the next time a connection closes. */
   nextEnd(): Promise<void>;
   close(): Promise<void>;
 }

@@ -7,13 +7,13 @@ interface Reply {
   error?: { code: number; err_code: number; description: string };
 }
 
-/** Sends a request of the JetStream API as it is. */
+/** Sends a raw JetStream API request and returns the parsed reply. */
 export async function askServer(nc: NatsConnection, subject: string, request: object): Promise<Reply> {
   const reply = await nc.request(`$JS.API.${subject}`, JSON.stringify(request), { timeout: 20_000 });
   return reply.json();
 }
 
-/** Streams, and consumers of ORDERS, that use nearly every field that nats-server 2.minor knows. */
+/** Creates streams, and consumers on ORDERS, that use nearly every field that nats-server 2.`minor` supports. */
 export async function makeRichStreams(nc: NatsConnection, minor: number): Promise<void> {
   const from = (since: number, fields: object) => (minor >= since ? fields : {});
   const streams: ({ name: string } & Record<string, unknown>)[] = [

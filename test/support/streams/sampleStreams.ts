@@ -4,7 +4,9 @@ import { connectPatiently } from '../servers/patientClient';
 
 const noMessageFound = 10037;
 
-/** Fills streams the way a user's own programs would, so that a backup has every kind of thing to keep. */
+/**
+ * Creates and fills sample streams through the client library, covering each kind of data that a backup must preserve.
+ */
 export async function makeSampleStreams(
   url: string,
   credentials: { user?: string; pass?: string } = {},
@@ -17,7 +19,10 @@ export async function makeSampleStreams(
   await withClient(url, make, credentials);
 }
 
-/** ORDERS: 500 messages; durable NEW with acknowledged and pending ones, durable DISPATCH never asked. */
+/**
+ * Creates ORDERS with 500 messages, a durable NEW with acknowledged and pending messages, and an unused durable
+ * DISPATCH.
+ */
 async function makeOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'], storage: StorageType.File });
   const js = nc.jetstream();
@@ -33,12 +38,12 @@ async function makeOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<vo
   const consumer = await js.consumers.get('ORDERS', 'NEW');
   const batch = await consumer.fetch({ max_messages: 40, expires: patienceMs });
   for await (const message of batch) {
-    // Acknowledged up to 20 and every second one after: an ack floor, and holes above it.
+    // Acknowledge everything up to 20, then every other message, to get an ack floor with gaps above it.
     if (message.seq <= 20 || message.seq % 2 === 0) await message.ackAck();
   }
 }
 
-/** EVENTS: headers, empty bodies, message ids, and deleted messages in the middle and at the end. */
+/** Creates EVENTS with headers, empty bodies, message IDs, and deleted messages at the start, middle and end. */
 async function makeEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'EVENTS', subjects: ['events.*'], storage: StorageType.File });
   const js = nc.jetstream();
@@ -53,7 +58,7 @@ async function makeEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<vo
   for (const seq of [1, 17, 18, 19, 33, 60]) await jsm.streams.deleteMessage('EVENTS', seq);
 }
 
-/** A key-value bucket with history, a deleted and a purged key. */
+/** Creates a key-value bucket with history, a deleted key and a purged key. */
 async function makeBucket(nc: NatsConnection): Promise<void> {
   const bucket = await nc.jetstream().views.kv('settings', { history: 3 });
   for (let round = 1; round <= 5; round += 1) {
@@ -63,7 +68,7 @@ async function makeBucket(nc: NatsConnection): Promise<void> {
   await bucket.purge('weight');
 }
 
-/** One message as a reader sees it. */
+/** A message as a client reads it. */
 export interface ReadMessage {
   seq: number;
   subject: string;
@@ -77,7 +82,7 @@ interface Sequences {
   stream: number;
 }
 
-/** Everything of a stream that a restore must bring back. */
+/** The stream contents that a restore must reproduce. */
 export interface ReadStream {
   messages: ReadMessage[];
   firstSeq: number;
@@ -85,7 +90,7 @@ export interface ReadStream {
   consumers: { name: string; ackFloor: Sequences; delivered: Sequences; ackPending: number; pending: number }[];
 }
 
-/** Reads every message of a stream one by one, and where each consumer stands. */
+/** Reads every message of a stream individually, and the position of each consumer. */
 export async function readStream(url: string, stream: string): Promise<ReadStream> {
   return await withClient(url, async (_, jsm) => {
     const { state } = await jsm.streams.info(stream);
@@ -133,7 +138,7 @@ export async function deleteStream(url: string, stream: string): Promise<void> {
   await withClient(url, async (_, jsm) => void (await jsm.streams.delete(stream)));
 }
 
-/** Runs `body` with a client of its own, closed whatever happens. */
+/** Runs `body` with a new client connection, and closes it even if `body` throws. */
 export async function withClient<T>(
   url: string,
   body: (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>,
@@ -147,7 +152,7 @@ export async function withClient<T>(
   }
 }
 
-/** Without the time of last activity, which no backup keeps. */
+/** Extracts a sequence pair without the last-activity time, which backups do not preserve. */
 function sequences(pair: { consumer_seq: number; stream_seq: number }): Sequences {
   return { consumer: pair.consumer_seq, stream: pair.stream_seq };
 }

@@ -14,21 +14,24 @@ import {
   type TestFile,
 } from '../../unit/archive/makeArchive';
 
-/** A stream's backup as somebody may have written it by hand: whole, whatever its names and configuration say. */
+/**
+ * Description of a synthetic stream backup. Its archive is structurally intact, whatever its names and configuration
+ * contain.
+ */
 export interface HandMade {
   format: ArchiveFormat;
   config: { name: string; [field: string]: unknown };
-  /** One empty message on each. */
+  /** Subjects of the messages. Each entry produces one empty message. */
   subjects?: string[];
-  /** When each message was stored, in milliseconds since 1970. */
+  /** Timestamp of each message in Unix milliseconds. */
   times?: number[];
   consumers?: { name: string; config: object }[];
 }
 
-/** Where a consumer stands that was never asked. */
+/** Encoded state of a consumer that has never delivered a message. */
 const neverAsked = Uint8Array.of(22, 2, 0, 0, 0, 0, 0, 0);
 
-/** The archive's bytes. */
+/** Builds the archive bytes of a synthetic backup. */
 export async function handMadeArchive({
   format,
   config,
@@ -63,7 +66,7 @@ export async function handMadeArchive({
   return s2(tar(files));
 }
 
-/** Writes it as a stream's folder. */
+/** Writes a synthetic backup as a stream backup folder, and returns the folder. */
 export async function writeStreamFolder(folder: string, backup: HandMade): Promise<string> {
   mkdirSync(folder, { recursive: true });
   writeFileSync(join(folder, archiveNames[backup.format]), await handMadeArchive(backup));

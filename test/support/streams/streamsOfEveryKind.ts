@@ -4,7 +4,7 @@ import { eventually } from '../eventually';
 import { patienceMs } from '../patience';
 import { withClient } from './sampleStreams';
 
-/** Streams that a tree must tell apart, with a consumer of every kind on ORDERS. */
+/** Creates one stream of each kind that the tree view distinguishes, with one consumer of each kind on ORDERS. */
 export async function makeStreamsOfEveryKind(url: string, credentials: { user: string; pass: string }): Promise<void> {
   await withClient(url, makeStreams, credentials);
 }
@@ -25,10 +25,10 @@ async function makeStreams(nc: NatsConnection): Promise<void> {
     deliver_subject: 'pushed.orders',
   });
   await jsm.consumers.add('ORDERS', { name: 'passing', ack_policy: AckPolicy.Explicit, inactive_threshold: 600e9 });
-  // Five are taken and not acknowledged.
+  // Fetch five messages without acknowledging them.
   const dispatch = await js.consumers.get('ORDERS', 'DISPATCH');
   const taken: number[] = [];
-  // Read to its end: else its timers keep the process alive for as long as it may take.
+  // Drain the iterator. Otherwise, its timers keep the process alive until the fetch expires.
   for await (const { seq } of await dispatch.fetch({ max_messages: 5, expires: patienceMs })) taken.push(seq);
   assert.equal(taken.length, 5);
   await jsm.streams.add({ name: 'CACHE', subjects: ['cache.>'], storage: StorageType.Memory });
@@ -47,7 +47,7 @@ async function makeStreams(nc: NatsConnection): Promise<void> {
   await (await js.views.os('photos')).putBlob({ name: 'sky.jpg' }, new Uint8Array(300_000));
 }
 
-/** Many small streams in memory, made side by side. */
+/** Creates many empty memory streams concurrently. */
 export async function makeManyStreams(
   url: string,
   count: number,

@@ -18,7 +18,7 @@ export function findBreaks(released: Surface, current: Surface): string[] {
 }
 
 class SchemaComparer {
-  /** The pairs that are being compared. A recursive type meets one of them again. */
+  /** Schema pairs that are currently being compared, used to detect recursive types. */
   private readonly inProgress: [Schema, Schema][] = [];
 
   constructor(
@@ -46,7 +46,7 @@ class SchemaComparer {
     return [...new Set(breaks)];
   }
 
-  /** A variant of a union is kept if any current variant is compatible with it. */
+  /** Compares a union variant with its closest current match. It is not broken if any current variant is compatible. */
   private compareWithClosest(path: string, released: Schema, candidates: Schema[]): string[] {
     const isAccepted = (type: Schema['type']) =>
       this.direction === 'inputs' && (type === undefined || (type === 'number' && released.type === 'integer'));

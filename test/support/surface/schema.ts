@@ -16,7 +16,7 @@ export interface Schema {
   minItems?: number;
   maxItems?: number;
   pattern?: string;
-  /** Where VS Code reads a setting from. */
+  /** Configuration scope of a VS Code setting. */
   scope?: string;
 }
 

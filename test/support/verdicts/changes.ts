@@ -1,11 +1,11 @@
 import type { JsonObject, JsonValue } from '../../../src/engine/model';
 import type { VerdictCase } from './proveVerdicts';
 
-/** Nanoseconds, as the server counts time. */
+/** One second in nanoseconds, the server's unit of time. */
 export const second = 1_000_000_000;
 export const hour = 3600 * second;
 
-/** Not set, in a list of values. */
+/** Marker for an unset field in a list of values. */
 export const none = Symbol('none');
 type Given = JsonValue | typeof none;
 
@@ -13,7 +13,7 @@ function setting(field: string, value: Given): JsonObject {
   return value === none ? {} : { [field]: value };
 }
 
-/** What writes down changes of a field of a stream's, or of a consumer's, configuration. */
+/** Returns helpers that build test cases for changes to a stream or consumer configuration field. */
 export function changesOf(kind: VerdictCase['kind']) {
   const change = (field: string, from: JsonObject, to: JsonObject, more: Partial<VerdictCase> = {}): VerdictCase => ({
     kind,
@@ -23,7 +23,7 @@ export function changesOf(kind: VerdictCase['kind']) {
     ...more,
   });
 
-  /** One case for each change from a value to the next. */
+  /** Builds one case for each transition from a value to the next. */
   const walk = (
     field: string,
     values: Given[],
@@ -35,7 +35,7 @@ export function changesOf(kind: VerdictCase['kind']) {
       return change(field, from, { ...base, ...setting(field, value) }, more);
     });
 
-  /** Changes to values that no server takes, from nothing. */
+  /** Builds one case for each change from an unset field to an invalid value. */
   const wrong = (field: string, values: JsonValue[], base: JsonObject = {}): VerdictCase[] =>
     values.map((value) => change(field, base, { ...base, [field]: value }));
 

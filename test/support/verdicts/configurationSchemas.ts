@@ -5,7 +5,7 @@ import { repositoryRoot } from '../servers/tools';
 
 export type ConfigurationKind = 'stream' | 'consumer';
 
-/** Keywords that VS Code knows beyond JSON Schema. A misspelt one is an error. */
+/** VS Code's extensions to the JSON Schema keywords. Any other unknown keyword, such as a typo, is an error. */
 const vscodeKeywords = [
   'markdownDescription',
   'markdownEnumDescriptions',
@@ -14,13 +14,13 @@ const vscodeKeywords = [
   'doNotSuggest',
 ];
 
-/** The schema that the extension contributes. */
+/** Reads a JSON schema that the extension contributes. */
 export function readSchema(kind: ConfigurationKind | 'draft'): SchemaObject {
   const file = join(repositoryRoot, 'media', 'schemas', `${kind}.schema.json`);
   return JSON.parse(readFileSync(file, 'utf8')) as SchemaObject;
 }
 
-/** Every field of a schema by its path, `outer.inner`, in the order of the schema. */
+/** Returns every field of a schema in schema order, keyed by a path such as `outer.inner`. */
 export function schemaFields(kind: ConfigurationKind): Map<string, SchemaObject> {
   const schema = readSchema(kind);
   const definitions = schema.definitions as Record<string, SchemaObject>;
@@ -40,14 +40,14 @@ export function schemaFields(kind: ConfigurationKind): Map<string, SchemaObject>
   return fields;
 }
 
-/** Whether a description says that nats-server 2.minor knows what it describes. */
+/** Returns whether nats-server 2.`minor` supports a field, according to the field's description. */
 export function isKnownTo(minor: number, description: string): boolean {
   const since = Number(/Server 2\.(\d+) and later\.$/.exec(description)?.[1] ?? 9);
   const until = Number(/Servers up to 2\.(\d+)\.$/.exec(description)?.[1] ?? Infinity);
   return minor >= since && minor <= until;
 }
 
-/** What the schema says against a configuration: `/path message` each. */
+/** Validates a configuration against its schema. Returns each error as `/path message`. */
 export function schemaProblems(kind: ConfigurationKind, configuration: unknown): string[] {
   const validate = validators[kind]();
   validate(configuration);

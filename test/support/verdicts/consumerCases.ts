@@ -15,7 +15,7 @@ const push = { deliver_subject: 'to.NAME' };
 const limited = { stream: { consumer_limits: { max_ack_pending: 100, inactive_threshold: hour } } };
 const queue = { stream: { retention: 'workqueue' } };
 
-/** Changes of every field of a consumer's configuration, by the field. */
+/** Test cases that change each consumer configuration field, grouped by field. */
 export const consumerCases: VerdictCase[] = [
   change('durable_name', {}, { durable_name: 'D' }),
   change('durable_name', {}, { durable_name: '', name: 'C' }),

@@ -13,19 +13,20 @@ import { VerdictProof, type Mismatch } from './proveVerdicts';
 import { fieldsKnownTo } from './serverFields';
 import { streamCases } from './streamCases';
 
-/** Every change that is tried; a proof calls each by its place in this list. */
+/** All test cases. {@link VerdictProof} identifies each case by its index in this list. */
 export const verdictCases = [...streamCases, ...consumerCases];
 
 /**
- * The tests that prove the verdicts of a plan wherever a JetStream answers: that there is a change for every field it
- * knows, and that it does with each change what was foreseen. The title of the last one says who foresaw the refusals.
+ * Defines tests that check a plan's predictions against any JetStream server: every field that the server supports has
+ * a case, and the server handles each change as predicted. The last test appends to its title how many rejections were
+ * predicted by server validation and how many by local rules.
  *
- * @param settings asked for when a test begins
- * @param whenProved called also where something was not as foreseen
+ * @param settings Called when each test starts.
+ * @param whenProved Called after all cases have run, even if there were mismatches.
  */
 export function itProvesVerdicts(settings: () => ConnectionSettings, whenProved?: (proof: VerdictProof) => void): void {
   for (const kind of ['stream', 'consumer'] as const) {
-    it(`are tested for every field of a ${kind} that the server knows, and for no other`, async () => {
+    it(`cover exactly the ${kind} fields that the server supports`, async () => {
       await connected(settings(), async ({ connection, rules: { version } }) => {
         const found = await fieldsKnownTo(connection, version, kind);
         assert.ok(found.length >= 25, `only ${found.join(', ')}`);
@@ -37,7 +38,7 @@ export function itProvesVerdicts(settings: () => ConnectionSettings, whenProved?
     });
   }
 
-  it('are what the server does', async function () {
+  it('match the behavior of the server', async function () {
     await connected(settings(), async (api) => {
       const proof = new VerdictProof(api);
       const numbered = verdictCases
@@ -61,8 +62,9 @@ async function connected<T>(settings: ConnectionSettings, body: (api: JetStreamA
   const connection = await connectForRun(settings, new AbortController().signal);
   try {
     const api = await JetStreamApi.open(connection);
-    // Behind another server only a stream tells the exact version. This one takes no subject, and stays to the end: with an account's last
-    // stream a server removes their folder, a moment later, and a stream that is made then fails (10049).
+    // Behind another server, only stream info reveals the exact version. This stream listens on no subjects and is kept
+    // until the end. A server removes the account folder shortly after its last stream is deleted, and creating a
+    // stream at that moment fails (10049).
     await api.createStream({ name: 'FIRST', sources: [{ name: 'NONE' }] });
     try {
       await api.hearLeaders((await api.listStreams()).streams);

@@ -1,7 +1,7 @@
 import type { JudgedServer } from '../../../src/engine/config/verdict/judge';
 import type { Mismatch, VerdictCase } from './proveVerdicts';
 
-/** What is left to the server, since a plan cannot foresee it and nothing is lost when it is refused. */
+/** A rejection that is left to the server, because a plan cannot predict it and it loses no data. */
 interface KnownDifference {
   reason: string;
   holds: (server: ProvenServer) => boolean;
@@ -18,7 +18,7 @@ const knownDifferences: KnownDifference[] = [
   },
 ];
 
-/** Mismatches without the known ones, and with those that were known and are no more. */
+/** Filters out the known mismatches, and adds one for each known difference that no longer occurs. */
 export function unknownDifferences(mismatches: readonly Mismatch[], server: ProvenServer): Mismatch[] {
   const known = knownDifferences.filter(({ holds }) => holds(server));
   const gone = known.filter(({ isOne }) => !mismatches.some(isOne));
@@ -29,8 +29,8 @@ export function unknownDifferences(mismatches: readonly Mismatch[], server: Prov
 }
 
 /**
- * Whether a request is answered at all. A cluster looks for the leader of the wrong stream where a durable consumer is
- * `direct`, so that nobody answers, and nobody makes the consumer.
+ * Returns whether the server replies to a case's request at all. For a durable consumer with `direct` set, a cluster
+ * looks up the leader of the wrong stream, so no server replies or creates the consumer.
  */
 export function getsAnswer({ clustered }: ProvenServer, { kind, field }: VerdictCase): boolean {
   return !clustered || kind === 'stream' || field !== 'direct';

@@ -19,25 +19,27 @@ import { plainValue } from '../../../src/engine/config/fields/plainValue';
 import { parseJson, stringifyJson } from '../../../src/engine/util/json/losslessJson';
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
 
-/** One change of one field. The text NAME in any value is the name of the stream that it is tried on. */
+/** A change to one field. NAME in any value is replaced with the name of the stream under test. */
 export interface VerdictCase {
   kind: ConfigurationKind;
   field: string;
-  /** What is made, and what it is changed to: whole configurations, of which name and subjects may be left out. */
+  /**
+   * Configuration to create. `to` is the update. Both are complete configurations, but may omit the name and subjects.
+   */
   from: JsonObject;
   to: JsonObject;
-  /** An update before that one. */
+  /** An update to apply before the one under test. */
   prepare?: JsonObject;
-  /** Made before. */
+  /** Other streams to create first. */
   also?: StreamConfig[];
-  /** Of a consumer: its stream, and the other consumers there. */
+  /** Stream configuration for a consumer case. `consumers` lists the other consumers on that stream. */
   stream?: JsonObject;
   consumers?: ConsumerConfig[];
-  /** Takes so many subjects that no other stream may be there. */
+  /** Whether the case must run alone, because its subjects would overlap with any other stream. */
   alone?: boolean;
 }
 
-/** What was found otherwise than foreseen. */
+/** A difference between the predicted and the actual server behavior. */
 export interface Mismatch {
   field: string;
   change: string;
@@ -45,7 +47,7 @@ export interface Mismatch {
   found: string;
 }
 
-/** A configuration as a server keeps it and as its file has it. */
+/** A configuration as the server stores it and as it is written to a file. */
 export interface Kept {
   kind: ConfigurationKind;
   live: JsonObject;
@@ -53,14 +55,17 @@ export interface Kept {
   stream?: StreamConfig;
 }
 
-/** Tries one case on a running server, and compares what was foreseen with what the server did. */
+/** Runs cases on a live server and compares the predicted outcomes with the actual ones. */
 export class VerdictProof {
   readonly mismatches: Mismatch[] = [];
-  /** By the case's number: what the server made of `from`. */
+  /** The configuration that the server stored for `from`, by case index. */
   readonly kept = new Map<number, Kept>();
-  /** Requests that were sent to be carried out, and by whom their refusal was foreseen. */
+  /**
+   * Counts of the requests sent, of the rejections predicted by server validation or by local rules, and of validation
+   * requests.
+   */
   readonly counted = { tried: 0, refusedByServer: 0, refusedByRule: 0, asked: 0 };
-  /** The one that answers, as a plan sees it. */
+  /** The responding server, as a plan sees it. */
   readonly server: Omit<JudgedServer, 'streams'>;
   private readonly asker: Asker;
 
@@ -119,7 +124,7 @@ export class VerdictProof {
     streams: AccountStreams,
     made: string[],
   ): Promise<void> {
-    // In memory, to be quick: nothing of a consumer's rules depends on it.
+    // Use memory storage for speed. No consumer rule depends on the stream's storage type.
     const config = { name, subjects: [`${name}.>`], storage: 'memory', ...one.stream };
     const { config: stream } = await this.put('stream', 'CREATE', name, config);
     made.push(name);
@@ -137,7 +142,7 @@ export class VerdictProof {
     if (to.durable_name === 'C') await this.proveCreate('consumer', one.field, to, server, name);
   }
 
-  /** An unchanged configuration has no change, whether the server's own or the file's form of it is compared. */
+  /** Records a configuration, and checks that comparing it with its live form or its file form yields no changes. */
   private keep(
     number: number,
     kind: ConfigurationKind,
@@ -204,7 +209,7 @@ export class VerdictProof {
     this.compareUnasked(field, `${stringifyJson(live)} -> ${stringifyJson(to)}`, draft, done);
     const refused = this.isRefused(foreseen, answer);
     const change = `${stringifyJson(live)} -> ${stringifyJson(to)}`;
-    // Where nothing is to be changed a plan sends nothing: the server may say what it likes of a file in another form.
+    // A plan without changes sends nothing, so the server's response to an equivalent configuration does not matter.
     if (foreseen.length > 0 && refused !== done instanceof Refused) {
       this.mismatch(field, change, words(foreseen), done instanceof Refused ? done.text : 'applied');
     }
@@ -218,7 +223,7 @@ export class VerdictProof {
         this.mismatch(field, change, `${changed} ${verdict}: ${stringifyJson(expected)}`, stringifyJson(returned));
       }
     }
-    // Nothing else may have changed, as the server itself writes it.
+    // Check that no other field changed in the configuration that the server returns.
     for (const { field: changed, from, to: after } of differencesOf(
       withoutVersion(live),
       withoutVersion(done.config),
@@ -227,7 +232,7 @@ export class VerdictProof {
         (each) => changed === each || changed.startsWith(`${each}.`) || each.startsWith(`${changed}.`),
       );
       const meansTheSame = sameText(plainValue(from), plainValue(after));
-      // 2.9 leaves the name of a durable consumer out.
+      // 2.9 omits the name of a durable consumer.
       const isName = changed === 'name' && kind === 'consumer';
       if (!told && !meansTheSame && !isName)
         this.mismatch(
@@ -239,13 +244,16 @@ export class VerdictProof {
     }
   }
 
-  /** Where a server is not asked, rules may know less than it does, but they refuse nothing that it takes. */
+  /** Checks that the local rules alone never reject a change that the server accepts. They may miss some rejections. */
   private compareUnasked(field: string, change: string, foreseen: FieldChange[], done: Refused | object): void {
     if (!(done instanceof Refused) && foreseen.some(({ verdict }) => verdict === 'refused'))
       this.mismatch(field, change, `unasked: ${words(foreseen)}`, 'taken');
   }
 
-  /** A reason names the server's err_code, unless it is the usual one. Of several that are broken a server names one. */
+  /**
+   * Checks the predicted error code. A reason includes the server's err_code unless it is the generic one. If several
+   * rules are violated, the server reports only one.
+   */
   private compareCodes(
     kind: ConfigurationKind,
     field: string,
@@ -265,7 +273,7 @@ export class VerdictProof {
     if (codes.length > 0 && !codes.includes(code)) this.mismatch(field, change, words(foreseen), text);
   }
 
-  /** As a plan asks. */
+  /** Requests validation from the server in the same way as a plan. */
   private async ask(question: Question): Promise<Pick<JudgedServer, 'answer'>> {
     const { kind, wanted } = question;
     const { version } = this.server;
@@ -316,13 +324,13 @@ function judgeUpdate(kind: ConfigurationKind, live: JsonObject, to: JsonObject, 
     : judgeConsumerUpdate(live, to, server);
 }
 
-/** Any other failure than the server's own refusal is one of the test. */
+/** Converts a server rejection to a {@link Refused}. Rethrows any other error, which fails the test. */
 function refusal(error: unknown): Refused {
   if (isBackupError(error) && error.serverCode !== undefined) return new Refused(error.serverCode, error.message);
   throw error;
 }
 
-/** What a server said to a request that it did not carry out. */
+/** The server's error response to a rejected request. */
 class Refused {
   constructor(
     readonly code: number,
@@ -350,7 +358,7 @@ function at(config: JsonObject, path: string): JsonObject[string] {
     );
 }
 
-/** Servers leave zero values out, and write a list in the order it was given. */
+/** Compares two values after normalizing them. Servers omit zero values and preserve list order. */
 function sameText(returned: PlainValue, expected: PlainValue): boolean {
   return stringifyJson(bare(returned)) === stringifyJson(bare(expected));
 }

@@ -6,15 +6,15 @@ import type { ServerConnection } from '../../../src/engine/nats/connection/serve
 import { inParallel } from '../../../src/engine/util/inParallel';
 import { natsServerPath } from '../servers/tools';
 
-/** Members of the request itself, which stand beside those of a stream's configuration. */
+/** Request fields that appear alongside the stream configuration fields but are not part of the configuration. */
 const requestFields = new Set(['pedantic']);
 
-/** No field of a configuration has this type. */
+/** A value whose type no configuration field accepts. */
 const impossible = [[[]]];
 
 /**
- * The fields of a configuration that a running server knows, found without a table of ours: every name that the program
- * gives to some member of JSON is sent, and the server tells the known ones by refusing their type.
+ * Discovers the configuration fields that a running server supports, independently of the project's table. It sends
+ * every JSON field name in the server binary with an invalid value. A type error means that the server knows the field.
  */
 export async function fieldsKnownTo(
   connection: ServerConnection,
@@ -26,13 +26,16 @@ export async function fieldsKnownTo(
   return known.flat().sort();
 }
 
-/** The names in all `json:"…"` tags of the program. */
+/** Returns the names in all `json:"…"` tags of the server binary. */
 function namesInProgram(version: string): string[] {
   const program = readFileSync(natsServerPath(version), 'latin1');
   return [...new Set([...program.matchAll(/json:"([a-z][a-z0-9_]*)/g)].map(([, name]) => name ?? ''))];
 }
 
-/** The name or stream in the request is not that of the subject, so that nothing is made where the field is not known. */
+/**
+ * Probes one field. The stream name in the request differs from the one in the subject, so nothing is created if the
+ * field is ignored.
+ */
 async function isKnown(connection: ServerConnection, kind: ConfigurationKind, field: string): Promise<boolean> {
   const probe =
     kind === 'stream'
@@ -45,6 +48,6 @@ async function isKnown(connection: ServerConnection, kind: ConfigurationKind, fi
     () => 'taken',
     (error: unknown) => (isBackupError(error) && error.serverCode === 10025 ? error.message : 'other'),
   );
-  // A server with strict requests refuses an unknown field too, and says so.
+  // A server in strict mode also rejects unknown fields, but with a distinct message.
   return text !== 'taken' && text !== 'other' && !text.includes('unknown field');
 }

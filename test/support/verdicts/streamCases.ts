@@ -22,7 +22,7 @@ const mirror = (more: JsonObject = {}) => fed({ mirror: { name: 'NAME_O', ...mor
 const sources = (...list: JsonObject[]) => fed({ sources: list });
 const elsewhere = { api: '$JS.there.API', deliver: 'deliver.here' };
 
-/** Changes of every field of a stream's configuration, by the field. */
+/** Test cases that change each stream configuration field, grouped by field. */
 export const streamCases: VerdictCase[] = [
   change('name', {}, { name: 'NAME_X' }),
   ...walk('description', [none, 'one', 'two', '', 'three', none, 'x'.repeat(4097)]),
@@ -333,7 +333,7 @@ export const streamCases: VerdictCase[] = [
   change('unheard_of', {}, { unheard_of: 0 }),
 ];
 
-/** A sealed stream, by an update before: no stream is made sealed. */
+/** Builds the cases for sealed streams. A stream cannot be created sealed, so an update seals it. */
 function sealedCases(): VerdictCase[] {
   const sealed = { sealed: true, deny_delete: true, deny_purge: true, discard: 'new' };
   const fields: JsonObject[] = [

@@ -7,7 +7,7 @@ import { createBackupsTree } from '../../../src/extension/views/backups/backupsV
 import type { RowTree } from '../../../src/extension/views/rowTree';
 import { newMemento } from './extensionState';
 
-/** The rows of the Backups view over services of their own, with one folder opened. */
+/** Creates a Backups tree with its own services and one open folder. */
 export async function backupsTree(owned: Disposables, folder: string): Promise<{ tree: RowTree; sets: BackupSets }> {
   const requests = owned.add(new RefreshRequests());
   const opened = owned.add(new OpenedFolders(newMemento()));

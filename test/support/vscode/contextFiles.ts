@@ -2,10 +2,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Writes context files as the `nats` command line does.
+ * Writes context files in the format of the NATS CLI.
  *
- * @param config what `XDG_CONFIG_HOME` names
- * @param contexts fields by name; a text is written as it is, damaged or not
+ * @param config Value of `XDG_CONFIG_HOME`.
+ * @param contexts Fields by context name. A string is written verbatim, even if it is invalid.
  */
 export function writeContextFiles(config: string, contexts: Record<string, object | string>): void {
   const folder = join(config, 'nats', 'context');

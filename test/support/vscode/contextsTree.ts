@@ -17,18 +17,18 @@ import { ContextsTree } from '../../../src/extension/views/contexts/contextsView
 import { OpenRows } from '../../../src/extension/views/contexts/openRows';
 import { newMemento, newSecrets } from './extensionState';
 
-/** The rows of the Contexts view, and what they stand on. */
+/** The Contexts tree and the services that it depends on. */
 export interface TestedTree {
   tree: ContextsTree;
   drift: Drift;
   lastBackups: LastBackups;
-  /** To be told what is open and in sight, as VS Code does. */
+  /** Tracker that the test must notify of expanded and visible rows, as VS Code does. */
   openRows: OpenRows;
 }
 
-/** The rows of the Contexts view over services of their own, which end with `owned`. */
+/** Creates a Contexts tree with its own services, which are disposed with `owned`. */
 export function createContextsTree(owned: Disposables): TestedTree {
-  // All channels of one name end with the first of them.
+  // Do not dispose the log. Disposing one output channel closes all channels with the same name.
   const log = new Log();
   const settings = new Settings();
   const requests = owned.add(new RefreshRequests());

@@ -12,7 +12,10 @@ export class ContextsTreeDriver {
   private readonly owned = new Disposables();
   private readonly tested: TestedTree;
 
-  /** @param configHome the test's own `XDG_CONFIG_HOME`, which keeps out the contexts of other tests */
+  /**
+   * Creates the tree.
+   * @param configHome The test's own `XDG_CONFIG_HOME`, which isolates it from the contexts of other tests.
+   */
   constructor(configHome: string) {
     const shared = process.env['XDG_CONFIG_HOME'];
     assert.ok(shared, 'XDG_CONFIG_HOME is not set');

@@ -1,6 +1,6 @@
 import { EventEmitter, type Memento, type SecretStorage, type SecretStorageChangeEvent } from 'vscode';
 
-/** A workspace's memory, kept for as long as the test. */
+/** Creates an in-memory Memento for a test. */
 export function newMemento(): Memento {
   const values = new Map<string, unknown>();
   return {
@@ -10,7 +10,7 @@ export function newMemento(): Memento {
   } as Memento;
 }
 
-/** Secrets, kept for as long as the test; those who hold them hear of each change, as the windows of one VS Code do. */
+/** Creates an in-memory SecretStorage for a test. All listeners are notified of each change, as VS Code windows are. */
 export function newSecrets(): SecretStorage {
   const values = new Map<string, string>();
   const changes = new EventEmitter<SecretStorageChangeEvent>();

@@ -4,7 +4,10 @@ import { untilTaken } from './untilTaken';
 import type { VscodePage } from './vscodePage';
 import { inputTimeout } from './vscodeWindow';
 
-/** Once the configuration of the context `shop` is written: limits ORDERS in its file, and opens the plan from there. */
+/**
+ * Waits for the configuration backup of the context `shop`, sets a limit in the ORDERS file, and opens the plan from
+ * that file.
+ */
 export async function planLimitOfOrders(vscode: VscodePage, workspace: string): Promise<void> {
   const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
   await vscode.notification(/Configuration of shop/);
@@ -12,7 +15,7 @@ export async function planLimitOfOrders(vscode: VscodePage, workspace: string): 
   writeFileSync(file, readFileSync(file, 'utf8').replace('"max_msgs": -1', '"max_msgs": 1000'));
   await vscode.expandTreeRow('Backups', /configuration of/);
   const row = await vscode.treeRow('Backups', 'stream_ORDERS.json');
-  // The change of the file has its row drawn anew.
+  // Retry the click, because the file change re-renders the row.
   await untilTaken(
     () => row.click({ timeout: inputTimeout }),
     () => vscode.page.getByRole('tab', { name: 'stream_ORDERS.json' }).isVisible(),
@@ -22,7 +25,7 @@ export async function planLimitOfOrders(vscode: VscodePage, workspace: string): 
   await lens('Apply (1)').waitFor();
 }
 
-/** Answers what a restore asks about ORDERS where it exists, so that it comes beside it. */
+/** Answers the restore prompts for an existing ORDERS stream so that the backup is restored under a new name. */
 export async function restoreOrdersBeside(vscode: VscodePage): Promise<void> {
   await vscode.pickQuickPick('Restore it beside, under another name…');
   await vscode.inputPrompt(/^The name that/);

@@ -2,18 +2,28 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator, Page } from 'playwright-core';
 import { patienceMs } from '../patience';
 
-/** Bound by openVscode to the command that opens the list of notifications; one that is open stays so. */
+/**
+ * Shortcut that `openVscode` binds to opening the notification center. It has no effect if the center is already open.
+ */
 export const notificationsKey = 'Control+Alt+Shift+N';
 
-/** Milliseconds without any notification after which the list is opened, and with others after which it is too. */
+/**
+ * Delays before the notification center is opened: if no notification is visible, and if only other notifications are.
+ */
 const [noneAfterMs, othersAfterMs] = [5_000, 30_000];
 
-/** Notifications wherever VS Code shows them: for ten seconds each by itself, after that only in its list. */
+/**
+ * Locates all visible notifications. VS Code shows each as a toast for ten seconds, and then only in the notification
+ * center.
+ */
 export function shownNotifications(page: Page): Locator {
   return page.locator(':is(.notifications-toasts, .notifications-center) .notification-list-item');
 }
 
-/** The notification whose text holds this; waits for it, and looks for it in the list where it has hidden itself. */
+/**
+ * Waits for a notification that contains `text`. Opens the notification center in case the toast has already
+ * disappeared.
+ */
 export async function findNotification(page: Page, text: string | RegExp): Promise<Locator> {
   const found = shownNotifications(page).filter({ hasText: text }).first();
   const begin = Date.now();

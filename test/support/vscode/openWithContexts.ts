@@ -5,9 +5,10 @@ import { openVscode, type VscodeOptions } from './servedVscode';
 import type { VscodePage } from './vscodePage';
 
 /**
- * Opens VS Code on the folder `workspace` in a test's folder, with contexts of the test's own in `config` beside it.
+ * Opens VS Code on the `workspace` subfolder of a test's folder, with the test's own contexts in the `config`
+ * subfolder.
  *
- * @param contexts fields by name, as {@link writeContextFiles} takes them
+ * @param contexts Fields by context name. See {@link writeContextFiles}.
  */
 export async function openWithContexts(
   folder: string,

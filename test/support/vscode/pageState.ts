@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
 
-/** What a person would see first in a picture of VS Code, as text: a log has no pictures. */
+/** Selectors of the UI parts to describe as text, because a log cannot contain screenshots. */
 const parts = {
   dialog: '.monaco-dialog-box',
   menu: '.monaco-menu',
@@ -14,7 +14,7 @@ const parts = {
   'status bar': '.statusbar-item',
 };
 
-/** Says what VS Code shows, and which element has the focus. */
+/** Describes the visible VS Code UI and the focused element. */
 export async function describePage(page: Page): Promise<string> {
   const shown = await Promise.all(
     Object.entries(parts).map(async ([name, selector]) => {
@@ -29,14 +29,14 @@ export async function describePage(page: Page): Promise<string> {
   return [...shown.flat(), `focus: ${focus}`].join('\n');
 }
 
-/** The last lines of what the extension logged in a VS Code with this user data. */
+/** Returns the last lines of the extension's logs in a VS Code user data directory. */
 export function extensionLog(userDataDir: string): string {
   const files = readdirSync(userDataDir, { recursive: true, encoding: 'utf8' });
   const logs = files.filter((file) => /jetstream[^/\\]*[/\\]?[^/\\]*\.log$/i.test(file));
   return logs.map((file) => lastLines(readFileSync(join(userDataDir, file), 'utf8'), 15)).join('\n');
 }
 
-/** How many extension hosts have come up so far in a VS Code with this user data. */
+/** Counts the extension hosts that have started so far, from the logs in a VS Code user data directory. */
 export function startedExtensionHosts(userDataDir: string): number {
   const files = readdirSync(userDataDir, { recursive: true, encoding: 'utf8' });
   const logs = files.filter((file) => file.endsWith('remoteexthost.log'));

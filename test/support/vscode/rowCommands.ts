@@ -3,20 +3,24 @@ import { shownNotifications } from './notifications';
 import { inputTimeout } from './vscodeWindow';
 
 /**
- * Commands that are given on a row of a tree. VS Code forgets the rows below one that is drawn anew until its window has asked for
- * them again, and views that follow a server are drawn at any time. A command of that moment learns nothing of its row, does
- * nothing, and asks to be chosen again. That is done here as a person would, and only once: a view that never rests fails its test.
+ * Runs commands on tree rows. When a row is refreshed, VS Code discards its children until the window requests them
+ * again, and views with live updates can refresh at any time. A command invoked in that interval receives no row, does
+ * nothing and asks the user to try again. This class retries as a user would, but only once, so a view that refreshes
+ * constantly still fails its test.
  */
 export class RowCommands {
   private given = 0;
 
   constructor(private readonly page: Page) {}
 
-  /** Resolves once it is given; whether it has to be again is watched while the test waits for what comes of it. */
+  /**
+   * Runs the command and resolves immediately afterward. The retry prompt is watched in the background while the test
+   * continues.
+   */
   async give(act: () => Promise<void>): Promise<void> {
     const number = ++this.given;
     await act();
-    // Mostly it is not asked for. Where it is and cannot be done, the test misses what the command should have done.
+    // Usually no retry prompt appears. If a retry fails, the test fails on the command's missing effect.
     void this.againIfAsked(number, act).catch(() => undefined);
   }
 

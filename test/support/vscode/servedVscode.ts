@@ -15,25 +15,25 @@ import { themeKey } from './vscodeWindow';
 export interface VscodeOptions {
   /** The folder that VS Code opens. */
   workspace: string;
-  /** User settings on top of the quiet ones of scripts/vscode/userData.mjs. */
+  /** User settings that override the defaults in scripts/vscode/userData.mjs. */
   settings?: Record<string, unknown>;
-  /** Added to the environment that the extension sees. */
+  /** Additional environment variables for the extension. */
   env?: NodeJS.ProcessEnv;
-  /** A VSIX to install; without it the one of `npm test -- --vsix FILE`, else this repository's bundle in dist/. */
+  /** VSIX to install. Default: the file from `npm test -- --vsix FILE`, or else this repository's bundle in dist/. */
   vsix?: string;
   theme?: 'dark' | 'light';
-  /** `false` opens the workspace untrusted; otherwise every workspace is trusted. */
+  /** Whether the workspace is trusted. Default: true. */
   trust?: boolean;
 }
 
-/** Pictures of failures so far. */
+/** Number of failure screenshots taken so far. */
 let pictures = 0;
 
 const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern' };
 
 /**
- * Opens a real VS Code as a person sees it, in a headless browser, with the extension installed. Everything that it
- * writes is in a temporary folder; `close()` ends it and removes that.
+ * Opens a real VS Code in a headless browser, with the extension installed. It writes only to a temporary folder.
+ * `close()` stops VS Code and deletes that folder.
  */
 export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
   const [servers, browsers, userData, tools] = await Promise.all([
@@ -51,7 +51,7 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
   try {
     const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
     const theme = options.theme === undefined ? {} : { 'workbench.colorTheme': themes[options.theme] };
-    // Without a graphics card every moving bar is drawn by the processors that the tests need.
+    // Reduce motion. Without a GPU, animations use CPU time that the tests need.
     userData.writeUserSettings(userDataDir, { 'workbench.reduceMotion': 'on', ...theme, ...options.settings });
     const bind = (key: string, command: string) => ({ key: key.toLowerCase().replace('control', 'ctrl'), command });
     const bindings = [
@@ -67,7 +67,7 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     const server = await servers.startVscodeServer({
       ...where,
       trust: options.trust !== false,
-      // The contexts of whoever runs the tests stay out of them.
+      // Isolate the tests from the developer's own contexts.
       env: { XDG_CONFIG_HOME: join(folder, 'config'), ...options.env },
     });
     ends.push(() => server.stop());

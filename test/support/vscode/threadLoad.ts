@@ -1,25 +1,27 @@
 import assert from 'node:assert/strict';
 
-/** What a thread's own work cost, in milliseconds of its processor time: time during which it had to wait does not count. */
+/** CPU usage of a thread. Times are in milliseconds of CPU time, so waiting is not counted. */
 export interface ThreadLoad {
-  /** The longest piece of work during which nothing else had its turn; up to 5 ms too much. */
+  /** Longest time that the event loop was blocked. It can be overestimated by up to 5 ms. */
   longestBlock: number;
-  /** All work together. */
+  /** Total CPU time of the thread. */
   total: number;
-  /** Of the processor time of the whole process, what this thread took: 0 to 1. */
+  /** The thread's fraction of the process's CPU time, from 0 to 1. */
   share: number;
 }
 
-/** Milliseconds that VS Code's thread may be held up at once, on a processor that works for nobody else. */
+/** Maximum time in milliseconds that the extension host thread may be blocked on an otherwise idle CPU. */
 const longestAllowed = 50;
 
-/** What holds up the thread by itself does so each time; the rest of a busy machine does not. */
+/**
+ * Maximum number of attempts. Code that blocks the thread does so every time, whereas noise from a busy machine varies.
+ */
 const rounds = 5;
 
-/** Milliseconds between two looks. */
+/** Sampling interval in milliseconds. */
 const interval = 5;
 
-/** Measures the calling thread while `body` runs. */
+/** Measures the CPU usage of the calling thread while `body` runs. */
 export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLoad & { result: T }> {
   const [begin, ofAll] = [processorTime(), process.cpuUsage()];
   let last = begin;
@@ -43,9 +45,9 @@ export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLo
 }
 
 /**
- * Runs `work`, which must let other work on this thread have its turn, and gives what it gives.
+ * Runs `work` and returns its result. Fails if `work` blocks the event loop for too long in every attempt.
  *
- * @param largestShare of the processor time of the whole process, what may be spent on this thread
+ * @param largestShare Maximum fraction of the process's CPU time that this thread may use.
  */
 export async function neverLong<T>(what: string, work: () => Promise<T>, largestShare = 1): Promise<T> {
   const seen: string[] = [];
@@ -61,12 +63,12 @@ export async function neverLong<T>(what: string, work: () => Promise<T>, largest
 
 const yardstick = JSON.stringify(Array.from({ length: 20_000 }, (_, id) => ({ id, name: `n${id}` })));
 
-/** Milliseconds that parsing the yardstick takes on a quiet machine. */
+/** Time in milliseconds to parse the calibration JSON on an idle machine. */
 const yardstickMs = 4;
 
 /**
- * How many times slower than a quiet one the processor is now, 1 or more. The same work costs two to four times as much
- * processor time while others use the other half of a core and its caches.
+ * Returns the current CPU slowdown relative to an idle machine, at least 1. The same work takes two to four times as
+ * much CPU time while other processes share the core and its caches.
  */
 export function slowness(): number {
   const times = Array.from({ length: 9 }, () => {
@@ -77,9 +79,10 @@ export function slowness(): number {
   return Math.max(1, (times.sort((a, b) => a - b)[4] ?? 0) / yardstickMs);
 }
 
-/** Milliseconds that the processor worked for this thread. */
+/** Returns the CPU time of this thread in milliseconds. */
 function processorTime(): number {
-  // Node 24, on which the tests and VS Code run, has it; the types are those of the oldest VS Code's Node 20.
+  // Node 24, which runs the tests and VS Code, has threadCpuUsage. The typings are for Node 20, which the oldest
+  // supported VS Code uses.
   const { threadCpuUsage } = process as typeof process & { threadCpuUsage?: () => NodeJS.CpuUsage };
   if (threadCpuUsage === undefined) throw new Error(`Node ${process.version} cannot tell a thread's processor time`);
   return milliseconds(threadCpuUsage());

@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { patienceMs } from '../patience';
 
-/** Milliseconds until something is done again. A browser answers only when it has worked an input off. */
+/** Delay in milliseconds before an input is repeated. The browser confirms an input only after it has processed it. */
 const againMs = 10_000;
 
 /**
- * Clicks or presses a key, and waits until VS Code has taken it: while it draws, an input may meet what is no longer
- * there. Only for what VS Code does by itself and at once: what an extension has to answer takes any time.
+ * Repeats a click or key press until it takes effect, because an input during rendering can hit a stale element. Use it
+ * only for effects that VS Code produces immediately. A response from an extension can take any amount of time.
  *
- * @param act what a person does; it may fail, then it is tried again
- * @param taken whether VS Code's own state is as it should be afterwards; then nothing is done any more
+ * @param act The user action. It is retried if it fails.
+ * @param taken Returns whether VS Code has reached the expected state. No further input is sent after that.
  */
 export async function untilTaken(act: () => Promise<unknown>, taken: () => Promise<boolean>): Promise<void> {
   const deadline = Date.now() + patienceMs;

@@ -5,7 +5,7 @@ import { untilTaken } from './untilTaken';
 import { VscodeQuestions } from './vscodeQuestions';
 import { inputTimeout } from './vscodeWindow';
 
-/** Of a browser's window, which the types of Node do not know. */
+/** The part of the browser's `window` that is used here. The Node typings do not declare it. */
 interface Styled {
   getComputedStyle(element: object, pseudoElement: string): { content: string };
 }
@@ -16,21 +16,21 @@ interface DrawnRow {
 }
 
 /**
- * A VS Code in a browser, and what a person does with it. Every method waits for what it needs. Here are the trees with
- * their rows, menus and tooltips; the window itself is in `vscodeWindow`, what it asks in `vscodeQuestions`.
+ * Page object for VS Code in a browser. Every method waits for the elements that it needs. This class covers trees with
+ * their rows, menus and tooltips. {@link VscodeWindow} covers the window, and {@link VscodeQuestions} covers prompts.
  */
 export class VscodePage extends VscodeQuestions {
   private readonly rowCommands = new RowCommands(this.page);
 
-  /** A view of the side bar, by its title. */
+  /** Locates a side bar view by its title. */
   view(title: string): Locator {
     const header = this.page.locator('.pane-header').filter({ has: this.page.getByText(title, { exact: true }) });
     return this.page.locator('.sidebar .pane').filter({ has: header });
   }
 
   /**
-   * The rows of a tree view that are scrolled into sight, top down: `label | description`. All are of one moment, at which
-   * some may not be drawn yet: look `eventually`.
+   * Returns the visible rows of a tree view from top to bottom, as `label | description`. Some rows may not be rendered
+   * yet when this snapshot is taken, so call it inside `eventually`.
    */
   async treeRows(viewTitle: string): Promise<string[]> {
     const rows = this.view(viewTitle).locator('.monaco-list-row');
@@ -40,29 +40,29 @@ export class VscodePage extends VscodeQuestions {
         return { index: Number(row.getAttribute('data-index')), text: parts.filter(Boolean).join(' | ') };
       }),
     );
-    // Rows are drawn in the order in which they were needed.
+    // The DOM order is the order in which the rows were rendered, not the display order.
     return read.sort((a, b) => a.index - b.index).map(({ text }) => text);
   }
 
-  /** One row of a tree view, by text that it holds; waits for it. */
+  /** Waits for the first row of a tree view that contains `text`, and returns it. */
   async treeRow(viewTitle: string, text: string | RegExp): Promise<Locator> {
     const row = this.view(viewTitle).locator('.monaco-list-row').filter({ hasText: text }).first();
     await row.waitFor();
     return row;
   }
 
-  /** Waits until a tree view has no such row in sight. */
+  /** Waits until no rendered row of a tree view contains `text`. */
   async treeRowGone(viewTitle: string, text: string | RegExp): Promise<void> {
     const row = this.view(viewTitle).locator('.monaco-list-row').filter({ hasText: text }).first();
     await row.waitFor({ state: 'detached' });
   }
 
-  /** Opens the branch of a tree row; one that is open stays so. */
+  /** Expands a tree row. Does nothing if it is already expanded. */
   async expandTreeRow(viewTitle: string, text: string | RegExp): Promise<void> {
     await this.turnTwistie(viewTitle, text, true);
   }
 
-  /** Closes the branch of a tree row; one that is closed stays so. */
+  /** Collapses a tree row. Does nothing if it is already collapsed. */
   async collapseTreeRow(viewTitle: string, text: string | RegExp): Promise<void> {
     await this.turnTwistie(viewTitle, text, false);
   }
@@ -75,7 +75,7 @@ export class VscodePage extends VscodeQuestions {
     );
   }
 
-  /** Selects rows of a tree view, and no others. */
+  /** Selects exactly the given rows of a tree view. */
   async selectTreeRows(viewTitle: string, texts: readonly (string | RegExp)[]): Promise<void> {
     const selected = this.view(viewTitle).locator('.monaco-list-row.selected');
     for (const row of (await selected.all()).reverse()) await row.click({ modifiers: ['ControlOrMeta'] });
@@ -101,8 +101,8 @@ export class VscodePage extends VscodeQuestions {
   }
 
   /**
-   * Until the rows of the side bar have said the same for half a second. VS Code forgets a row while those beside it are
-   * listed anew: what is chosen from its menu then is run as if for no row.
+   * Waits until the side bar rows have been unchanged for 500 ms. VS Code discards a row while its siblings are
+   * reloaded, and a menu command that is chosen at that moment runs without a row.
    */
   private async rowsAtRest(): Promise<void> {
     const texts = async () => (await this.page.locator('.sidebar .monaco-list-row').allInnerTexts()).join('\n');
@@ -114,7 +114,7 @@ export class VscodePage extends VscodeQuestions {
     }
   }
 
-  /** Chooses an entry of the open menu, by the keyboard: a menu takes no click in its first tenth of a second. */
+  /** Chooses an entry of the open menu with the keyboard, because a menu ignores clicks for its first 100 ms. */
   async chooseMenuEntry(entry: string): Promise<void> {
     const item = this.menu.locator('.action-item').filter({ has: this.page.getByText(entry, { exact: true }) });
     await item.waitFor();
@@ -131,7 +131,7 @@ export class VscodePage extends VscodeQuestions {
     return this.page.locator('.monaco-menu').first();
   }
 
-  /** What a tree row's context menu offers, top down. */
+  /** Returns the entries of a tree row's context menu from top to bottom. */
   async menuEntries(viewTitle: string, text: string | RegExp): Promise<string[]> {
     await this.openContextMenu(await this.treeRow(viewTitle, text));
     const entries = this.page.locator('.monaco-menu .action-label:not(.separator)');
@@ -144,15 +144,20 @@ export class VscodePage extends VscodeQuestions {
     return titles;
   }
 
-  /** The tooltip of a tree row. @param screenshot saved while it is shown */
+  /**
+   * Returns the tooltip text of a tree row.
+   *
+   * @param screenshot Name of a screenshot to save while the tooltip is visible.
+   */
   async rowTooltip(viewTitle: string, text: string | RegExp, screenshot?: string): Promise<string> {
     await this.clearTooltips();
     const label = await (await this.treeRow(viewTitle, text)).locator('.label-name').innerText();
-    // It stands there empty until the extension has said what is in it; of a row that VS Code reads anew it has the label alone.
+    // Skip placeholder tooltips. A tooltip has no content until the extension resolves it, and shows only the label
+    // while VS Code reloads the row.
     const hover = this.hover
       .filter({ hasNotText: new RegExp(`^\\s*(Loading\\.{3}|${label.replace(/\W/g, '\\$&')})\\s*$`) })
       .last();
-    // A row that is drawn anew under the pointer shows none until the pointer comes again.
+    // A row that is re-rendered under the pointer shows no tooltip until the pointer enters it again.
     await untilTaken(
       async () => {
         await this.leaveRows();
@@ -171,7 +176,7 @@ export class VscodePage extends VscodeQuestions {
     return this.page.locator('.workbench-hover-container:visible');
   }
 
-  /** Does nothing where there is none: the pointer then stays where it is. */
+  /** Dismisses any visible tooltips. If there are none, the pointer does not move. */
   private async clearTooltips(): Promise<void> {
     await untilTaken(
       () => this.leaveRows(),
@@ -179,13 +184,16 @@ export class VscodePage extends VscodeQuestions {
     );
   }
 
-  /** The tooltip of a row that was drawn anew no longer notices that the pointer has gone; a key ends it. */
+  /**
+   * Moves the pointer away and presses a key. The tooltip of a re-rendered row ignores the pointer leaving, but closes
+   * on a key press.
+   */
   private async leaveRows(): Promise<void> {
     await this.page.mouse.move(900, 400);
     await this.page.keyboard.press('Pause');
   }
 
-  /** The letters at a row's right edge that a decoration put there; empty without one. */
+  /** Returns the decoration badge at the right edge of a row, or an empty string if it has none. */
   async rowBadge(viewTitle: string, text: string | RegExp): Promise<string> {
     const label = (await this.treeRow(viewTitle, text)).locator('.monaco-icon-label').first();
     const content = await label.evaluate(
@@ -194,21 +202,21 @@ export class VscodePage extends VscodeQuestions {
     return content.startsWith('"') ? content.slice(1, -1) : '';
   }
 
-  /** Clicks a button in the title bar of a view, by its tooltip. */
+  /** Clicks the button with the given tooltip in a view's title bar. */
   async titleButton(viewTitle: string, button: string): Promise<void> {
     const header = this.view(viewTitle).locator('.pane-header');
     await header.hover();
     await header.getByRole('button', { name: button }).click();
   }
 
-  /** Rests the pointer on a row until its tooltip is there, and leaves it there. */
+  /** Hovers over a row until its tooltip appears, and leaves the pointer there. */
   async hoverRow(viewTitle: string, text: string | RegExp): Promise<Locator> {
     await (await this.treeRow(viewTitle, text)).locator('.label-name').hover();
     await this.hover.waitFor();
     return this.hover;
   }
 
-  /** Clicks a button that stands in a tree row, by its tooltip. */
+  /** Clicks the inline button with the given tooltip in a tree row. */
   async rowButton(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
     await this.rowCommands.give(() => this.clickInRow(viewTitle, text, button));
   }

@@ -5,12 +5,13 @@ import { eventually } from '../eventually';
 import { untilTaken } from './untilTaken';
 import { inputTimeout, VscodeWindow } from './vscodeWindow';
 
-/** What VS Code asks and how a person answers: the palette, quick picks, input boxes and dialogs. */
+/** Page object for VS Code's prompts: the Command Palette, quick picks, input boxes and dialogs. */
 export class VscodeQuestions extends VscodeWindow {
   /** Runs a command by its title in the palette, e.g. `JetStream: Add Context…`. */
   async runCommand(title: string): Promise<void> {
     const row = this.quickPickRow(title);
-    // The palette does not look again for commands of an extension that comes up while it is open.
+    // Reopen the palette on each attempt. It does not pick up the commands of an extension that starts while it is
+    // open.
     await untilTaken(
       async () => {
         await this.searchPalette(title);
@@ -21,7 +22,7 @@ export class VscodeQuestions extends VscodeWindow {
     await this.choose(row);
   }
 
-  /** Clicks a row of the open quick pick; what is asked next has other rows or another title. */
+  /** Clicks a row of the open quick pick, and waits until the prompt closes or its rows or title change. */
   private async choose(row: Locator): Promise<void> {
     await row.waitFor();
     const question = await this.question();
@@ -31,7 +32,7 @@ export class VscodeQuestions extends VscodeWindow {
     );
   }
 
-  /** What the open quick input shows, all of one moment; empty without one. */
+  /** Returns a snapshot of the text in the open quick input, or an empty string if none is open. */
   private question(): Promise<string> {
     return this.page.evaluate<string>(`(() => {
       const widget = [...document.querySelectorAll('.quick-input-widget')].find((each) => each.checkVisibility());
@@ -41,7 +42,7 @@ export class VscodeQuestions extends VscodeWindow {
     })()`);
   }
 
-  /** The titles that the palette offers for a text. */
+  /** Returns the command titles that the palette lists for a search text. */
   async commandsMatching(text: string): Promise<string[]> {
     await this.searchPalette(text);
     await this.quickInput.locator('.monaco-list-row').first().waitFor();
@@ -72,27 +73,27 @@ export class VscodeQuestions extends VscodeWindow {
     await this.choose(this.quickPickRow(label));
   }
 
-  /** Picks the first of the backups that are offered: the newest. */
+  /** Picks the first backup in the list, which is the newest. */
   async pickNewestBackup(): Promise<void> {
     await this.quickPickRow('Choose a Folder…').waitFor();
     await this.choose(this.quickInput.locator('.monaco-list-row').first());
   }
 
-  /** Clicks a button in the title of the open question. */
+  /** Clicks a button in the title bar of the open quick input. */
   async clickInTitle(button: string): Promise<void> {
     await this.quickInput.getByRole('button', { name: button }).click();
   }
 
-  /** Ticks rows of the open quick pick that takes several, then accepts. */
+  /** Checks the given rows of the open multi-select quick pick, then accepts it. */
   async pickMany(labels: string[]): Promise<void> {
     for (const label of labels) await this.tick(this.quickPickRow(label).locator('.monaco-checkbox'), true);
     await this.quickInput.getByRole('button', { name: 'OK' }).click();
   }
 
-  /** Unticks every row of the open quick pick that takes several. */
+  /** Unchecks every row of the open multi-select quick pick. */
   async untickAll(): Promise<void> {
     const all = this.quickInput.getByRole('checkbox', { name: 'Toggle all checkboxes' });
-    // One that stands for some of them ticks the others first.
+    // With a partial selection, the first click checks the remaining rows.
     await this.tick(all, true);
     await this.tick(all, false);
   }
@@ -104,23 +105,23 @@ export class VscodeQuestions extends VscodeWindow {
     );
   }
 
-  /** Types the path of a folder, which has another one in it, into VS Code's own file dialog and accepts. */
+  /** Types a folder path into VS Code's built-in file dialog and accepts it. The folder must contain a subfolder. */
   async chooseFolder(path: string): Promise<void> {
-    // Only of this dialog: what is asked next must not be given the path.
+    // Match only this dialog's input, so that the path is not typed into the next prompt.
     const input = this.page.locator('input.input[placeholder="Folder path"]');
     const dialog = this.quickInput.filter({ has: input });
     await input.waitFor();
-    // The dialog first puts a path of its own in it, also in the place of what was typed before.
+    // Wait for the dialog's initial path, which overwrites anything that was typed earlier.
     await eventually(async () => assert.notEqual(await input.inputValue(), ''));
-    // It takes the folder that it has read last, which is told by what it lists.
+    // The dialog accepts the folder that it loaded last. A subfolder in its list shows that it has loaded this one.
     const [inside] = readdirSync(path, { withFileTypes: true }).filter((each) => each.isDirectory());
     if (inside === undefined) throw new Error(`nothing would tell that the dialog has read ${path}`);
-    // A click while it still reads the folder only opens that folder in it.
+    // A click while the dialog is still loading the folder only navigates into it.
     await untilTaken(
       async () => {
         await input.fill(`${path}/`, { timeout: inputTimeout });
         await this.quickPickRow(inside.name).waitFor({ timeout: inputTimeout });
-        // Its name is what is chosen for.
+        // Locate the accept button by position, because its label depends on the dialog's purpose.
         await dialog.getByRole('button').last().click({ timeout: inputTimeout });
         await input.waitFor({ state: 'hidden', timeout: 1_000 });
       },
@@ -135,12 +136,12 @@ export class VscodeQuestions extends VscodeWindow {
     await input.press('Enter');
   }
 
-  /** Waits until the open input box asks this. */
+  /** Waits until the prompt of the open input box matches `text`. */
   async inputPrompt(text: RegExp): Promise<void> {
     await this.quickInput.locator('.quick-input-message').filter({ hasText: text }).waitFor();
   }
 
-  /** The modal dialog whose text holds this; waits for it. */
+  /** Waits for a modal dialog that contains `text`, and returns it. */
   async dialog(text: string | RegExp): Promise<Locator> {
     const found = this.page.locator('.monaco-dialog-box').filter({ hasText: text });
     await found.waitFor();

@@ -11,11 +11,11 @@ import { untilTaken } from './untilTaken';
 
 export interface VscodePageParts {
   url: string;
-  /** Of a window without a folder. */
+  /** URL of a window without an open folder. */
   emptyUrl: string;
   userDataDir: string;
   extensionsDir: string;
-  /** Without it nobody can tell when the extensions are up. */
+  /** Whether VS Code writes log files. They are the only way to detect that the extension host has started. */
   hasLogFiles: boolean;
   close: () => Promise<void>;
   serverLog: () => string;
@@ -23,13 +23,16 @@ export interface VscodePageParts {
 
 const shouldTakeScreenshots = process.env['JETSTREAM_TEST_SCREENSHOTS'] === 'true';
 
-/** Milliseconds for one input, after which it is tried again. */
+/** Timeout in milliseconds for one input attempt, after which it is retried. */
 export const inputTimeout = 10_000;
 
-/** Bound by openVscode to the command that switches between light and dark: the palette would take seconds. */
+/**
+ * Shortcut that `openVscode` binds to toggling between the light and dark themes. The Command Palette would take
+ * seconds.
+ */
 export const themeKey = 'Control+Alt+Shift+L';
 
-/** A VS Code in a browser as a window: its pictures and colours, its parts, and what it says by itself. */
+/** Page object for the VS Code window: screenshots, themes, layout and notifications. */
 export class VscodeWindow {
   readonly url: string;
   readonly userDataDir: string;
@@ -47,14 +50,14 @@ export class VscodeWindow {
   }
 
   /**
-   * Opens the page and waits until the workbench is drawn and its extension host is up: VS Code itself waits only 30 s for
-   * that, and then knows none of our commands.
+   * Opens the page and waits until the workbench has rendered and the extension host has started. VS Code itself waits
+   * only 30 s for the host, and then treats the extension's commands as unknown.
    */
   async open(url = this.url): Promise<void> {
     this.opened += 1;
     await this.page.goto(url);
     await this.page.locator('.monaco-workbench .activitybar').waitFor();
-    // A tooltip covers what is around it. A person sees that and moves the pointer away; a test clicks through it.
+    // Let clicks pass through tooltips. A user would move the pointer away from a tooltip that covers the target.
     await this.page.addStyleTag({ content: '.context-view:has(.workbench-hover) { pointer-events: none !important }' });
     if (!this.parts.hasLogFiles) return;
     await eventually(() =>
@@ -62,17 +65,17 @@ export class VscodeWindow {
     );
   }
 
-  /** Shows a window without a folder instead. */
+  /** Reloads the page with no folder open. */
   async openWithoutFolder(): Promise<void> {
     await this.open(this.parts.emptyUrl);
   }
 
-  /** Ends VS Code and removes its folders. */
+  /** Stops VS Code and deletes its folders. */
   close(): Promise<void> {
     return this.parts.close();
   }
 
-  /** What the VS Code server printed; for messages of failed tests. */
+  /** Returns the output of the VS Code server, for failure messages. */
   serverLog(): string {
     return this.parts.serverLog();
   }
@@ -109,7 +112,11 @@ export class VscodeWindow {
     await this.useTheme('dark');
   }
 
-  /** Drags the side bar's edge. @param width of side bar and activity bar together, in pixels */
+  /**
+   * Drags the edge of the side bar.
+   *
+   * @param width Combined width of the side bar and the activity bar, in pixels.
+   */
   async widenSideBar(width: number): Promise<void> {
     const box = await this.page.locator('.sidebar').boundingBox();
     if (box === null) throw new Error('the side bar is not open');
@@ -119,7 +126,7 @@ export class VscodeWindow {
     await this.page.mouse.up();
   }
 
-  /** Shows a container of the activity bar. */
+  /** Opens a view container from the activity bar. */
   async openContainer(title: string): Promise<void> {
     const pane = this.page.locator('.sidebar .composite.title').getByText(title, { exact: false });
     if (await pane.isVisible()) return;
@@ -127,34 +134,34 @@ export class VscodeWindow {
     await pane.waitFor();
   }
 
-  /** What a command has put on the clipboard. */
+  /** Returns the text on the clipboard. */
   async clipboard(): Promise<string> {
     await this.page.context().grantPermissions(['clipboard-read']);
     return this.page.evaluate<string>('navigator.clipboard.readText()');
   }
 
-  /** The visible text of the active text editor. */
+  /** Returns the visible text of the active text editor. */
   async editorText(): Promise<string> {
     const lines = await this.page.locator('.editor-group-container.active .view-lines').first().innerText();
     return lines.replaceAll('\u00a0', ' ');
   }
 
-  /** The texts of the notifications that are shown. */
+  /** Returns the text of each visible notification. */
   notifications(): Promise<string[]> {
     return shownNotifications(this.page).locator('.notification-list-item-message').allInnerTexts();
   }
 
-  /** The notification whose text holds this; waits for it. */
+  /** Waits for a notification that contains `text`, and returns it. */
   notification(text: string | RegExp): Promise<Locator> {
     return findNotification(this.page, text);
   }
 
-  /** Clicks a button of the notification whose text holds this. */
+  /** Clicks a button of the notification that contains `text`. */
   async clickNotification(text: string | RegExp, button: string): Promise<void> {
     const deadline = Date.now() + patienceMs;
     for (;;) {
       try {
-        // It may hide itself before it is clicked; then it is in the list.
+        // The toast may disappear before the click. The retry then finds it in the notification center.
         const found = await this.notification(text);
         return await found.getByRole('button', { name: button, exact: true }).click({ timeout: inputTimeout });
       } catch (error) {

@@ -5,7 +5,7 @@ import type * as Binaries from '../../../scripts/tools/binary.mjs';
 import { scriptModule } from '../../support/scriptModule';
 import { useTempDir } from '../../support/disk/tempDir';
 
-/** The one program of a known version that every machine has which runs these tests. */
+/** Node is the only binary with a known version that exists on every machine that runs these tests. */
 const node = {
   name: 'node',
   version: process.versions.node,
@@ -14,7 +14,7 @@ const node = {
   goPackage: '',
 };
 
-describe('a program that the tests use', () => {
+describe('getBinary', () => {
   const temp = useTempDir();
   const path = process.env['PATH'];
   afterEach(() => {
@@ -24,14 +24,14 @@ describe('a program that the tests use', () => {
 
   const getNode = async () => (await scriptModule<typeof Binaries>('tools/binary.mjs')).getBinary(node);
 
-  it('is known by its absolute path when it is on the path, behind a script of its name', async () => {
+  it('returns the absolute path of the binary on PATH and skips a shim script with the same name', async () => {
     mkdirSync(temp('shims'));
     writeFileSync(temp('shims', 'node'), `#!/bin/sh\nexec "${process.execPath}" "$@"\n`, { mode: 0o755 });
     process.env['PATH'] = ['', 'relative', temp('shims'), dirname(process.execPath), path].join(delimiter);
     assert.equal(await getNode(), process.execPath);
   });
 
-  it('is known by its absolute path when a variable names it as on the path', async () => {
+  it('returns an absolute path if the environment variable names a command on PATH', async () => {
     process.env['PATH'] = [dirname(process.execPath), path].join(delimiter);
     process.env[node.variable] = 'node';
     assert.equal(await getNode(), process.execPath);

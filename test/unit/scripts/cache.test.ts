@@ -8,10 +8,10 @@ import { scriptModule } from '../../support/scriptModule';
 import { useTempDir } from '../../support/disk/tempDir';
 import { repositoryRoot } from '../../support/servers/tools';
 
-describe('a folder of the tools cache', () => {
+describe('fillCacheFolder', () => {
   const temp = useTempDir();
 
-  it('is whole after a process was killed while it filled it, and nothing of that is left', async () => {
+  it('fills the folder and removes the leftovers of a process that was killed while filling it', async () => {
     const module = pathToFileURL(join(repositoryRoot, 'scripts', 'tools', 'cache.mjs')).href;
     const killed = `
       import { writeFileSync } from 'node:fs';

@@ -15,7 +15,7 @@ const program = Buffer.from('#!/bin/sh\necho nats-server: v1.2.3\n'.repeat(20));
 const serverFolder = '/nats-io/nats-server/releases/download/v1.2.3';
 const cliFolder = '/nats-io/natscli/releases/download/v1.2.3';
 
-/** The archives of a release, as each project's .goreleaser.yml names them, and the system that needs each one. */
+/** Release archives, named as in each project's .goreleaser.yml, with the platform that each one is for. */
 const archives = [
   [serverFolder, 'nats-server-v1.2.3-linux-amd64.tar.gz', 'nats-server', 'linux', 'x64'],
   [serverFolder, 'nats-server-v1.2.3-linux-arm64.tar.gz', 'nats-server', 'linux', 'arm64'],
@@ -27,7 +27,7 @@ const archives = [
   [cliFolder, 'nats-1.2.3-windows-amd64.zip', 'nats.exe', 'win32', 'x64'],
 ] as const;
 
-describe('a release download', () => {
+describe('downloadProgram', () => {
   const linuxArchive = `${serverFolder}/${archives[0][1]}`;
   let server: Server;
   let origin: string;
@@ -74,41 +74,41 @@ describe('a release download', () => {
     });
   }
 
-  it('is rejected if one bit differs from its checksum', async () => {
+  it('rejects an archive whose checksum does not match because of one flipped bit', async () => {
     files[linuxArchive]![40]! ^= 1;
     await assert.rejects(get(), /SHA-256/);
   });
 
-  it('is rejected if the list of checksums does not name it', async () => {
+  it('rejects an archive that is missing from the checksum list', async () => {
     files[`${serverFolder}/SHA256SUMS`] = Buffer.from(`${'0'.repeat(64)}  other.zip\n`);
     await assert.rejects(get(), /does not name nats-server-v1\.2\.3-linux-amd64\.tar\.gz/);
   });
 
-  it('is rejected if the archive lacks the program', async () => {
+  it('rejects an archive that does not contain the program', async () => {
     await assert.rejects(get('nats-server.exe', 'linux'), /not in the tar archive/);
   });
 
-  it('reports the address and the status if the archive is missing', async () => {
+  it('reports the URL and HTTP status if the archive is missing', async () => {
     delete files[linuxArchive];
     await assert.rejects(get(), /amd64\.tar\.gz cannot be had: status 404/);
   });
 });
 
-describe('a zip archive', () => {
-  it('is refused when the content differs from its own checksum', async () => {
+describe('zip reader', () => {
+  it('rejects a file whose content does not match its checksum', async () => {
     const { fileInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
     const zip = zipOf({ program });
     zip.writeUInt32LE(crc32('something else'), zip.lastIndexOf('PK\x01\x02') + 16);
     assert.throws(() => fileInZip(zip, () => true), /program .* damaged/);
   });
 
-  it('names every file in it', async () => {
+  it('lists every file in an archive and omits directories', async () => {
     const { namesInZip } = await scriptModule<typeof Unzip>('tools/unzip.mjs');
     assert.deepEqual(namesInZip(zipOf({ 'a/': Buffer.alloc(0), 'a/b': program, c: program })), ['a/b', 'c']);
   });
 });
 
-/** Deflated entries, a central directory and its end, as PKWARE's APPNOTE 4.3 lays them out. */
+/** Builds a zip archive with deflated entries, a central directory and an end record, as in PKWARE's APPNOTE 4.3. */
 function zipOf(files: Record<string, Buffer>): Buffer {
   const local: Buffer[] = [];
   const central: Buffer[] = [];

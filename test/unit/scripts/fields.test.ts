@@ -5,14 +5,14 @@ import { scriptModule } from '../../support/scriptModule';
 
 const field = (name: string, type: ReflectedField['type'] = 'text'): ReflectedField => ({ name, type });
 
-describe('the table of fields of several servers', () => {
+describe('mergeVersions', () => {
   let merge: typeof Merge.mergeVersions;
   before(async () => (merge = (await scriptModule<typeof Merge>('fields/merge.mjs')).mergeVersions));
 
   const versions = (...fields: ReflectedField[][]) =>
     new Map(fields.map((each, index) => [`2.${9 + index}.1`, [{ name: 'Config', fields: each }]]));
 
-  it('has the order of the newest, and says which versions know a field and a word', () => {
+  it('orders fields as the newest version does and records which versions support each field and enum value', () => {
     const table = merge(
       versions(
         [field('b'), field('gone'), field('a'), field('way', { words: ['x', 'old'] })],
@@ -32,7 +32,7 @@ describe('the table of fields of several servers', () => {
     );
   });
 
-  it('is not made where a field changed its type', () => {
+  it('throws if the type of a field differs between versions', () => {
     assert.throws(() => merge(versions([field('a')], [field('a', 'flag')])), /2\.9 has .*"text".* and 2\.10 .*"flag"/);
   });
 });

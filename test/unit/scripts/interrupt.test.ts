@@ -17,7 +17,7 @@ describe('an interrupted test runner', () => {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     it(`leaves no process or temporary folder behind after ${signal}`, async function () {
       if (process.platform === 'win32') this.skip();
-      // Like a click test: the test process starts a server in a process group of its own.
+      // Simulate a click test, in which the test process starts a server in a separate process group.
       writeFileSync(
         temp('test.cjs'),
         `const server = require('node:child_process').spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });

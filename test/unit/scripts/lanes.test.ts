@@ -6,8 +6,10 @@ import { eventually } from '../../support/eventually';
 import { scriptModule } from '../../support/scriptModule';
 import { repositoryRoot } from '../../support/servers/tools';
 
-describe('test files that run side by side', () => {
-  /** Begins work of so many seconds each, and tells what is under way in the order in which it began. */
+describe('test scheduler', () => {
+  /**
+   * Queues one job for each estimated duration. The returned list records the jobs in the order in which they start.
+   */
   async function start(seconds: number[], idle: () => number) {
     const { Lanes } = await scriptModule<typeof LanesModule>('testRun/lanes.mjs');
     const lanes = new Lanes({ least: 2, idle, lookEvery: 1 });
@@ -22,7 +24,7 @@ describe('test files that run side by side', () => {
     return { begun, end: (each: number) => ends.get(each)?.(), all: Promise.all(all) };
   }
 
-  it('are few while the processors are busy, and the longest come first', async () => {
+  it('runs only the base number of jobs, longest first, while the CPUs are busy', async () => {
     let looks = 0;
     const { begun, end, all } = await start([1, 5, 3, 4], () => ((looks += 1), 0));
     await eventually(() => assert.ok(looks > 10));
@@ -36,14 +38,14 @@ describe('test files that run side by side', () => {
     await all;
   });
 
-  it('are more while processors are idle', async () => {
+  it('starts additional jobs while the CPUs are idle', async () => {
     const { begun, end, all } = await start([1, 5, 3, 4], () => 0.5);
     await eventually(() => assert.deepEqual(begun, [5, 4, 3, 1]));
     for (const each of begun) end(each);
     await all;
   });
 
-  it('are known to take long only by names that are there', () => {
+  it('has duration estimates only for test files that exist', () => {
     const seconds = JSON.parse(readFileSync(join(repositoryRoot, 'scripts/testRun/seconds.json'), 'utf8')) as object;
     const gone = Object.keys(seconds).filter((name) => !existsSync(join(repositoryRoot, 'test', `${name}.test.ts`)));
     assert.deepEqual(gone, []);

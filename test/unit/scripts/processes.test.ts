@@ -8,8 +8,8 @@ import { eventually } from '../../support/eventually';
 import { scriptModule } from '../../support/scriptModule';
 import { useTempDir } from '../../support/disk/tempDir';
 
-describe('a program that hangs', () => {
-  it('is ended with what it started, also in a group of its own', async () => {
+describe('killTree', () => {
+  it('kills a process and its descendants, including one in a separate process group', async () => {
     const { killTree } = await scriptModule<typeof ProcessTree>('tools/processTree.mjs');
     const hang = 'setInterval(() => {}, 1000)';
     const script = `
@@ -25,7 +25,7 @@ describe('a program that hangs', () => {
   });
 });
 
-describe('what only one process may do at a time', () => {
+describe('cross-process lock', () => {
   const temp = useTempDir();
   const cache = process.env['JETSTREAM_BACKUP_CACHE'];
   beforeEach(() => {
@@ -36,7 +36,7 @@ describe('what only one process may do at a time', () => {
     else process.env['JETSTREAM_BACKUP_CACHE'] = cache;
   });
 
-  it('waits for the other, but not for one that was killed', async () => {
+  it('runs callers one at a time and takes over the lock of an exited process', async () => {
     const { alone } = await scriptModule<typeof Alone>('tools/alone.mjs');
     const dead = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
     await once(dead, 'exit');
