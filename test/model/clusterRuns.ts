@@ -35,7 +35,10 @@ interface ClusterStream extends Subject {
   history: string[];
 }
 
-/** Backs up a stream while the server of its R1 consumer is down. The backup must keep the messages and name the consumer. */
+/**
+ * Backs up a stream while the server of its R1 consumer is down. The backup must keep the messages and report the
+ * consumer.
+ */
 export async function runOfflineConsumer(run: ClusterRun): Promise<ModelReport> {
   return await withClusterStream(run, async ({ stream, place, client, random, history }) => {
     const server = await addSoloConsumer(place.url, stream);

@@ -2,21 +2,21 @@ import { isDeepStrictEqual } from 'node:util';
 import type { StreamBackupResult, StreamRestoreResult } from '../../src/engine/results';
 import type { TrueConsumer, TrueMessage, Truth } from './truth';
 
-/** A stream that was backed up, with what it was before and after: the backup is of a moment between. */
+/** A backed-up stream with its state before and after the backup. The backup reflects some moment in between. */
 export interface BackedUp {
   before: Truth;
   after: Truth;
-  /** Clients went on with it meanwhile. */
+  /** Whether clients used the stream during the backup. */
   inUse: boolean;
   result: StreamBackupResult;
 }
 
-/** Whether nothing happened to the stream while it was backed up. Then the backup is exactly that. */
+/** Returns whether the stream was unchanged during the backup, in which case the backup must match it exactly. */
 export function isQuiet({ before, after, inUse }: BackedUp): boolean {
   return !inUse && isDeepStrictEqual({ ...before, at: after.at }, after);
 }
 
-/** What is wrong with a backup's result, seen from what the server had. */
+/** Checks a backup result against the server's state, and returns the problems. */
 export function judgeBackup(backedUp: BackedUp): string[] {
   const { before, result } = backedUp;
   const { outcome, verified, compared, messages, error } = result;
@@ -28,7 +28,7 @@ export function judgeBackup(backedUp: BackedUp): string[] {
   return isDeepStrictEqual(told, right) ? [] : [`backup is ${JSON.stringify(told)}, and was ${JSON.stringify(right)}`];
 }
 
-/** What a restored stream has that was not backed up, or lacks, or has otherwise; none where it is as it should be. */
+/** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
 export function differencesOf(backedUp: BackedUp, restored: Truth): string[] {
   return [...sequencesOf(backedUp, restored), ...messagesOf(backedUp, restored), ...consumersOf(backedUp, restored)];
 }
@@ -43,7 +43,7 @@ function messagesOf({ before, after }: BackedUp, restored: Truth): string[] {
   for (const [seq, message] of restored.messages) {
     const was = before.messages.get(seq) ?? after.messages.get(seq);
     if (was === undefined) {
-      // Published and removed again while the backup ran.
+      // An unknown message is acceptable only if it was published and removed during the backup.
       if (seq <= before.lastSeq || seq > after.lastSeq) differences.push(`message ${seq} was not there`);
     } else if (!isDeepStrictEqual(was, message)) {
       differences.push(`message ${seq} is ${briefly(message)}, was ${briefly(was)}`);
@@ -58,7 +58,7 @@ function messagesOf({ before, after }: BackedUp, restored: Truth): string[] {
 
 function consumersOf({ before, after, inUse, result }: BackedUp, restored: Truth): string[] {
   const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
-  // Messages can go between one question and the next.
+  // Messages can expire between two requests.
   const isAging = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
   return [...names].flatMap((name) => {
     const [was, then, is] = [before, after, restored].map(({ consumers }) => consumers.get(name));
@@ -73,8 +73,8 @@ function consumersOf({ before, after, inUse, result }: BackedUp, restored: Truth
 }
 
 /**
- * A consumer that the server left out of its snapshot is created anew, to get what it had not acknowledged. 2.9.10 does
- * not tell where one began that has acknowledged nothing.
+ * Checks the position of a consumer that the server omitted from its snapshot. It is recreated so that it receives its
+ * unacknowledged messages. 2.9.10 does not report the start position of a consumer that has acknowledged nothing.
  */
 function recreatedElsewhere(was: TrueConsumer, is: TrueConsumer, restored: Truth): string[] {
   const unused = was.delivered.consumer_seq === 0;
@@ -87,7 +87,10 @@ function recreatedElsewhere(was: TrueConsumer, is: TrueConsumer, restored: Truth
   return expected === actual ? [] : [`consumer ${was.name} is created anew to go on after ${actual}, not ${expected}`];
 }
 
-/** All places before the same message that it wants are one: servers tell any of them. None is beyond the stream's end. */
+/**
+ * Normalizes a consumer's positions. All positions before the same next matching message are equivalent, and servers
+ * may report any of them. Normalization never advances a position past the end of the stream.
+ */
 function placed(consumer: TrueConsumer, { messages, lastSeq }: Truth): TrueConsumer {
   const { filter_subject: one = '', filter_subjects: several = [] } = consumer.config;
   const filters = [one, ...(several as unknown[])].filter((filter) => filter !== '');
@@ -96,12 +99,15 @@ function placed(consumer: TrueConsumer, { messages, lastSeq }: Truth): TrueConsu
     const next = wanted.find(({ seq }) => seq > pair.stream_seq)?.seq ?? lastSeq + 1;
     return { ...pair, stream_seq: Math.max(pair.stream_seq, next - 1) };
   };
-  // The number of the delivery that an ack floor is at is a server's own affair: 2.9.10 saves another one than it tells.
+  // The ack floor's consumer sequence is internal to the server. 2.9.10 saves a different value than it reports.
   const ack_floor = { ...place(consumer.ack_floor), consumer_seq: 0 };
   return { ...consumer, delivered: place(consumer.delivered), ack_floor };
 }
 
-/** A server moves a consumer whose ack floor is before the first message to it when it starts, and counts anew. */
+/**
+ * Returns whether the server reset the consumer. On startup, a server moves a consumer whose ack floor precedes the
+ * first message up to that message, and restarts its delivery count.
+ */
 function isMovedToFirst(was: TrueConsumer, { delivered, ack_floor }: TrueConsumer, { firstSeq }: Truth): boolean {
   const first = { consumer_seq: 0, stream_seq: firstSeq - 1 };
   return was.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
@@ -109,12 +115,12 @@ function isMovedToFirst(was: TrueConsumer, { delivered, ack_floor }: TrueConsume
 
 function changes(was: TrueConsumer, is: TrueConsumer, isAging: boolean): string {
   const fields = ['delivered', 'ack_floor', 'num_ack_pending', 'num_redelivered', 'num_pending', 'config'] as const;
-  // A server that starts counts for such a consumer one message a subject, and more are delivered.
+  // After startup, a server counts one pending message per subject for such a consumer, although it delivers more.
   const miscounts = was.config['deliver_policy'] === 'last_per_subject';
   return (
     fields
       .filter((field) => !(miscounts || isAging) || field !== 'num_pending')
-      // How often a message came matters as long as it waits for its answer.
+      // The redelivery count matters only while messages are awaiting acknowledgment.
       .filter((field) => field !== 'num_redelivered' || was.num_ack_pending > 0)
       .filter((field) => !isDeepStrictEqual(was[field], is[field]))
       .map((field) => `${field} is ${JSON.stringify(is[field])}, was ${JSON.stringify(was[field])}`)
@@ -127,7 +133,9 @@ function briefly({ subject, time, hdrs, data }: TrueMessage): string {
   return `${subject} of ${time} with ${data?.length ?? 0} characters of data; ${text}`;
 }
 
-/** Whether its age or its own time to live can have removed a message by the time the restored stream was read. */
+/**
+ * Returns whether `max_age` or a message's own TTL could have removed the message before the restored stream was read.
+ */
 export function mayHaveExpired({ time, hdrs = '' }: TrueMessage, { config, at }: Truth): boolean {
   const age = Number(config['max_age'] ?? 0) / 1e6;
   const ttl = /Nats-TTL: (\d+)s/.exec(Buffer.from(hdrs, 'base64').toString())?.[1];
@@ -136,9 +144,9 @@ export function mayHaveExpired({ time, hdrs = '' }: TrueMessage, { config, at }:
 }
 
 /**
- * What is wrong with a restore's result, seen from what the server has now.
+ * Checks a restore result against the server's current state, and returns the problems.
  *
- * @param found all that is not as it was, and of that what has no known reason
+ * @param found All observed differences, and the subset that no known limitation explains.
  */
 export function judgeRestore(
   { outcome, compared, error, differences, explained }: StreamRestoreResult,

@@ -5,7 +5,7 @@ import { hasArchiveV2 } from '../support/servers/tools';
 import { mayHaveExpired, type BackedUp } from './judge';
 import type { TrueConsumer, TrueMessage, Truth } from './truth';
 
-/** All that is known where something is not as it was. */
+/** The context in which a difference was observed. */
 export interface Circumstances {
   origin: NatsServer;
   target?: NatsServer;
@@ -20,7 +20,7 @@ interface Limitation {
   holds: (what: string, circumstances: Circumstances) => boolean;
 }
 
-/** What servers cannot do, each as narrow as it is known. */
+/** Known server limitations, each matched as narrowly as possible. */
 const limitations: readonly Limitation[] = [
   {
     name: 'streams in memory are saved from 2.15 on',
@@ -69,7 +69,7 @@ const limitations: readonly Limitation[] = [
     holds: (what, { backedUp: { before }, planned, restored }) => {
       const spared = [...before.messages.keys()].filter((seq) => isOverLimit(seq, before));
       const isGone = spared.some((seq) => restored?.messages.has(seq) === false);
-      // What consumers have still to get, or to answer, is less then, too.
+      // Trimming also reduces the pending and ack-pending counts of consumers.
       const isConsumer = /^consumer \S+: /.test(what) && !what.includes('config is') && isGone;
       return planned?.trimmed === true && (spared.includes(missingIn(what)) || isConsumer);
     },
@@ -99,7 +99,7 @@ function isOld({ version }: NatsServer): boolean {
   return version.startsWith('2.9.');
 }
 
-/** The sequence of a message that is told to be missing. */
+/** Extracts the sequence from a "message N is missing" difference, or returns NaN. */
 function missingIn(what: string): number {
   return Number(/^message (\d+) is missing/.exec(what)?.[1] ?? NaN);
 }
@@ -110,7 +110,7 @@ function isDone({ ack_floor, config }: TrueConsumer, { seq, subject }: TrueMessa
   return seq <= ack_floor.stream_seq || (filters.length > 0 && !filters.includes(subject));
 }
 
-/** Whether the stream has more messages than its limits allow, and this one is among the oldest that are too many. */
+/** Returns whether the stream exceeds a message limit and this message is among the oldest excess messages. */
 function isOverLimit(seq: number, { config, messages }: Truth): boolean {
   const subject = messages.get(seq)?.subject;
   const newer = [...messages.values()].filter((message) => message.seq > seq);
@@ -119,7 +119,7 @@ function isOverLimit(seq: number, { config, messages }: Truth): boolean {
   return isOver(config['max_msgs'], newer.length) || isOver(config['max_msgs_per_subject'], ofSubject.length);
 }
 
-/** The name of what is known of a difference; undefined where it is a fault. */
+/** Returns the name of the known limitation that explains a difference, or undefined if the difference is a bug. */
 export function knownLimitation(what: string, circumstances: Circumstances): string | undefined {
   return limitations.find(({ holds }) => holds(what, circumstances))?.name;
 }

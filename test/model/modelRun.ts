@@ -17,15 +17,15 @@ export interface ModelRun {
   origin: NatsServer;
   /** Servers that the backup is restored to. */
   targets: readonly NatsServer[];
-  /** Nobody uses the streams while they are backed up, so that every backup is exact. */
+  /** Whether the streams are idle during the backup, so that every backup must match exactly. */
   quiet: boolean;
 }
 
-/** What a run did, and each stream that was not as it should be. */
+/** Statistics of a run, and the streams that failed their checks. */
 export interface ModelReport {
   steps: number;
   backups: number;
-  /** Backups of streams that were in use meanwhile. */
+  /** Number of backups of streams that were in use or changed during the backup. */
   live: number;
   restores: number;
   refused: number;
@@ -35,7 +35,7 @@ export interface ModelReport {
 export interface Fault {
   where: string;
   what: string[];
-  /** All that was done to the stream, in order. */
+  /** All operations on the stream, in order. */
   history: string[];
 }
 
@@ -43,7 +43,10 @@ interface ModelStream extends Subject {
   history: string[];
 }
 
-/** Makes random streams, does random things to them, backs them up at a random moment, restores and compares. */
+/**
+ * Creates random streams, applies random operations, backs the streams up at a random moment, then restores and
+ * compares them.
+ */
 export async function runModel({ seed, origin, targets, quiet }: ModelRun): Promise<ModelReport> {
   const random = new Random(seed);
   const folder = mkdtempSync(join(tmpdir(), 'jetstream-model-'));
@@ -69,7 +72,7 @@ async function makeStreams(client: PlainClient, random: Random, prefix: string, 
     const config = randomStream(random, stream, minor);
     const { error } = await client.ask(`STREAM.CREATE.${stream}`, config);
     if (error !== undefined) continue;
-    // Of its own, so that streams that change side by side do the same again with the same seed.
+    // Give each stream its own generator, so that concurrent changes are reproducible from the seed.
     const own = new Random(random.between(1, 2 ** 31));
     const ttl = 'allow_msg_ttl' in config;
     const history = [`make ${JSON.stringify(config)}`];
@@ -85,7 +88,7 @@ async function change(stream: ModelStream, steps: number, report: ModelReport): 
   }
 }
 
-/** Backs all streams up, in use or not, and reads what they were before and after. */
+/** Backs up all streams, optionally while they are in use, and reads their state before and after. */
 async function backUp(
   origin: NatsServer,
   streams: readonly ModelStream[],
@@ -172,7 +175,7 @@ function tell(
   if (faults.length > 0) report.faults.push({ where, what: faults, history: [...history] });
 }
 
-/** Each run has a signal of its own, as it listens to that as long as it likes. */
+/** Returns a new signal for each operation, because an operation may keep its listeners attached indefinitely. */
 function newSignal(): AbortSignal {
   return new AbortController().signal;
 }

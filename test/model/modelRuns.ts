@@ -10,15 +10,15 @@ import { runModel, type Fault, type ModelReport } from './modelRun';
 import { Random } from './random';
 
 export interface ModelRuns {
-  /** Of the first run; each further one has the next. */
+  /** Seed of the first run. It is incremented for each further run. */
   firstSeed: number;
-  /** On each server. */
+  /** Number of runs on each server. */
   runs: number;
-  /** Versions that streams are made on; all where it is left out. */
+  /** Server versions on which streams are created. Default: all. */
   servers?: readonly string[] | undefined;
-  /** Versions that each backup is restored to; where it is left out the same and another one, by the seed. */
+  /** Server versions to which each backup is restored. Default: the same version and one other, chosen by the seed. */
   targets?: readonly string[] | undefined;
-  /** As of `ModelRun`. */
+  /** Whether the streams are idle during the backup. */
   quiet: boolean;
   /** Runs only this hazard, for every seed. By default, some seeds add one to their run unless `quiet` is set. */
   hazard?: HazardKind | undefined;
@@ -28,13 +28,15 @@ const all = [...natsServerVersions, ...natsServersBetween].sort(
   (a, b) => Number(a.split('.')[1]) - Number(b.split('.')[1]),
 );
 
-/** Hazard for each remainder of the seed. Those that need a cluster are rare, because each takes about 20 seconds. */
+/** Hazard for each remainder of the seed. Hazards that need a cluster are rare, because each takes about 20 seconds. */
 const hazardBySeed: readonly (HazardKind | undefined)[] = [
   ...(['busy-bucket', undefined, 'offline-consumer', undefined, 'busy-bucket'] as const),
   ...([undefined, 'election', undefined, 'busy-bucket', undefined] as const),
 ];
 
-/** Runs the model on every server, tells each fault and the figures of each version, and returns how many faults there were. */
+/**
+ * Runs the model on every server, logs each fault and the statistics of each version, and returns the number of faults.
+ */
 export async function runModels(asked: ModelRuns, tell: (line: string) => void): Promise<number> {
   const servers = new ServerPool();
   let faults = 0;
@@ -83,7 +85,7 @@ async function runHazard(servers: ServerPool, version: string, seed: number, haz
   }
 }
 
-/** The same version and another one: over many runs each is restored to each. */
+/** Returns the same version and one other. Over many runs, this covers every pair of versions. */
 function targetsOf(seed: number, version: string): string[] {
   const other = new Random(seed).of(all.filter((each) => each !== version));
   return [version, ...(other === undefined ? [] : [other])];
@@ -101,7 +103,10 @@ function inWords(seed: number, { where, what, history }: Fault): string {
   );
 }
 
-/** Servers that live as long as the runs: one of each version that streams are made on, and one that gets them back. */
+/**
+ * Servers that are reused across runs: for each version, one origin for creating streams and one target for restoring
+ * them.
+ */
 class ServerPool {
   private readonly running = new Map<string, NatsServer>();
 

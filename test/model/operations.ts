@@ -3,23 +3,23 @@ import type { PlainClient } from './plainClient';
 import type { Random } from './random';
 import { randomConsumer, randomLimits, subjectEnds } from './randomConfigs';
 
-/** A stream that random things are done to. */
+/** A stream to which random operations are applied. */
 export interface Subject {
   readonly stream: string;
   readonly client: PlainClient;
   readonly random: Random;
-  /** Of the server, 2.minor. */
+  /** Minor version of the server, as in 2.minor. */
   readonly minor: number;
-  /** Whether its messages may have a time to live of their own. */
+  /** Whether the stream allows per-message TTLs. */
   readonly ttl: boolean;
-  /** Names of the consumers made so far, gone or not. */
+  /** Names of all consumers created so far, including deleted ones. */
   readonly consumers: string[];
 }
 
-/** Does one thing and returns it in words, with the server's refusal where it refused. */
+/** Performs one operation and returns a description of it, including the server's error if it was rejected. */
 type Operation = (subject: Subject) => Promise<string>;
 
-/** Does one random thing to a stream and tells which, for the one who has to find out why a run failed. */
+/** Applies a random operation to a stream, and returns a description for debugging a failed run. */
 export async function doSomething(subject: Subject): Promise<string> {
   const operation = subject.random.pick<Operation>(
     ...[publish, publish, publish, publish, publish, publish],
@@ -41,7 +41,7 @@ const publish: Operation = async ({ client, random, stream, ttl }) => {
   const messages = Array.from({ length: count }, () => {
     const subject = `${stream}.${random.of(subjectEnds)}`;
     const size = random.pick(0, 5, random.between(1, 300), large ? 100_000 : 20);
-    // Text that compresses, or bytes that do not.
+    // Compressible text or incompressible random bytes.
     const body = random.percent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
     return client.publish(subject, body, randomHeaders(random, ttl));
   });
@@ -108,7 +108,7 @@ const deleteConsumer: Operation = async ({ client, random, stream, consumers }) 
   return `delete consumer ${name}${because(error)}`;
 };
 
-/** Takes messages of a consumer and answers them in every way there is, or not at all. */
+/** Fetches messages from a consumer and responds to each with a random kind of acknowledgment, or with none. */
 const take: Operation = async ({ client, random, stream, consumers }) => {
   const name = random.of(consumers);
   if (name === undefined) return 'take of no consumer';
@@ -116,7 +116,7 @@ const take: Operation = async ({ client, random, stream, consumers }) => {
   const found = await client.ask<Info>(`CONSUMER.INFO.${stream}.${name}`);
   if (found.error !== undefined) return `take of consumer ${name}${because(found.error)}`;
   if (found.config['deliver_subject'] !== undefined) return `take of ${name}, which pushes`;
-  // Where too many wait for an answer the server is silent.
+  // The server does not reply once max_ack_pending is reached.
   const room = Number(found.config['max_ack_pending'] ?? Infinity) - found.num_ack_pending;
   const taken = await client.fetch(stream, name, Math.min(room, random.between(1, 15)));
   const answers: string[] = [];

@@ -1,6 +1,6 @@
 import { connect, NatsError, type Msg, type MsgHdrs, type NatsConnection } from 'nats';
 
-/** A client gives up a request that a living server answers at once. */
+/** Timeout in milliseconds for requests that a healthy server answers immediately. */
 const answerWithinMs = 30_000;
 
 const silentAfterMs = 2_000;
@@ -11,7 +11,10 @@ export interface Refusal {
   description: string;
 }
 
-/** JetStream as any program speaks it: requests in JSON as they are, without the engine or the types of a library. */
+/**
+ * Minimal JetStream client that sends raw JSON requests, independently of the engine and the client library's JetStream
+ * types.
+ */
 export class PlainClient {
   private constructor(private readonly nc: NatsConnection) {}
 
@@ -19,7 +22,7 @@ export class PlainClient {
     return new PlainClient(await connect({ servers: url, timeout: answerWithinMs, maxReconnectAttempts: -1 }));
   }
 
-  /** A request of the JetStream API, by its subject without `$JS.API.`; a refusal is in `error`. */
+  /** Sends a JetStream API request. `subject` omits the `$JS.API.` prefix. A rejection is returned in `error`. */
   async ask<T = object>(
     subject: string,
     request?: object,
@@ -30,39 +33,39 @@ export class PlainClient {
     return reply.json();
   }
 
-  /** As {@link ask}, of what a server cannot refuse. */
+  /** Sends a JetStream API request that must succeed. Throws if the server rejects it. */
   async get<T>(subject: string, request?: object, timeoutMs = answerWithinMs): Promise<T> {
     const reply = await this.ask<T>(subject, request, timeoutMs);
     if (reply.error !== undefined) throw new Error(`${subject}: ${reply.error.description}`);
     return reply;
   }
 
-  /** Publishes and waits for the stream's answer. */
+  /** Publishes a message and waits for the stream's acknowledgment. */
   async publish(subject: string, body: Uint8Array, headers?: MsgHdrs): Promise<{ seq?: number; error?: Refusal }> {
     const options = { timeout: answerWithinMs, ...(headers === undefined ? {} : { headers }) };
     return (await this.nc.request(subject, body, options)).json();
   }
 
   /**
-   * Takes what a pull consumer has at once, at most `count` messages. 2.9.10 may be silent where a message that is due
-   * again is gone: then that is all.
+   * Fetches up to `count` immediately available messages from a pull consumer. A timeout ends the batch, because 2.9.10
+   * may not reply if a message that is due for redelivery has been deleted.
    */
   async fetch(stream: string, consumer: string, count: number): Promise<Msg[]> {
     const taken: Msg[] = [];
     while (taken.length < count) {
       const request = JSON.stringify({ batch: 1, no_wait: true });
       const subject = `$JS.API.CONSUMER.MSG.NEXT.${stream}.${consumer}`;
-      // A message keeps the subject that it was published to, by which a shared inbox would not know whose it is.
+      // A delivered message keeps its original subject, so a shared inbox could not match it to the request.
       const options = { timeout: silentAfterMs, noMux: true };
       const message = await this.nc.request(subject, request, options).catch(orTimeout);
-      // A status, such as 404 for no more messages.
+      // Stop on a timeout or a status message, such as 404 for no more messages.
       if (message === undefined || (message.headers?.code ?? 0) > 0) break;
       taken.push(message);
     }
     return taken;
   }
 
-  /** Answers a message of a consumer and waits until the server has taken that. */
+  /** Sends an acknowledgment for a consumed message and waits for the server to confirm it. */
   async answer(message: Msg, text: string): Promise<void> {
     await this.nc.request(message.reply ?? '', text, { timeout: answerWithinMs });
   }

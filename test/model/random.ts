@@ -1,4 +1,4 @@
-/** Numbers that look random and are the same for the same seed, so that a run can be repeated. */
+/** Seeded pseudorandom generator, which makes runs reproducible. */
 export class Random {
   private state: number;
 
@@ -6,7 +6,7 @@ export class Random {
     this.state = seed | 0;
   }
 
-  /** From 0 to below 1 (mulberry32). */
+  /** Returns a number in [0, 1), using Mulberry32. */
   fraction(): number {
     this.state = (this.state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state);
@@ -14,12 +14,12 @@ export class Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** A whole number, both ends included. */
+  /** Returns an integer in the inclusive range. */
   between(least: number, most: number): number {
     return least + Math.floor(this.fraction() * (most - least + 1));
   }
 
-  /** True in so many of a hundred cases. */
+  /** Returns true with a probability of `chance` percent. */
   percent(chance: number): boolean {
     return this.fraction() * 100 < chance;
   }
@@ -28,12 +28,12 @@ export class Random {
     return choices[this.between(0, choices.length - 1)] ?? choices[0];
   }
 
-  /** One of a list, or undefined where it is empty. */
+  /** Returns a random element, or undefined if the list is empty. */
   of<T>(list: readonly T[]): T | undefined {
     return list[this.between(0, list.length - 1)];
   }
 
-  /** The fields given, in so many of a hundred cases; else none. */
+  /** Returns the fields with a probability of `chance` percent, otherwise an empty object. */
   maybe(chance: number, fields: () => object): object {
     return this.percent(chance) ? fields() : {};
   }

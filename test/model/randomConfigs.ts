@@ -2,10 +2,10 @@ import type { Random } from './random';
 
 const [second, hour] = [1_000_000_000, 3600 * 1_000_000_000];
 
-/** What comes after the stream's name in the subjects that are published. */
+/** Suffixes that follow the stream name in published subjects. */
 export const subjectEnds = ['a', 'b', 'c', 'ü', '日本.語', 'deep.er.and.deeper'] as const;
 
-/** Limits, each in a quarter of the cases, so that most streams have one or two. */
+/** Returns random stream limits. Each has a probability of 25%, so most streams have one or two. */
 export function randomLimits(random: Random): object {
   return {
     ...random.maybe(25, () => ({ max_msgs: random.between(5, 80) })),
@@ -15,7 +15,7 @@ export function randomLimits(random: Random): object {
   };
 }
 
-/** A stream of any kind that nats-server 2.minor has. */
+/** Returns a random stream configuration that nats-server 2.`minor` supports. */
 export function randomStream(random: Random, name: string, minor: number): object {
   const since = (version: number, chance: number, fields: () => object) =>
     minor >= version ? random.maybe(chance, fields) : {};
@@ -40,7 +40,7 @@ export function randomStream(random: Random, name: string, minor: number): objec
   };
 }
 
-/** A consumer of any kind. A server refuses what does not suit the stream. */
+/** Returns a random consumer configuration. The server rejects it if it is incompatible with the stream. */
 export function randomConsumer(random: Random, stream: string, name: string, minor: number): object {
   const filters = subjectEnds.map((end) => `${stream}.${end}`);
   const ephemeral = random.percent(20);

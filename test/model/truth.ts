@@ -1,7 +1,7 @@
 import { inParallel } from '../../src/engine/util/inParallel';
 import type { PlainClient } from './plainClient';
 
-/** A message as the server has it; header block and body in Base64. */
+/** A message as the server stores it. The headers and body are Base64-encoded. */
 export interface TrueMessage {
   seq: number;
   subject: string;
@@ -25,14 +25,14 @@ export interface TrueConsumer {
   num_pending: number;
 }
 
-/** Everything that a stream is for its users, read message by message. */
+/** The complete client-visible state of a stream, read message by message. */
 export interface Truth {
   config: Record<string, unknown>;
   firstSeq: number;
   lastSeq: number;
   messages: ReadonlyMap<number, TrueMessage>;
   consumers: ReadonlyMap<string, TrueConsumer>;
-  /** When it was read, in milliseconds since 1970. */
+  /** Time at which the state was read, in Unix milliseconds. */
   at: number;
 }
 
@@ -41,7 +41,7 @@ interface Info {
   state: { messages: number; first_seq: number; last_seq: number };
 }
 
-/** Reads all of a stream; undefined where there is none. */
+/** Reads the complete state of a stream. Returns undefined if the stream does not exist. */
 export async function readTruth(client: PlainClient, stream: string): Promise<Truth | undefined> {
   const found = await client.ask<Info>(`STREAM.INFO.${stream}`);
   if (found.error !== undefined) return undefined;
@@ -50,7 +50,7 @@ export async function readTruth(client: PlainClient, stream: string): Promise<Tr
   const { consumers } = await client.get<{ consumers: TrueConsumer[] | null }>(`CONSUMER.LIST.${stream}`);
   return {
     config: withoutServerMetadata(config),
-    // A stream without messages may tell the next sequence or none at all.
+    // An empty stream may report either the next sequence or no sequence as its first.
     firstSeq: messages[0]?.seq ?? state.last_seq + 1,
     lastSeq: state.last_seq,
     messages: new Map(messages.map((message) => [message.seq, message])),
@@ -68,7 +68,9 @@ async function readMessages(client: PlainClient, stream: string, first: number, 
   return read.flat();
 }
 
-/** Times of last activity are no part of it: no backup keeps them. */
+/**
+ * Extracts the comparable state of a consumer. Last-activity times are omitted, because backups do not preserve them.
+ */
 function toTruth(info: TrueConsumer): TrueConsumer {
   const pair = ({ consumer_seq, stream_seq }: Pair) => ({ consumer_seq, stream_seq });
   const { name, config, delivered, ack_floor, num_ack_pending, num_redelivered, num_pending } = info;
@@ -82,7 +84,7 @@ function toTruth(info: TrueConsumer): TrueConsumer {
   };
 }
 
-/** Servers from 2.11 on note in the metadata which version they are and which one is needed. */
+/** Removes the metadata in which servers 2.11 and later record their own version and the required version. */
 function withoutServerMetadata({ metadata, ...config }: Record<string, unknown>): Record<string, unknown> {
   const own = Object.entries(metadata ?? {}).filter(([key]) => !key.startsWith('_nats.'));
   return own.length === 0 ? config : { ...config, metadata: Object.fromEntries(own) };

@@ -11,7 +11,7 @@ import { openWithContexts } from '../support/vscode/openWithContexts';
 import { untilTaken } from '../support/vscode/untilTaken';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
-/** Does the README's first steps on a cluster of this version with the demo's streams, and saves its pictures in `target`. */
+/** Follows the README's first steps on a cluster with the demo's streams, and saves the screenshots in `target`. */
 export async function takePictures(version: string, target: string): Promise<void> {
   const cluster = await startCluster({ version, name: 'east', config: (server) => `server_tags: [${server}]` });
   const folder = mkdtempSync(join(tmpdir(), 'pictures-'));
@@ -58,7 +58,7 @@ async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   );
 }
 
-/** The server of ORDERS is supposed lost, with a stream that no backup has and a replica of another. */
+/** Simulates the loss of the server that hosts ORDERS, a stream without a backup, and one replica of another stream. */
 async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void> {
   const lost = await withClient(cluster.url, async (nc, jsm) => {
     const server = (await jsm.streams.info('ORDERS')).cluster?.leader ?? '';
@@ -79,7 +79,7 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
   await vscode.treeRow('Recovery', /^RETURNSno way back/);
 }
 
-/** Saves the top of a part of the window, with nothing in front of it. */
+/** Saves a screenshot of the top of a window part, after clearing notifications and tooltips. */
 async function save(vscode: VscodePage, path: string, part: string, height: number): Promise<void> {
   await vscode.runCommand('Notifications: Clear All Notifications');
   await vscode.page.mouse.move(0, 0);

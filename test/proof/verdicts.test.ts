@@ -13,9 +13,9 @@ interface Running {
   stop(): Promise<void>;
 }
 
-/** What CI proves on the servers that are pinned for tests, wherever else a plan may be made. */
+/** Defines the prediction tests, which CI runs on the pinned versions, for another server setup. */
 function on(place: string, start: () => Promise<Running>): void {
-  describe(`the verdicts of a plan on ${place}`, () => {
+  describe(`plan predictions on ${place}`, () => {
     let running: Running | undefined;
     before(async () => {
       running = await start();

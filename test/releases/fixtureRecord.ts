@@ -14,7 +14,10 @@ export const storedFolderName = 'stored';
 export interface StoredItem {
   /** Description for test titles. */
   title: string;
-  /** `undo` holds configurations from before an update, so it is applied to a server on which they differ. */
+  /**
+   * Kind of item. An `undo` item holds configurations from before an update, so it is applied to a server on which they
+   * differ.
+   */
   kind: 'set' | 'tgz' | 'configurationFolder' | 'undo' | 'removedFiles';
   /** Path relative to the stored folder, with forward slashes. */
   path: string;
@@ -28,7 +31,7 @@ export interface StoredItem {
 export interface StoredSchedule {
   path: string;
   schedule: { context: string; hours: number; directory: string; data: boolean };
-  /** Time shortly after the failure, in milliseconds since 1970. */
+  /** Time shortly after the failure, in Unix milliseconds. */
   recordedAt: number;
   problem: string;
 }

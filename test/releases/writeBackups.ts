@@ -16,7 +16,7 @@ export async function writeSet(run: FixtureRun, streams: string[]): Promise<Writ
   return { title, kind: 'set', path: result.directory, streams, configurations: run.configurations };
 }
 
-/** Exports one stream of a set as `.tgz`, if the release can. */
+/** Exports one stream of a set as `.tgz`, if the release supports that. */
 export async function writeTgz(run: FixtureRun, source: string): Promise<WrittenItem[]> {
   const { engine, workerFile } = run.release;
   if (engine.exportTgz === undefined) return [];
@@ -27,7 +27,7 @@ export async function writeTgz(run: FixtureRun, source: string): Promise<Written
   return [{ title: '.tgz export', kind: 'tgz', path: result.files[0], streams, configurations }];
 }
 
-/** Deletes the bucket with a safety backup, if the release can. */
+/** Deletes the bucket with a safety backup, if the release supports that. */
 export async function writeSafetyBackup(run: FixtureRun): Promise<WrittenItem[]> {
   const { engine, workerFile, toolVersion } = run.release;
   if (engine.removeFromStreams === undefined) return [];

@@ -14,7 +14,10 @@ import { writeSafetyBackup, writeSet, writeTgz } from './writeBackups';
 import { writeConfigurationFolder, writeUndoFolders } from './writeConfigurations';
 import { writeScheduleState } from './writeScheduleState';
 
-/** The only server that gets every kind of item, which keeps the fixtures small. A `.tgz` export needs archive V1. */
+/**
+ * The only server version whose fixture includes every kind of item, which keeps the fixtures small. A `.tgz` export
+ * needs archive V1.
+ */
 const versionWithAllItems = natsServerVersions.findLast((version) => !hasArchiveV2(version));
 
 /** Fills an empty server, records its contents, and has a release write them to `target`. */

@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import type { StoredSchedule } from './fixtureRecord';
 import type { FixtureRun } from './fixtureRun';
 
-/** Runs a scheduled backup that fails, so that the release stores the attempt. Undefined if it has no schedules. */
+/**
+ * Runs a scheduled backup that fails, so that the release stores the attempt. Returns undefined if the release does not
+ * support schedules.
+ */
 export async function writeScheduleState(run: FixtureRun): Promise<StoredSchedule | undefined> {
   const { ScheduledBackup } = run.release.engine;
   if (ScheduledBackup === undefined) return undefined;

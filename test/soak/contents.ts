@@ -3,9 +3,9 @@ import { NatsError, type ConsumerInfo, type JetStreamManager, type NatsConnectio
 import { inParallel } from '../../src/engine/util/inParallel';
 import { withClient } from '../support/streams/sampleStreams';
 
-/** What a client of its own reads of a stream. */
+/** The contents of a stream, as read by an independent client. */
 export interface Contents {
-  /** When it was made, as the server writes it. */
+  /** Creation time, as the server reports it. */
   created: string;
   /** A hash of each message with its subject, headers and time, by sequence. */
   messages: ReadonlyMap<number, string>;
@@ -17,7 +17,10 @@ export interface Contents {
 
 const notFound = [10037, 10057, 10059];
 
-/** All streams of an account, by name; undefined for one whose name is taken and which does not answer. */
+/**
+ * Reads all streams of an account, keyed by name. The value is undefined for a stream that is listed but cannot be
+ * found.
+ */
 export async function readAccount(url: string): Promise<Map<string, Contents | undefined>> {
   return await withClient(url, async (nc, jsm) => {
     const names = await jsm.streams.names().next();

@@ -6,7 +6,10 @@ import { sizeOf, type Scenario } from './scenario';
 
 const mega = 1024 * 1024;
 
-/** Runs `body` with a folder for backups: on a disk that can stand still or will be full, where the scenario wants one. */
+/**
+ * Runs `body` with a backup folder. If the scenario requires it, the folder is on a disk that can be frozen or that
+ * will fill up.
+ */
 export async function withDestination<T>(
   scenario: Scenario,
   folder: string,

@@ -5,10 +5,10 @@ import { patienceMs } from '../support/patience';
 import { withClient } from '../support/streams/sampleStreams';
 import type { PlannedStream } from './scenario';
 
-/** Messages that the consumer of a stream takes and acknowledges, but for every third. */
+/** Number of messages that each stream's consumer fetches. It acknowledges all but every third. */
 const taken = 10;
 
-/** Makes the streams of a scenario and fills them, as clients of their own would. */
+/** Creates and fills the streams of a scenario with an independent client. */
 export async function fillStreams(url: string, streams: readonly PlannedStream[]): Promise<void> {
   await withClient(url, async (nc, jsm) => {
     for (const stream of streams) await fill(nc, jsm, stream);
@@ -24,7 +24,7 @@ export async function publishMore(url: string, streams: readonly PlannedStream[]
   });
 }
 
-/** What the server calls the stream: that of a bucket has a prefix. */
+/** Returns the name of a stream on the server. A bucket's stream has the `KV_` prefix. */
 export function serverName({ kind, name }: PlannedStream): string {
   return kind === 'bucket' || kind === 'busy bucket' ? `KV_${name}` : name;
 }

@@ -1,9 +1,9 @@
-/** Promises of the product that a run can break. Each one fails the soak. */
+/** Kinds of invariant violation. Any violation fails the soak test. */
 export type Broken =
   'false success' | 'lost messages' | 'stream of others deleted' | 'lost set' | 'no result' | 'left-over';
 
 export interface Finding {
   broken: Broken;
-  /** What, where, and against what evidence. */
+  /** Description of the violation, with its location and evidence. */
   text: string;
 }

@@ -7,20 +7,20 @@ import type { OtherClient } from './otherClient';
 import type { Place } from './place';
 import type { PlannedFault, Scenario } from './scenario';
 
-/** What a fault can be done to. */
+/** The components that a fault can affect. */
 export interface Stage {
   scenario: Scenario;
   place: Place;
   relay: Relay;
   engine: EngineProcess;
   others: OtherClient;
-  /** The one that a backup writes to, where it can stand still. */
+  /** The backup destination disk, if it can be frozen. */
   disk: SlowDisk | undefined;
-  /** Starts the same run once more, beside the first. */
+  /** Starts a second, concurrent run of the same operation. */
   startSecond: () => void;
 }
 
-/** Has a fault happen, and resolves when it has passed. Killed servers come back by themselves. */
+/** Injects a fault and resolves when the injection is complete. Killed and paused servers recover in the background. */
 export async function happen({ what, lastsMs, server, stream }: PlannedFault, stage: Stage): Promise<void> {
   const { scenario, place, relay, engine, others, disk } = stage;
   const [name = ''] = scenario.streams.slice(Math.floor(stream * scenario.streams.length)).map(serverName);

@@ -7,7 +7,7 @@ import type { Finding } from './finding';
 import { compare, restoreThere, type Account, type Truth } from './judgeStreams';
 
 export interface ReplaceTruth extends Truth {
-  /** The account when the restored backup was taken. */
+  /** State of the account when the backup being restored was taken. */
   backedUp: Account;
   /** Folder that holds the safety backups of the context. */
   safetyFolder: string;
@@ -16,8 +16,7 @@ export interface ReplaceTruth extends Truth {
 /**
  * Checks that every stream is still complete on the server or in a safety backup, however the replace ended, and that a
  * stream reported as restored matches its backup.
- *
- * @param result undefined if the run ended without one
+ * @param result Undefined if the run ended without a result.
  */
 export async function judgeReplace(
   version: string,

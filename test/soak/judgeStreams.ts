@@ -7,23 +7,26 @@ import type { Finding } from './finding';
 
 export type Account = ReadonlyMap<string, Contents | undefined>;
 
-/** What is known of the truth around a run. */
+/** The observed state of the account before and after a run. */
 export interface Truth {
   before: Account;
   after: Account;
-  /** A server was killed, which may take back the last that it said of consumers. */
+  /** Whether a server was killed, which can lose the latest consumer state. */
   serverKilled: boolean;
   /** Name of the stream whose keys were rewritten during the run. */
   busyBucket?: string | undefined;
 }
 
-/** Has the `nats` command line restore what a backup calls backed up, on a new server, and compares it with the truth. */
+/**
+ * Restores each stream that is reported as backed up onto a new server with the NATS CLI, and compares it with the
+ * original.
+ */
 export async function judgeBackup(version: string, result: BackupResult, truth: Truth): Promise<Finding[]> {
   const saved = result.streams.filter(({ outcome }) => outcome === 'backedUp');
   const { directory } = result;
   if (saved.length === 0) return [];
   if (directory === undefined) {
-    // After a cancel nothing may be kept although some were whole.
+    // A canceled backup may keep nothing, even if some streams were complete.
     const cancelled = result.streams.some(({ outcome }) => outcome === 'cancelled');
     return cancelled ? [] : [{ broken: 'false success', text: 'streams are backed up, and there is no set' }];
   }
@@ -65,10 +68,13 @@ function compareKeys(
   return lost.length === 0 ? undefined : `${lost.length} of ${original.latest.size} keys are missing or changed`;
 }
 
-/** The new server has no cluster. */
+/** NATS CLI arguments for a restore with one replica, because the new server is standalone. */
 const restoreAlone = ['backup', 'restore', 'stream', '--replicas', '1'];
 
-/** What the command line says if it cannot restore a folder. That a busy server is too slow for it proves nothing. */
+/**
+ * Restores a folder with the NATS CLI, and returns the output if that fails. Timeouts are retried, because a busy
+ * server does not indicate a bad backup.
+ */
 export async function restoreThere(url: string, folder: string, attempts = 5): Promise<string | undefined> {
   const { code, stdout, stderr } = await natsCli(['--server', url, ...restoreAlone, folder]);
   if (code === 0) return undefined;
@@ -79,9 +85,9 @@ export async function restoreThere(url: string, folder: string, attempts = 5): P
 }
 
 /**
- * Compares what a restore says with what the server has. `truth.before` is what was backed up.
+ * Compares a restore result with the server's state. `truth.before` is the state that was backed up.
  *
- * @param isOthers whether a stream is of another client, or of another restore
+ * @param isOthers Returns whether a stream belongs to another client or another restore.
  */
 export function judgeRestore(
   result: RestoreResult,
@@ -109,7 +115,10 @@ function problemOfRestore(result: StreamRestoreResult, truth: Truth, isOthers: b
     : undefined;
 }
 
-/** How a stream's copy differs from it, if it does. What came or went meanwhile may be in it or not. */
+/**
+ * Describes how a copy differs from its stream, or returns undefined if it matches. Messages that were added or removed
+ * during the run may be present or absent.
+ */
 export function compare(
   copy: Contents | undefined,
   { before, after, serverKilled }: Truth,

@@ -3,19 +3,19 @@ import { connect, StorageType, type NatsConnection } from 'nats';
 import type { Contents } from './contents';
 import { indexOfServer } from './outages';
 
-/** A program that knows nothing of backups and works on the same account. */
+/** An unrelated client application that uses the same account. */
 export class OtherClient {
-  /** When each stream was made that it was given, and did not delete itself. */
+  /** Creation time of each stream that this client created and has not deleted. */
   private readonly own = new Map<string, string>();
 
   constructor(private readonly url: () => string) {}
 
-  /** Makes a stream with one message. Whether it was given the name. */
+  /** Creates a stream with one message. Returns whether it succeeded. */
   async take(name: string): Promise<boolean> {
     return (await this.briefly((nc) => this.make(nc, name))) ?? false;
   }
 
-  /** Makes and deletes streams, and publishes to one of the others, for so long. */
+  /** Creates and deletes streams, and publishes to `subject`, for the given duration. */
   async work(milliseconds: number, subject: string): Promise<void> {
     const end = Date.now() + milliseconds;
     await this.briefly(async (nc) => {
@@ -54,7 +54,7 @@ export class OtherClient {
     return this.own.has(name);
   }
 
-  /** Names of its streams that an account does not have any more, or not with their message. */
+  /** Returns the names of this client's streams that were deleted, recreated or emptied in the account. */
   missing(account: ReadonlyMap<string, Contents | undefined>): string[] {
     return [...this.own].flatMap(([name, created]) => {
       const found = account.get(name);
@@ -71,7 +71,9 @@ export class OtherClient {
     return true;
   }
 
-  /** Whatever befalls the server befalls this client too: it then gives up. */
+  /**
+   * Runs `body` on a short-lived connection. Returns undefined on any error, because faults also affect this client.
+   */
   private async briefly<T>(body: (nc: NatsConnection) => Promise<T>): Promise<T | undefined> {
     const nc = await connect({ servers: this.url(), timeout: 10_000, reconnect: false }).catch(() => undefined);
     try {

@@ -5,11 +5,11 @@ import { startCluster } from '../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import type { Scenario } from './scenario';
 
-/** The servers of a scenario: one by itself, or a cluster of three. */
+/** The servers of a scenario: a standalone server or a three-server cluster. */
 export class Place {
   private readonly all: NatsServer[];
   private readonly restarts: Promise<void>[] = [];
-  /** Ended on purpose. */
+  /** Servers that were stopped on purpose. */
   private readonly killed = new Set<NatsServer>();
 
   private constructor(private readonly servers: NatsServer[]) {
@@ -21,7 +21,7 @@ export class Place {
     return new Place([...(await startCluster({ version })).servers]);
   }
 
-  /** Of the server that runs connect to. */
+  /** URL of the server to which operations connect. */
   get url(): string {
     return this.server(0).url;
   }
@@ -38,7 +38,7 @@ export class Place {
     return Number([...elections].at(-1)?.[1] ?? 1) - 1;
   }
 
-  /** Ends a server without a warning; it comes back after so many milliseconds. */
+  /** Kills a server and restarts it after `awayMs` milliseconds. */
   kill(index: number, awayMs: number): void {
     const server = this.server(index);
     this.killed.add(server);
@@ -55,14 +55,14 @@ export class Place {
     await exited(server);
   }
 
-  /** Has a server do nothing for so many milliseconds. */
+  /** Suspends a server for the given duration. */
   halt(index: number, milliseconds: number): void {
     const server = this.server(index);
     server.signal('SIGSTOP');
     this.restarts.push(delay(milliseconds).then(() => server.signal('SIGCONT')));
   }
 
-  /** What servers said when they ended by themselves; undefined if none did. */
+  /** The fatal error or panic of a crashed server, or undefined if none crashed. */
   get crash(): string | undefined {
     const crashed = this.all.find((server) => /^(fatal error|panic): /m.test(server.log()));
     return crashed === undefined ? undefined : /^(?:fatal error|panic): .*$/m.exec(crashed.log())?.[0];
@@ -72,7 +72,7 @@ export class Place {
     return this.killed.size > 0 || this.crash !== undefined;
   }
 
-  /** Resolves when all servers are there again and answer. */
+  /** Restarts any stopped servers, and resolves when all servers respond. */
   async heal(): Promise<void> {
     await Promise.all(this.restarts.splice(0));
     for (const [index, server] of this.servers.entries()) if (!isRunning(server)) await this.restart(index);

@@ -1,4 +1,4 @@
-/** Chances that a seed repeats. */
+/** Seeded pseudorandom generator, which makes scenarios reproducible. */
 export class Random {
   private state: number;
 
@@ -6,7 +6,7 @@ export class Random {
     this.state = seed | 0;
   }
 
-  /** From 0 to below 1 (mulberry32). */
+  /** Returns a number in [0, 1), using Mulberry32. */
   fraction(): number {
     this.state = (this.state + 0x6d2b79f5) | 0;
     let mixed = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state);
@@ -14,7 +14,7 @@ export class Random {
     return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   }
 
-  /** A whole number, both ends included. */
+  /** Returns an integer in the inclusive range. */
   between(least: number, most: number): number {
     return least + Math.floor(this.fraction() * (most - least + 1));
   }
@@ -23,7 +23,7 @@ export class Random {
     return this.fraction() < likelihood;
   }
 
-  /** @param items at least one */
+  /** Returns a random element of a nonempty list. */
   pick<T>(items: readonly T[]): T {
     return items[this.between(0, items.length - 1)] as T;
   }

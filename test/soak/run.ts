@@ -5,10 +5,10 @@ import { backupRequest, plainSettings, restoreRequest } from '../support/engine/
 import type { Finding } from './finding';
 import type { Scenario } from './scenario';
 
-/** The context that all backups are of. */
+/** Name of the context for all backups. */
 export const context = 'soak';
 
-/** Far beyond every wait of the engine: a run that takes longer never ends. */
+/** Timeout in milliseconds after which a run counts as hung. It far exceeds every timeout in the engine. */
 const endlessMs = 5 * 60_000;
 
 export interface RunRequest {
@@ -21,9 +21,9 @@ export interface RunRequest {
   source: string | undefined;
 }
 
-/** A backup or a restore in a process of its own. */
+/** A backup, restore or replace that runs in a separate process. */
 export class Run {
-  /** Of `performance.now()`; undefined while it runs. */
+  /** End time from `performance.now()`. Undefined while the run is in progress. */
   endedAt: number | undefined;
   backup: BackupResult | undefined;
   restore: RestoreResult | undefined;
@@ -42,7 +42,7 @@ export class Run {
       .finally(() => (this.endedAt = performance.now()));
   }
 
-  /** In a few words: `2 restored, 1 cancelled`. */
+  /** Short summary of the result, such as `2 restored, 1 cancelled`. */
   get said(): string {
     const streams = this.backup?.streams ?? this.restore?.streams;
     if (streams === undefined) return this.failure?.code ?? this.failure?.message ?? 'runs';
@@ -58,12 +58,15 @@ export class Run {
     return this.restore?.streams.some(({ name, outcome }) => name === stream && outcome === 'restored') ?? false;
   }
 
-  /** Whether it says that the server has a part of the stream from it, or may have one. */
+  /** Returns whether the result reports that the restore may have left part of the stream on the server. */
   hasLeft(stream: string): boolean {
     return this.restore?.streams.some(({ name, leftBehind }) => name === stream && leftBehind !== 'nothing') ?? false;
   }
 
-  /** A run that has begun ends with a result; one that cannot begin says why. Only that of a dead process says nothing. */
+  /**
+   * Checks how the run ended. A run that has started must return a result, and one that cannot start must report a
+   * specific error. A killed process is exempt.
+   */
   judgeEnd(killed: boolean): Finding[] {
     const { failure, engine } = this;
     if (failure === undefined || killed) return [];

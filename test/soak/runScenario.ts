@@ -23,22 +23,25 @@ import { context, Run } from './run';
 import { sizeOf, type PlannedFault, type Scenario } from './scenario';
 import { hashFiles, judgeAfterRun, judgeEarlierSets, judgeFinishedSets, judgeOffers } from './sets';
 
-/** What became of a scenario. */
+/** The result of a scenario. */
 export interface Outcome {
-  /** What happened while the run was under way. */
+  /** Faults that were injected while the run was in progress. */
   happened: PlannedFault[];
-  /** What each run said, in a few words. */
+  /** Short summary of each run's result. */
   said: string[];
   findings: Finding[];
-  /** Seconds from the first thing that happened to the end of the run. */
+  /** Seconds from the first fault to the end of the run. */
   endSeconds: number;
-  /** What the engine told. */
+  /** Log messages from the engine. */
   messages: string[];
-  /** What a server said that ended by itself. */
+  /** Fatal error or panic of a crashed server. */
   crash: string | undefined;
 }
 
-/** Plays a scenario and judges it. What it throws is a mistake of the soak or of the machine, and no finding. */
+/**
+ * Runs a scenario and checks its outcome. An exception indicates a problem with the test harness or the machine, not a
+ * finding.
+ */
 export async function runScenario(scenario: Scenario): Promise<Outcome> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'soak-')));
   const place = await Place.start(scenario);

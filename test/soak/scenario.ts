@@ -1,7 +1,7 @@
 import { natsServerVersions } from '../support/servers/tools';
 import { Random } from './random';
 
-/** What may happen to a run, by where. */
+/** Faults that apply to every scenario. The lists below add faults for backups, restores and clusters. */
 const anywhere = [
   'nothing',
   'cancel',
@@ -50,15 +50,15 @@ export type Happening =
 
 export interface PlannedFault {
   what: Happening;
-  /** Of the bytes that the run is expected to move, how much has passed when it happens; above 1 it is at the end. */
+  /** Fraction of the expected bytes that have been transferred when the fault fires. Above 1, it fires at the end. */
   at: number;
-  /** Milliseconds more until it happens. */
+  /** Additional delay before the fault fires, in milliseconds. */
   delayMs: number;
-  /** Milliseconds until it passes, where it does. */
+  /** Duration of a temporary fault, in milliseconds. */
   lastsMs: number;
-  /** Of a cluster: the first is the one that the run is connected to. */
+  /** Index of the affected server in a cluster. The operation is connected to server 0. */
   server: number;
-  /** The stream that it is done to, where it is done to one, as a part of all. */
+  /** Position of the affected stream as a fraction of the stream list, for faults that target a stream. */
   stream: number;
 }
 
@@ -66,12 +66,12 @@ export interface PlannedStream {
   name: string;
   kind: 'plain' | 'queue' | 'bucket' | 'busy bucket';
   messages: number;
-  /** Bytes of a body. */
+  /** Size of each message body in bytes. */
   messageSize: number;
   replicas: number;
 }
 
-/** One run with what happens to it: all of it follows from the seed. */
+/** An operation and the faults to inject into it, fully determined by the seed. */
 export interface Scenario {
   seed: number;
   version: string;
@@ -81,18 +81,18 @@ export interface Scenario {
   streams: PlannedStream[];
   faults: PlannedFault[];
   parallel: number;
-  /** What a restore leaves may be deleted. */
+  /** Whether the leftovers of a failed restore may be deleted. */
   cleanUp: boolean;
-  /** After a cancel what is whole is kept. */
+  /** Whether a canceled backup keeps the streams that it completed. */
   keepPartial: boolean;
-  /** How fast the link is: so that the run takes long enough for something to happen in its middle. */
+  /** Network bandwidth limit. It makes the operation last long enough for a fault to interrupt it. */
   bytesPerSecond: number;
-  /** For how long a silent server is waited for; the engine's own times where it is undefined. */
+  /** Timeout in milliseconds for an unresponsive server. Undefined selects the engine's defaults. */
   silenceMs: number | undefined;
 }
 
 const mega = 1024 * 1024;
-/** Bytes a second; what a run asks and hears beside its streams must pass too. */
+/** Minimum bandwidth in bytes per second. API requests and replies must get through in addition to the stream data. */
 const slowest = 64 * 1024;
 
 /** Validates the value of `--hazard`. */
@@ -103,7 +103,10 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
   return kind;
 }
 
-/** @param forced the hazard to add. By default, 30% of the seeds get a random one */
+/**
+ * Generates the scenario for a seed.
+ * @param forced Hazard to add. By default, 30% of the seeds get a random one.
+ */
 export function drawScenario(seed: number, forced?: HazardKind): Scenario {
   const random = new Random(seed);
   const scenario = drawPlainScenario(seed, random);
@@ -196,19 +199,19 @@ function drawStream(random: Random, index: number, clustered: boolean): PlannedS
   };
 }
 
-/** Bytes of all bodies, which do not compress. */
+/** Returns the total size of all message bodies in bytes. The bodies are incompressible. */
 export function sizeOf({ streams }: Pick<Scenario, 'streams'>): number {
   return streams.reduce((sum, { messages, messageSize }) => sum + messages * messageSize, 0);
 }
 
-/** In half a line. */
+/** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
   const { version, clustered, verb, streams, hazard } = scenario;
   const size = `${streams.length} streams, ${(sizeOf(scenario) / mega).toFixed(1)} MiB`;
   return `${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
 }
 
-/** What happened, and when. */
+/** Lists the faults and the progress at which each one fires. */
 export function describeFaults(faults: readonly PlannedFault[]): string {
   return faults.map(({ what, at }) => `${what} at ${(at * 100).toFixed(0)} %`).join(', ');
 }

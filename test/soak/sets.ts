@@ -6,17 +6,17 @@ import { eventually } from '../support/eventually';
 import type { Finding } from './finding';
 
 const partial = /\.partial-/;
-/** That too, or the sign of a run that reads a set. */
+/** Matches the name of a partial set or a read lock. */
 const temporary = /\.(partial|read)-/;
 
-/** The SHA-256 of every file below a folder, by its path there. */
+/** Returns the SHA-256 of every file under a folder, keyed by relative path. */
 export function hashFiles(folder: string): Map<string, string> {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
   const paths = files.map((file) => join(file.parentPath, file.name)).sort();
   return new Map(paths.map((path) => [relative(folder, path), sha256(path)]));
 }
 
-/** Sets that are not as they were. */
+/** Reports earlier backup sets that were changed or deleted. */
 export function judgeEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string, string>>): Finding[] {
   return [...earlier].flatMap(([folder, before]) => {
     const now = existsSync(folder) ? hashFiles(folder) : new Map<string, string>();
@@ -26,7 +26,9 @@ export function judgeEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string
   });
 }
 
-/** Every folder that has the name of a finished set must hold all that its manifest lists. */
+/**
+ * Checks that every folder that is named like a finished set contains all files in its manifest, with matching hashes.
+ */
 export function judgeFinishedSets(contextFolder: string): Finding[] {
   return foldersIn(contextFolder)
     .filter((name) => !temporary.test(name))
@@ -41,7 +43,7 @@ export function judgeFinishedSets(contextFolder: string): Finding[] {
     });
 }
 
-/** A run that has ended leaves no temporary folder, though a disk that hung may need a moment to take it back. */
+/** Checks that a finished operation leaves no temporary folder. It polls because cleanup can lag after a disk stall. */
 export async function judgeAfterRun(contextFolder: string): Promise<Finding[]> {
   try {
     await eventually(() => {
@@ -54,7 +56,7 @@ export async function judgeAfterRun(contextFolder: string): Promise<Finding[]> {
   }
 }
 
-/** Once its process is gone, a temporary folder must be offered for removal. */
+/** Checks that every partial set is offered for removal after its process has exited. */
 export async function judgeOffers(backupFolder: string, contextFolder: string): Promise<Finding[]> {
   const offered = await findAbandonedSets(backupFolder);
   const left = foldersIn(contextFolder).filter((name) => partial.test(name));

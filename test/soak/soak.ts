@@ -6,16 +6,16 @@ import { describeFaults, describeScenario, drawScenario, parseHazard, type Scena
 import { Tally } from './tally';
 
 /**
- * Plays random runs with random faults for a given time, and prints one line for each and the figures of all. Ctrl-C
- * ends it after what is under way.
+ * Runs random scenarios with random faults for a given time. Prints one line per scenario, then the totals. Ctrl-C
+ * stops it after the scenarios in progress.
  *
- * @param args `--minutes 60 --seed N`, or `--seed N --only` to repeat one line; `--lanes N` for so many side by side;
- *   `--hazard NAME` adds that hazard to every scenario
- * @returns whether every promise was kept
+ * @param args `--minutes 60 --seed N`, or `--seed N --only` to repeat one scenario. `--lanes N` runs N scenarios
+ * concurrently. `--hazard NAME` adds that hazard to every scenario.
+ * @returns Whether no invariant was violated.
  */
 export async function soak(args: string[]): Promise<boolean> {
   const { minutes, seed, only, lanes, hazard } = readOptions(args);
-  // Without it every backup would look as if it could not be restored.
+  // Fail early if the NATS CLI is missing. Otherwise, every backup would appear to be unrestorable.
   natsCliPath();
   const tally = new Tally();
   const end = performance.now() + minutes * 60_000;
@@ -56,7 +56,7 @@ function readOptions(args: string[]) {
   };
 }
 
-/** What a Ctrl-C ended too counts for nothing. */
+/** Runs one scenario and prints its outcome. A scenario that Ctrl-C interrupted is not counted. */
 async function play(scenario: Scenario, tally: Tally, isStopped: () => boolean): Promise<void> {
   const begin = performance.now();
   const lines: string[] = [];
@@ -68,7 +68,8 @@ async function play(scenario: Scenario, tally: Tally, isStopped: () => boolean):
     lines.push(`[${describeFaults(happened) || 'too late'}]  ${said.join(' | ')}`);
     if (crash !== undefined) lines.push(`  the server ended by itself: ${crash}`);
     for (const { broken, text } of findings) lines.push(`  !! ${broken}: ${text}`);
-    // A failure that nothing was done for is worth a look, although it is told: mostly the machine was too busy.
+    // Print the details of a failure without an injected fault, even though it was reported correctly. The usual cause
+    // is an overloaded machine.
     const withoutCause = happened.every(({ what }) => what === 'nothing') && /failed|timeout/.test(said.join());
     if (findings.length > 0 || withoutCause) lines.push(...messages.map((message) => `     ${message}`));
   } catch (error) {

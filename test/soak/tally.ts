@@ -10,7 +10,7 @@ const columns: readonly Broken[] = [
   'left-over',
 ];
 
-/** The figures of a soak. */
+/** Statistics of a soak run. */
 export class Tally {
   private runs = 0;
   private faults = 0;
@@ -28,12 +28,12 @@ export class Tally {
     this.longest = { seconds: endSeconds, after: happened.map(({ what }) => what).join(' and ') };
   }
 
-  /** A scenario that could not be played. */
+  /** Counts a scenario that the test harness could not run. */
   addMistake(): void {
     this.mistakes += 1;
   }
 
-  /** Whether no promise was broken. */
+  /** Whether at least one operation ran and no invariant was violated. */
   get isGood(): boolean {
     return [...this.broken.values()].every((count) => count === 0) && this.runs > 0;
   }
