@@ -10,21 +10,22 @@ import type { ServerRules } from '../nats/api/serverRules';
 import type { ChunkMemory } from './chunkMemory';
 import type { RestoreTask } from './threads/transferTasks';
 
-/** An archive's bytes as a server takes them, and how far its file is read. */
+/** An archive's bytes in the form that a server accepts, and the number of bytes read from its file so far. */
 export interface ArchiveStream {
   chunks: AsyncGenerator<Uint8Array, void>;
   readonly fileBytes: number;
 }
 
-/** So much is read in one piece: of thousands of small archives each call to the disk counts. */
+/** Maximum size of an archive that is read in one piece. With thousands of small archives, every disk call matters. */
 const smallBytes = 256 * 1024;
 
 /**
- * Reads an archive from disk in the calling thread; one inside gzip is recompressed on the way.
+ * Reads an archive from disk in the calling thread. A gzip archive is recompressed to S2 as it is read.
  *
- * @param identity what the file must still be, at the beginning and at the end
- * @param memory of the chunks of a big file that is not inside gzip
- * @throws BackupError `fileAccess`; the chunks also `archiveMismatch`, `archiveDamaged`, `archiveTruncated`, `cancelled`
+ * @param identity The identity that the file must have at the start and end of the read.
+ * @param memory Buffer options for the chunks of a large file that is not gzip-compressed.
+ * @throws BackupError `fileAccess`; reading the chunks can also throw `archiveMismatch`, `archiveDamaged`,
+ * `archiveTruncated`, `cancelled`
  */
 export async function openArchiveStream(
   path: string,
@@ -48,9 +49,9 @@ export async function openArchiveStream(
 }
 
 /**
- * Reads an archive for a restore, as {@link forServer} and {@link renamed} have it.
+ * Reads an archive for a restore, transformed by {@link forServer} and {@link renamed}.
  *
- * @param hash gets what was verified, which is not always what is sent
+ * @param hash Updated with the bytes that were verified, which may differ from those that are sent.
  * @throws as {@link openArchiveStream}
  */
 export async function openForServer(
@@ -66,7 +67,7 @@ export async function openForServer(
   return memory.follow(isRenamed === true ? renamed(chunks, stream) : chunks);
 }
 
-/** The same chunks, each hashed as it goes by. */
+/** Yields the chunks unchanged and adds each one to the hash. */
 export async function* hashed(
   chunks: AsyncIterable<Uint8Array>,
   hash: Hash,
@@ -77,10 +78,10 @@ export async function* hashed(
   }
 }
 
-/** A small file, with the checks of {@link readChunks}. */
+/** Reads a small file into one buffer, with the checks of {@link readChunks}. */
 async function readWhole(path: string, identity: FileIdentity, signal: AbortSignal): Promise<Buffer> {
   const chunks = [];
-  // Opening a pipe that somebody gave this name would wait for ever.
+  // Opening a named pipe at this path would block indefinitely.
   await withFileErrors('read the archive', path, () => regularFile(path));
   for await (const chunk of readChunks(path, { signal, identity })) chunks.push(chunk);
   return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);

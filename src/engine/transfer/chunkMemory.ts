@@ -1,14 +1,15 @@
 /**
- * The memory of one upload's chunks, read into again once the server has acknowledged them. A chunk lives long enough to grow old,
- * and to collect a new one for each MiB took almost half of an upload's processor time.
+ * A buffer pool for the chunks of one upload. A buffer is reused once the server has acknowledged it. Chunks live long
+ * enough to reach the old generation, and garbage-collecting a new one for each MiB took almost half of an upload's CPU
+ * time.
  */
 export class ChunkMemory {
   private readonly own = new WeakSet<Uint8Array>();
   private readonly free: Buffer[] = [];
-  /** Each with the bytes of the upload up to its end. */
+  /** Chunks in flight, each with the upload offset at which it ends. */
   private readonly underWay: { chunk: Buffer; end: number }[] = [];
 
-  /** Memory of this size that nobody else uses. */
+  /** Returns an unused buffer of the given size. */
   readonly allocate = (size: number): Buffer => {
     const used = this.free.pop();
     const chunk = used?.length === size ? used : Buffer.allocUnsafeSlow(size);
@@ -16,7 +17,10 @@ export class ChunkMemory {
     return chunk;
   };
 
-  /** The same chunks, which are all that is uploaded. What was cut or written anew since it was read is not used again. */
+  /**
+   * Yields the chunks unchanged and tracks their offsets, so they must be the complete upload. A chunk that was sliced
+   * or rewritten after it was read is not reused.
+   */
   async *follow(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
     let end = 0;
     for await (const chunk of chunks) {
@@ -26,7 +30,7 @@ export class ChunkMemory {
     }
   }
 
-  /** The server has so many bytes of the upload. */
+  /** Frees the buffers within the first `bytes` bytes of the upload, which the server has acknowledged. */
   acknowledged(bytes: number): void {
     for (let first = this.underWay[0]; first !== undefined && first.end <= bytes; first = this.underWay[0]) {
       this.underWay.shift();

@@ -8,7 +8,7 @@ import { openArchiveStream } from './archiveStream';
 import type { MessagesTask, MessagesTaskResult, VerifyTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 
-/** Of so many archives, those that were read last, the index is kept. */
+/** Number of most recently read archives whose indexes are cached. */
 const indexesKept = 4;
 
 interface IndexedArchive {
@@ -19,7 +19,10 @@ interface IndexedArchive {
 
 type Emit = (progress: TransferProgress) => void;
 
-/** Reads pages of messages in the calling thread. An archive is verified and indexed at first, and again once it changes. */
+/**
+ * Reads pages of messages in the calling thread. An archive is verified and indexed on first use, and again if it
+ * changes.
+ */
 export class MessageReader {
   private readonly known = new Map<string, IndexedArchive>();
 

@@ -1,15 +1,15 @@
-/** Bytes held ready; a read that takes long is bridged from them. */
+/** Size of the read-ahead buffer, which bridges slow reads. */
 const aheadBytes = 8 * 1024 * 1024;
-/** After so long without a piece one is cut from what is held back; the server gives up after 5 s. */
+/** Time without new data after which a piece is taken from the reserve. The server aborts a restore after 5 s. */
 const bridgeAfterMs = 1500;
-/** Held back while the file has not ended, and given out in small pieces when the disk is slow. */
+/** Bytes held back until the end of the file, and released in small pieces if the disk is slow. */
 const reserveBytes = 256 * 1024;
 const bridgePieceBytes = 1024;
 
 /**
- * Reads ahead of an upload. The server drops a restore after 5 s without a chunk, so while the end of the file has not
- * been seen the last bytes are kept back: when the disk stalls they are given out a KiB at a time, which bridges over
- * six minutes.
+ * Reads ahead of an upload. The server drops a restore after 5 s without a chunk, so the last buffered bytes are held
+ * back until the end of the file is reached. If the disk stalls, they are released one KiB at a time, which bridges
+ * more than six minutes.
  */
 export class ReadAhead {
   private readonly pieces: Uint8Array[] = [];
@@ -23,18 +23,25 @@ export class ReadAhead {
     private readonly pieceSize: number,
   ) {}
 
-  /** Resolves when the read-ahead is full or the file has ended. @throws what reading throws */
+  /**
+   * Resolves when the buffer is full or the file has ended.
+   *
+   * @throws any read error
+   */
   async fill(): Promise<void> {
     while (!this.ended && this.held < aheadBytes) await this.read();
     if (this.failure !== undefined) throw this.failure.error;
   }
 
-  /** The beginning of the file, once it is read; less than asked for where the first chunk is shorter. */
+  /**
+   * Returns the first bytes of the file once they are buffered. Returns fewer than requested if the first chunk is
+   * shorter.
+   */
   beginning(bytes: number): Uint8Array {
     return this.pieces[0]?.subarray(0, bytes) ?? new Uint8Array(0);
   }
 
-  /** The next piece, of at most `pieceSize` bytes; undefined at the end. */
+  /** Returns the next piece of at most `pieceSize` bytes, or undefined at the end. */
   async next(): Promise<Uint8Array | undefined> {
     for (;;) {
       if (this.failure !== undefined) throw this.failure.error;
@@ -59,7 +66,7 @@ export class ReadAhead {
     return piece;
   }
 
-  /** Whether the read under way ends in time. */
+  /** Returns whether the current read finishes in time. */
   private async arrives(): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<false>((resolve) => {

@@ -18,19 +18,22 @@ type Emit = (progress: TransferProgress) => void;
 type Failure = Omit<RestoreTaskFailure, 'error'>;
 
 /**
- * Sends verified archives to a server, in the calling thread, and hashes each again on the way: its last piece is sent only
- * if all of it is what was verified.
+ * Uploads verified archives to a server in the calling thread. Each archive is hashed again during the upload, and its
+ * last chunk is sent only if the hash matches the verified one.
  */
 export class RestoreSender {
-  /** Of those that go one after the other, the next is asked for as soon as the one before has its last piece sent. */
+  /**
+   * Serializes the requests of exclusive restores. The next one is requested as soon as the previous one sends its last
+   * chunk.
+   */
   private readonly asking = new AtMost(1);
 
   constructor(private readonly connections: KeptConnections) {}
 
   /**
-   * A failure is a result, with how far it came.
+   * Restores one stream. A failure is returned as a result that includes the step that was reached.
    *
-   * @param turn resolves when a task that is `alone` may go on
+   * @param turn Resolves when a task with `alone` set may continue.
    */
   async send(
     task: RestoreTask,
@@ -64,7 +67,8 @@ export class RestoreSender {
     const upload = new Upload(task, emit);
     let leave: () => void = () => undefined;
     try {
-      // The server gives up after 5 s without a chunk, and a cluster keeps the name of a restore that never came.
+      // Buffer data before the request: the server aborts after 5 s without a chunk, and a cluster keeps the name of
+      // such a restore reserved.
       await source.fill();
       if (task.alone === true) leave = await this.mayAsk(task.stream, signal);
       upload.begin();
@@ -106,7 +110,7 @@ export class RestoreSender {
   }
 }
 
-/** Counts and times what is sent of one stream. */
+/** Tracks the statistics and progress of one stream's upload. */
 class Upload {
   private phase: Phase = 'upload';
   private bytes = 0;
@@ -142,15 +146,18 @@ class Upload {
 
   private report(): void {
     const { stream, archiveBytes: total } = this.task;
-    // What is written anew on the way may be longer than its file.
+    // An archive that is rewritten during the upload may be longer than its file.
     const bytes = Math.min(this.bytes, total);
     this.emit({ stream, phase: this.phase, bytes, total, archiveBytes: this.bytes, chunks: this.chunks });
   }
 }
 
-/** What was read ahead, with the hash of all that was read for it. */
+/** An upload source that reads ahead and checks the hash of all data that it read. */
 class HashedSource implements UploadSource {
-  /** From an archive V2 the server makes the stream as soon as it has read its state, which the first block holds. */
+  /**
+   * Offset at which the server creates the stream. For a V2 archive, this is the end of the first block, which contains
+   * the stream's state.
+   */
   madeAfter: number | undefined;
 
   constructor(
@@ -159,12 +166,16 @@ class HashedSource implements UploadSource {
     private readonly ahead: ReadAhead,
   ) {}
 
-  /** An S2 stream may begin anew wherever a chunk ends. */
+  /** The S2 stream header, which may be repeated at any chunk boundary. */
   get probe(): Uint8Array | undefined {
     return this.task.clustered === true ? s2Header : undefined;
   }
 
-  /** @throws BackupError where the file cannot be read, or is another one */
+  /**
+   * Fills the read-ahead buffer.
+   *
+   * @throws BackupError if the file cannot be read or has been replaced
+   */
   async fill(): Promise<void> {
     await this.ahead.fill();
     if (this.task.format === 'v2') this.madeAfter = endOfFirstBlock(this.ahead.beginning(firstBlockTold));

@@ -11,10 +11,10 @@ import { transferVerify } from './transferVerify';
 import { progressIntervalMs } from './threads/workerProtocol';
 
 /**
- * Runs one task in the calling thread, which is the worker's. Progress comes at most every 100 ms and once at the end.
+ * Runs one task in the calling worker thread. Progress is emitted at most every 100 ms, and once at the end.
  *
- * @param thread what it keeps from one task to the next
- * @param turn resolves when a restore has its turn at the server
+ * @param thread State that the thread keeps between tasks.
+ * @param turn Resolves when a restore has acquired the server lock.
  */
 export async function runTransfer(
   task: TransferTask,

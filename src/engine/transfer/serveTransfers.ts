@@ -11,9 +11,9 @@ import type { TransferTask } from './threads/transferTasks';
 import type { FromWorker, ToWorker } from './threads/workerProtocol';
 
 /**
- * The thread that takes tasks.
+ * Entry point of a transfer thread, which runs the tasks that it receives on `port`.
  *
- * @param workerFile what the threads behind it run
+ * @param workerFile Script that its auxiliary threads run.
  */
 export function serveTransfers(port: MessagePort, workerFile: string): void {
   const running = new Map<number, AbortController>();

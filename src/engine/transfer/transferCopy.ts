@@ -11,11 +11,12 @@ import type { TransferProgress } from '../progress';
 import type { CopiedFile, CopyTask } from './threads/transferTasks';
 
 /**
- * Copies the files of a backup set, in the calling thread and in their order. Each is flushed, then read again: only with the size
- * and the SHA-256 of the manifest is it a copy. Times stay, as they tell what was written to since the backup.
+ * Copies the files of a backup set in order, in the calling thread. Each copy is flushed, read back, and checked
+ * against the manifest's SHA-256. File times are preserved, because they show which files were modified after the
+ * backup.
  *
- * @throws BackupError `archiveMismatch` where a file is not what was backed up, or its copy is not; `diskFull`, `fileAccess`,
- *   `cancelled`. What was written by then stays
+ * @throws BackupError `archiveMismatch` if a file or its copy differs from what was backed up; `diskFull`,
+ * `fileAccess`, `cancelled`. Files that were already written are not removed.
  */
 export async function transferCopy(
   { stream, from, to, files }: CopyTask,
@@ -24,7 +25,7 @@ export async function transferCopy(
 ): Promise<void> {
   const total = files.reduce((sum, { size }) => sum + size, 0);
   let passed = 0;
-  // Each byte passes twice.
+  // Each byte is read twice: once to copy it and once to verify it.
   const report = (bytes: number) => {
     passed += bytes;
     const done = Math.floor(passed / 2);
@@ -46,7 +47,11 @@ export async function transferCopy(
   for (const folder of folders) await flush(folder, 'folder');
 }
 
-/** @returns the SHA-256 of what was read */
+/**
+ * Copies and flushes one file.
+ *
+ * @returns The SHA-256 of the data that was read.
+ */
 async function copyFile(
   source: string,
   target: string,

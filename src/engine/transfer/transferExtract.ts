@@ -9,9 +9,10 @@ import { hashed, openArchiveStream } from './archiveStream';
 import type { ExtractTask } from './threads/transferTasks';
 
 /**
- * Writes the files of a verified archive, in the calling thread, and hashes it again on the way.
+ * Extracts the files of a verified archive in the calling thread, and hashes the archive again while reading it.
  *
- * @throws BackupError `archiveMismatch` where it is not what was verified; what was written is then of no use
+ * @throws BackupError `archiveMismatch` if the archive changed after verification, in which case the output must be
+ * discarded
  */
 export async function transferExtract(
   { archivePath, stream, form, sha256, identity, changes, indexVersion, as, path, owner }: ExtractTask,

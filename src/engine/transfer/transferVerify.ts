@@ -16,20 +16,21 @@ import { hashBeside, hashHere, type Sha256 } from './threads/hashThread';
 import type { VerifyTask, VerifyTaskResult } from './threads/transferTasks';
 import { progressIntervalMs } from './threads/workerProtocol';
 
-/** To hash so many bytes takes clearly longer than to start a thread for it. */
+/** Minimum archive size for a hash thread. Hashing this much takes much longer than starting the thread. */
 const worthThreadBytes = 256 * 1024 * 1024;
 
 interface VerifyOptions {
   observer?: MessageObserver;
-  /** With it a big archive is hashed by another thread. */
+  /** Worker script. If set, a large archive is hashed on a separate thread. */
   workerFile?: string;
 }
 
 /**
- * Reads an archive from disk to its last record, in the calling thread. The hash is that of the bytes that a server is
- * sent, which are the file's own unless it is inside gzip.
+ * Reads and verifies a complete archive in the calling thread. The hash covers the bytes that a server would receive,
+ * which are the file's own bytes unless it is gzip-compressed.
  *
- * @throws BackupError that says what is wrong and where; `archiveMismatch` if it is whole but not the file of the manifest
+ * @throws BackupError that describes the damage and its location; `archiveMismatch` if the archive is intact but does
+ * not match the manifest
  */
 export async function transferVerify(
   task: VerifyTask,
@@ -39,7 +40,7 @@ export async function transferVerify(
 ): Promise<VerifyTaskResult> {
   const identity = await fileIdentity(task.archivePath);
   const isBeside = workerFile !== undefined && identity.size >= worthThreadBytes && availableParallelism() > 1;
-  // That no other thread can be had says nothing against the archive.
+  // Fall back to inline hashing, because a thread that fails to start must not fail the verification.
   const hash = isBeside ? await hashBeside(workerFile).catch(hashHere) : hashHere();
   try {
     const summary = await readToEnd(task, { identity, hash, observer }, emit, signal);
@@ -86,7 +87,7 @@ async function readToEnd(
   return verifier.end();
 }
 
-/** Tells when others should have their turn: an abort, and whoever waits for progress. */
+/** Decides when to yield to the event loop, so that aborts are received and progress is delivered. */
 class Turn {
   private last = performance.now();
 
@@ -98,9 +99,9 @@ class Turn {
   }
 }
 
-/** A server restores these as it reads them, and not as we do. */
+/** Rejects configurations in the archive that a server would parse differently than this code does, or not at all. */
 function checkConfigurations({ format, config, consumers }: ArchiveSummary): void {
-  // Archive V1 ended with 2.14, so all its words are known.
+  // V1 archives were last written by 2.14, so all of their enum values are known.
   if (config !== undefined) checkConfiguration('stream', config, 'stream', format === 'v2');
   for (const consumer of consumers) {
     checkConfiguration('consumer', consumer.config, `consumer ${consumer.name}`, format === 'v2');
@@ -116,7 +117,10 @@ function checkConfiguration(kind: ConfigurationKind, config: JsonObject, whose: 
   throw new BackupError('archiveDamaged', text);
 }
 
-/** Somebody may have written the archive; after this nobody has to think of null. */
+/**
+ * Removes null values from the configurations, which a hand-written archive may contain, so that later code does not
+ * have to handle them.
+ */
 function nullsLeftOut(summary: ArchiveSummary): ArchiveSummary {
   const { config, consumers } = summary;
   return {

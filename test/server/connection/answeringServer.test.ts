@@ -26,7 +26,7 @@ const never = new AbortController().signal;
 const [old, hubVersion, newest] = ['2.9.10', '2.14.9', '2.15.2'];
 
 if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(version))) {
-  describe('who answers is another server than the one connected to', () => {
+  describe('a JetStream API that is handled by a server other than the connected one', () => {
     const temp = useTempDir();
     let hub: Cluster;
     const leaves: NatsServer[] = [];
@@ -35,7 +35,7 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
     let hubByNewest: ConnectionSettings;
     let hubByOld: ConnectionSettings;
 
-    // With a name a leaf node by itself names a cluster, without one it names none.
+    // A standalone leaf node reports a cluster only if it has a server name.
     const startLeaf = async (version: string, domain: string, name = '') => {
       const remote = `leafnodes { remotes: [{ url: "nats-leaf://${address}" }] }`;
       const leaf = await startNatsServer({ version, domain, config: `${name}\n${remote}` });
@@ -80,7 +80,7 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       return { set, streams, version: (await readManifest(set)).server.version };
     };
 
-    it(`a backup has what ${newest} can, through ${hubVersion}, and goes back there alone`, async () => {
+    it(`backs up with the features of ${newest} through ${hubVersion}, and restores only to the newer server`, async () => {
       const { set, ...found } = await backUp(newestByHub);
       const whole = ['backedUp', 'v2', true];
       assert.deepEqual(found, {
@@ -111,20 +111,20 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       );
     });
 
-    it(`a backup has what ${hubVersion} can, through ${newest}`, async () => {
+    it(`backs up with the features of ${hubVersion} through ${newest}`, async () => {
       const { streams, version } = await backUp(hubByNewest);
       const memory = ['HUB-memory', 'configurationOnly', undefined, false];
       assert.deepEqual(streams, [['HUB-file', 'backedUp', 'v1', true], memory]);
       assert.equal(version, hubVersion);
     });
 
-    it('a user who may not ask for the account has the same backup', async () => {
+    it('creates the same backup for a user who may not read the account info', async () => {
       const credentials = { user: 'little', password: 'little' };
       const { streams, version } = await backUp({ ...newestByHub, credentials });
       assert.deepEqual([streams[1], version], [['LEAF-memory', 'backedUp', 'v2', true], newest]);
     });
 
-    it(`a configuration is judged for the cluster of ${hubVersion} and for a lone ${newest}, not for the way there`, async () => {
+    it(`validates a configuration for the ${hubVersion} cluster or the standalone ${newest} server, not for the connected server`, async () => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW', num_replicas: 3, compression: 's2' }));
       const planFor = async (settings: ConnectionSettings) => {
@@ -144,7 +144,7 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       ]);
     });
 
-    it('a plan is not sent to another server that answers behind the same one by now', async () => {
+    it('does not apply a plan if a different server handles the API behind the same connected server', async () => {
       const source = temp('stream_NEW.json');
       writeFileSync(source, JSON.stringify({ name: 'NEW' }));
       const request = { settings: newestByHub, source, updateStreams: true, workerFile };

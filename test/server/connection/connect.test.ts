@@ -17,7 +17,7 @@ function settingsOf(servers: string[], rest: Partial<ConnectionSettings> = {}): 
 
 const openSockets = () => process.getActiveResourcesInfo().filter((name) => /TCPSocketWrap|TCPWrap/.test(name)).length;
 
-/** What the tests of a `describe` start, ended after each of them. */
+/** Returns factories for resources that are cleaned up after each test of the enclosing `describe`. */
 function useEnds() {
   const keep = useCleanUp();
   return {
@@ -34,7 +34,7 @@ eachServer('a connection', (server, version) => {
   const { connect, record } = useEnds();
   const settings = () => settingsOf([`127.0.0.1:${server().port}`]);
 
-  it('tells what the server is', async () => {
+  it("reports the server's version, JetStream support, maximum payload and name", async () => {
     const connection = await connect(settings(), { purpose: 'shared', name: 'a test' });
     const { info } = connection;
     assert.deepEqual([info.version, info.jetstream, info.maxPayload], [version, true, 1024 * 1024]);
@@ -43,7 +43,7 @@ eachServer('a connection', (server, version) => {
     await connection.close();
   });
 
-  it('that we close has no reason for its end', async () => {
+  it('reports no error if it is closed deliberately', async () => {
     const statuses: unknown[] = [];
     const connection = await connect(settings(), {
       purpose: 'transfer',
@@ -56,7 +56,7 @@ eachServer('a connection', (server, version) => {
     assert.deepEqual(statuses, [{ kind: 'closed' }]);
   });
 
-  it('is made at the first address that works', async () => {
+  it('uses the first address that works', async () => {
     const closed = await record('');
     await closed.close();
     const connection = await connect(
@@ -67,7 +67,7 @@ eachServer('a connection', (server, version) => {
     await connection.close();
   });
 
-  it('ends when its signal is aborted', async () => {
+  it('closes when its signal is aborted', async () => {
     const cancel = new AbortController();
     const connection = await connect(settings(), { purpose: 'shared', signal: cancel.signal });
     cancel.abort();
@@ -76,12 +76,12 @@ eachServer('a connection', (server, version) => {
   });
 });
 
-describe('a connection that cannot be made', () => {
+describe('a failing connection attempt', () => {
   const { connect, start, record } = useEnds();
   const attempt = (settings: ConnectionSettings, timeoutMs = 5000, signal?: AbortSignal) =>
     connect(settings, { purpose: 'shared', timeoutMs, ...(signal === undefined ? {} : { signal }) });
 
-  it('is refused where nobody listens', async () => {
+  it('reports a refused connection if nothing listens on the port', async () => {
     const closed = await record('');
     await closed.close();
     await assert.rejects(attempt(settingsOf([`127.0.0.1:${closed.port}`])), {
@@ -92,14 +92,14 @@ describe('a connection that cannot be made', () => {
     });
   });
 
-  it('is refused where the name does not resolve', async () => {
+  it('reports a host name that does not resolve', async () => {
     await assert.rejects(attempt(settingsOf(['no-such-host.invalid:4222']), 20_000), {
       code: 'connectionRefused',
       message: /cannot connect to no-such-host\.invalid:4222: its name does not resolve/,
     });
   });
 
-  it('names every address of a context that failed', async () => {
+  it('lists every address of the context that failed', async () => {
     const closed = await record('');
     await closed.close();
     await assert.rejects(attempt(settingsOf([`127.0.0.1:${closed.port}`, `localhost:${closed.port}`])), {
@@ -111,18 +111,18 @@ describe('a connection that cannot be made', () => {
     });
   });
 
-  it('is refused by a server that is full', async () => {
+  it('fails if the server has reached its connection limit', async () => {
     await withNatsServer({ version: newest, config: 'max_connections: 1' }, async ({ port }) => {
       await attempt(settingsOf([`127.0.0.1:${port}`]));
       await assert.rejects(attempt(settingsOf([`127.0.0.1:${port}`])), {
         code: 'connectionRefused',
-        // Its farewell may be lost when it closes while we are still talking.
+        // The server's error may be lost if it closes the connection while the client is still sending.
         message: /the server says "maximum connections exceeded"|the server closed the connection/,
       });
     });
   });
 
-  it('is refused by something that is no NATS server', async () => {
+  it('fails if the peer is not a NATS server', async () => {
     const ssh = await record('SSH-2.0-OpenSSH_9.6\r\n');
     await assert.rejects(attempt(settingsOf([`127.0.0.1:${ssh.port}`])), {
       code: 'connectionRefused',
@@ -130,7 +130,7 @@ describe('a connection that cannot be made', () => {
     });
   });
 
-  it('ends in time where a server is stalled, and leaves no socket open', async () => {
+  it('times out on a stalled server and leaves no socket open', async () => {
     await withNatsServer({ version: newest }, async (server) => {
       server.signal('SIGSTOP');
       const before = openSockets();
@@ -142,16 +142,16 @@ describe('a connection that cannot be made', () => {
     });
   });
 
-  it('leaves no socket open at a stalled server either when another one answers', async () => {
+  it('closes the socket to a stalled server if another server responds', async () => {
     const [stalled, good] = [await start(), await start()];
     stalled.signal('SIGSTOP');
     const before = openSockets();
-    // A busy machine may take longer than that for the good one too.
+    // Retry, because on a busy machine the healthy server may exceed the timeout too.
     await eventually(() => attempt(settingsOf([`127.0.0.1:${stalled.port}`, `127.0.0.1:${good.port}`]), 200));
     await until(() => openSockets() === before + 1);
   });
 
-  it('is cancelled while a server is stalled, and leaves no socket open', async () => {
+  it('can be canceled while a server is stalled, and leaves no socket open', async () => {
     await withNatsServer({ version: newest }, async (server) => {
       server.signal('SIGSTOP');
       const before = openSockets();
@@ -163,14 +163,14 @@ describe('a connection that cannot be made', () => {
     });
   });
 
-  it('is not even begun once it is cancelled', async () => {
+  it('does not dial if the signal is already aborted', async () => {
     const recorder = await record('INFO {}\r\n');
     const connecting = attempt(settingsOf([`127.0.0.1:${recorder.port}`]), 5000, AbortSignal.abort());
     await assert.rejects(connecting, { code: 'cancelled' });
     assert.equal(recorder.connections(), 0);
   });
 
-  it('is refused with a seed that is damaged', async () => {
+  it('fails if the NKEY seed is damaged', async () => {
     const seed = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3WY';
     await withNatsServer({ version: newest }, async ({ port }) => {
       await assert.rejects(attempt(settingsOf([`127.0.0.1:${port}`], { credentials: { seed } })), {
@@ -181,9 +181,9 @@ describe('a connection that cannot be made', () => {
   });
 });
 
-describe('a connection that is lost', () => {
+describe('a lost connection', () => {
   const { connect, start, record } = useEnds();
-  it('for a transfer ends with the reason, and requests do too', async () => {
+  it('closes with the reason if it is a transfer connection', async () => {
     const server = await start();
     const connection = await connect(settingsOf([`127.0.0.1:${server.port}`]), { purpose: 'transfer' });
     await server.stop();
@@ -194,14 +194,14 @@ describe('a connection that is lost', () => {
   });
 
   for (const purpose of ['shared', 'transfer'] as const) {
-    it(`is noticed within a minute when ${purpose}`, () => {
+    it(`is detected within a minute for a ${purpose} connection`, () => {
       const { pingInterval, maxPingOut } = pingsOf({ purpose });
-      // The link may die right after a ping; then this many go unanswered before it is given up.
+      // The connection may die right after a ping. It is closed only after this many further pings go unanswered.
       assert.ok(pingInterval * (maxPingOut + 2) <= 60_000);
     });
   }
 
-  it('for a transfer ends when a stalled server leaves pings unanswered', async () => {
+  it('closes if it is a transfer connection and a stalled server does not respond to pings', async () => {
     await withNatsServer({ version: newest }, async (server) => {
       const connection = await connect(settingsOf([`127.0.0.1:${server.port}`]), {
         purpose: 'transfer',
@@ -214,7 +214,7 @@ describe('a connection that is lost', () => {
     });
   });
 
-  it('comes back by itself when shared, and says so', async () => {
+  it('reconnects automatically and reports it if it is a shared connection', async () => {
     const first = await start();
     const events = watch();
     const settings = settingsOf([`127.0.0.1:${first.port}`]);
@@ -228,7 +228,7 @@ describe('a connection that is lost', () => {
     await connection.close();
   });
 
-  it('comes back at another server of the context', async () => {
+  it('reconnects to another server of the context', async () => {
     const [first, second] = await Promise.all([1, 2].map(() => start()));
     assert.ok(first && second);
     const events = watch();
@@ -240,7 +240,7 @@ describe('a connection that is lost', () => {
     await connection.close();
   });
 
-  it('does not come back for credentials that are no longer good', async () => {
+  it('stops reconnecting if the credentials are no longer valid', async () => {
     const config = (password: string) => `authorization { user: anna, password: ${password} }`;
     const first = await start({ config: config('before') });
     const settings = settingsOf([`127.0.0.1:${first.port}`], { credentials: { user: 'anna', password: 'before' } });
@@ -252,7 +252,7 @@ describe('a connection that is lost', () => {
     assert.match(lost.message, /Check the credentials of the context/);
   });
 
-  it('is given up by close while it tries to come back', async () => {
+  it('aborts a reconnect attempt when it is closed', async () => {
     const server = await start();
     const events = watch();
     const settings = settingsOf([`127.0.0.1:${server.port}`]);
@@ -269,12 +269,12 @@ describe('a connection that is lost', () => {
 
 type Seen = Parameters<NonNullable<Parameters<typeof connectServer>[1]['onStatus']>>[0];
 
-/** Waits for something that is bound to happen; the test's own time limit ends it otherwise. */
+/** Polls until a condition is true. The test's timeout applies if it never is. */
 async function until(condition: () => boolean): Promise<void> {
   while (!condition()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
-/** Collects what happens to a connection; `next` resolves with the first event of a kind. */
+/** Collects the status events of a connection. `next` resolves with the first event of a kind. */
 function watch() {
   const seen: Seen[] = [];
   const waiting: { kind: string; resolve: (status: { error?: { code: string } }) => void }[] = [];

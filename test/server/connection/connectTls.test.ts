@@ -20,7 +20,7 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 
 let files = 0;
 
-/** The `tls` block of a server's configuration, for a certificate of its own. */
+/** Writes a certificate to disk and returns the `tls` block of a server configuration that uses it. */
 function tlsBlock({ cert, key }: Certificate, more = ''): string {
   const base = join(folder, String(files++));
   writeFileSync(`${base}.pem`, cert);
@@ -33,7 +33,7 @@ function settingsOf(server: string, tls?: Partial<TlsSettings>): ConnectionSetti
   return { context: 'test', servers: [server], credentials: secrets, apiPrefix: '$JS.API', ...asked };
 }
 
-/** What the tests of a `describe` start, ended after each of them. */
+/** Returns factories for resources that are cleaned up after each test of the enclosing `describe`. */
 function useEnds() {
   const keep = useCleanUp();
   return {
@@ -52,7 +52,7 @@ function useEnds() {
   };
 }
 
-describe('a connection that must be encrypted', () => {
+describe('a connection that requires TLS', () => {
   const { connect, start, record } = useEnds();
   const greetings: [title: string, greeting: string][] = [
     ['offers no TLS', 'INFO {"server_id":"X","version":"2.15.2","proto":1,"max_payload":1048576}\r\n'],
@@ -62,7 +62,7 @@ describe('a connection that must be encrypted', () => {
     ['asks for credentials at once', 'INFO {"version":"2.15.2","auth_required":true,"nonce":"abc"}\r\nPING\r\n'],
   ];
   for (const [title, greeting] of greetings) {
-    it(`sends not one byte to a server that ${title}`, async () => {
+    it(`sends no data to a server that ${title}`, async () => {
       const recorder = await record(greeting);
       const ended = recorder.nextEnd();
       await assert.rejects(connect(settingsOf(`127.0.0.1:${recorder.port}`, {})), {
@@ -74,7 +74,7 @@ describe('a connection that must be encrypted', () => {
     });
   }
 
-  it('sends nothing but a TLS hello where TLS comes first', async () => {
+  it('sends only a TLS hello if the handshake comes first', async () => {
     const recorder = await record('INFO {"version":"2.15.2"}\r\n');
     const ended = recorder.nextEnd();
     const connecting = connect(settingsOf(`127.0.0.1:${recorder.port}`, { handshakeFirst: true }));
@@ -85,13 +85,13 @@ describe('a connection that must be encrypted', () => {
   });
 
   for (const version of natsServerVersions) {
-    it(`is refused by a nats-server ${version} without TLS`, async () => {
+    it(`fails against nats-server ${version} without TLS`, async () => {
       const { port } = await start(version);
       await assert.rejects(connect(settingsOf(`127.0.0.1:${port}`, {})), { code: 'tlsFailed' });
     });
   }
 
-  it('stays so when it comes back: a server that took the place of the lost one is sent nothing', async () => {
+  it('sends nothing on reconnect if a server without TLS has replaced the original one', async () => {
     const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const server = await start(newest, tlsBlock(certificate));
     const connection = await connect(settingsOf(`127.0.0.1:${server.port}`, { ca: authority.cert }));
@@ -111,7 +111,7 @@ describe("a server's certificate", () => {
     ['its name', ['localhost'], 'localhost'],
   ];
   for (const [title, names, host] of trusted) {
-    it(`is good for ${title}`, async () => {
+    it(`is accepted for ${title}`, async () => {
       const certificate = makeCertificate('server', { issuer: authority, names });
       const { port } = await start(newest, tlsBlock(certificate));
       const connection = await connect(settingsOf(`${host}:${port}`, { ca: authority.cert }));
@@ -147,7 +147,7 @@ describe("a server's certificate", () => {
   ];
   for (const [title, certificate, host, message] of refused) {
     for (const first of [false, true]) {
-      it(`is refused if it ${title}${first ? ', TLS first' : ''}`, async () => {
+      it(`is rejected if it ${title}${first ? ', TLS first' : ''}`, async () => {
         const config = tlsBlock(certificate, first ? ', handshake_first: true' : '');
         const { port } = await start(newest, config);
         const settings = settingsOf(`${host}:${port}`, { ca: authority.cert, handshakeFirst: first });
@@ -156,7 +156,7 @@ describe("a server's certificate", () => {
     }
   }
 
-  it('that nobody vouches for is refused where the server requires TLS and the context says nothing', async () => {
+  it('is rejected as untrusted if the server requires TLS and the context has no TLS settings', async () => {
     const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const { port } = await start(newest, tlsBlock(certificate));
     const settings = settingsOf(`127.0.0.1:${port}`);
@@ -164,9 +164,9 @@ describe("a server's certificate", () => {
   });
 });
 
-describe('a context that does not ask for TLS', () => {
+describe('a context without TLS settings', () => {
   const { connect, start } = useEnds();
-  it('connects as the nats command line does where the server offers TLS without requiring it', async () => {
+  it('connects like the NATS CLI if the server offers TLS without requiring it', async () => {
     const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const config = `${tlsBlock(certificate)}\nallow_non_tls: true`;
     const { port } = await start(newest, config);
@@ -179,7 +179,7 @@ describe('a context that does not ask for TLS', () => {
 
 describe('the certificate and key of a context', () => {
   const { connect, start } = useEnds();
-  it('are named when they do not belong together', async () => {
+  it('cause a specific error if they do not match', async () => {
     const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const { cert } = makeCertificate('one', { issuer: authority });
     const { key } = makeCertificate('another', { issuer: authority });
@@ -192,13 +192,13 @@ describe('the certificate and key of a context', () => {
   });
 });
 
-describe('where TLS begins and ends', () => {
+describe('TLS termination and handshake order', () => {
   const { balance, connect, start } = useEnds();
   const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
   const first = { ca: authority.cert, handshakeFirst: true };
 
   for (const version of natsServerVersions) {
-    it(`is named where a balancer ends TLS before a nats-server ${version}`, async () => {
+    it(`reports a load balancer that terminates TLS in front of nats-server ${version}`, async () => {
       const { port } = await balance(certificate, (await start(version)).port);
       const connecting = connect(settingsOf(`127.0.0.1:${port}`, first));
       const message = /a balancer or proxy in front of the server ends TLS.*no credentials were sent.*pass TLS through/;
@@ -206,7 +206,7 @@ describe('where TLS begins and ends', () => {
     });
   }
 
-  it('does not matter to a server behind a balancer that offers TLS without requiring it', async () => {
+  it('connects through a load balancer if the server offers TLS without requiring it', async () => {
     const server = await start(newest, `${tlsBlock(certificate)}\nallow_non_tls: true`);
     const { port } = await balance(certificate, server.port);
     const connection = await connect(settingsOf(`127.0.0.1:${port}`, first));
@@ -215,7 +215,7 @@ describe('where TLS begins and ends', () => {
 
   for (const tls of [undefined, { ca: authority.cert }]) {
     const context = tls === undefined ? 'a context without TLS' : 'a context with TLS and without "tls_first"';
-    it(`is named where ${context} leads to a server with TLS first`, async () => {
+    it(`suggests "tls_first" if ${context} connects to a server that expects the handshake first`, async () => {
       const { port } = await start(newest, tlsBlock(certificate, ', handshake_first: true'));
       const connecting = connect(settingsOf(`127.0.0.1:${port}`, tls));
       await assert.rejects(connecting, { message: /one with TLS first needs "tls_first"/ });

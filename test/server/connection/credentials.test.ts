@@ -13,7 +13,7 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { makeOperator } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 
-/** Files of this run: seeds, credentials, certificates. */
+/** Folder for the seeds, credentials and certificates of this test run. */
 const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -23,16 +23,19 @@ function plant(name: string, text: string): string {
   return path;
 }
 
-/** One kind of credential, a server that demands it, and the ways to give it right and wrong. */
+/** A type of credential, a server configuration that requires it, and a valid and an invalid context for it. */
 interface Kind {
   title: string;
   config: string;
-  /** `HOST` stands for the server's host:port. */
+  /** A valid context. `HOST` is a placeholder for the server's host:port. */
   good: ContextFile;
   bad: ContextFile;
-  /** What a refusal is; `unauthorized` unless given. */
+  /** Expected error code for the invalid context. Default: `unauthorized`. */
   code?: string;
-  /** The flags of `nats context add` that make the same context, `--server` among them where `url` is not plain. */
+  /**
+   * Flags for `nats context add` that create the same context. They include `--server` if `url` is more than a plain
+   * address.
+   */
   flags: string[];
 }
 
@@ -87,7 +90,7 @@ const kinds: Kind[] = [
     config: 'authorization { token: t0ken }',
     good: { url: 'HOST', token: 't0ken' },
     bad: { url: 'HOST', token: 'x' },
-    // natscli 0.5.1 drops --token when it saves a context, and takes a user without password for a token.
+    // NATS CLI 0.5.1 drops --token when it saves a context, and treats a user without a password as a token.
     flags: ['--user', 't0ken'],
   },
   {
@@ -158,7 +161,7 @@ const kinds: Kind[] = [
   },
 ];
 
-/** `handshake_first` came with 2.10. */
+/** TLS with `handshake_first`, which was introduced in 2.10. */
 const tlsFirst: Kind = {
   title: 'TLS before the greeting',
   config: `tls { ${tls}, handshake_first: true, timeout: 0.5 }`,
@@ -170,7 +173,7 @@ const tlsFirst: Kind = {
 
 for (const version of natsServerVersions) {
   const all = version.startsWith('2.9.') ? kinds : [...kinds, tlsFirst];
-  for (const kind of all) describe(`${kind.title}, demanded by nats-server ${version}`, () => demanding(kind, version));
+  for (const kind of all) describe(`${kind.title}, required by nats-server ${version}`, () => demanding(kind, version));
 }
 
 function demanding(kind: Kind, version: string): void {
@@ -199,13 +202,13 @@ function demanding(kind: Kind, version: string): void {
     }
   }
 
-  it('is accepted, also from a context that was saved and read again', async () => {
+  it('is accepted from a context that was saved and read back', async () => {
     const store = new ContextStore(configHome);
     await store.save('ours', filled(kind.good));
     assert.equal(await connected('ours', await store.read('ours')), version);
   });
 
-  it('is refused if it is wrong', async () => {
+  it('is rejected if it is wrong, without revealing secrets', async () => {
     const secrets = [user.seed, stranger.seed, 't0ken', 'p:w@/%', user.jwt];
     await assert.rejects(connected('wrong', filled(kind.bad)), (error: Error & { code?: string }) => {
       assert.equal(error.code, kind.code ?? 'unauthorized', error.message);
@@ -215,12 +218,12 @@ function demanding(kind: Kind, version: string): void {
     });
   });
 
-  it('works in the nats command line with a context saved here', async () => {
+  it('works in the NATS CLI with a context saved by the extension', async () => {
     await new ContextStore(configHome).save('ours', filled(kind.good));
     await natsCliOk(['--context', 'ours', 'stream', 'list', '--names'], { configHome });
   });
 
-  it('works here with a context that the nats command line saved', async () => {
+  it('works in the extension with a context saved by the NATS CLI', async () => {
     const flags = kind.flags.map((flag) => flag.replace('HOST', hostPort()));
     const address = flags.includes('--server') ? [] : ['--server', `nats://${hostPort()}`];
     await natsCliOk(['context', 'add', 'theirs', ...address, ...flags, '--select'], { configHome });
@@ -229,7 +232,7 @@ function demanding(kind: Kind, version: string): void {
     assert.equal(await connected('theirs', await store.read('theirs')), version);
   });
 
-  it('survives an edit here of a context that the nats command line saved', async () => {
+  it('still works in the NATS CLI after the extension edits a context that the CLI saved', async () => {
     const store = new ContextStore(configHome);
     await store.save('theirs', { ...(await store.read('theirs')), description: 'edited here' });
     const shown = await natsCli(['context', 'info', 'theirs', '--json'], { configHome });

@@ -18,11 +18,14 @@ import { handMadeArchive, writeStreamFolder } from '../../support/streams/stream
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-/** In the protocol's lines this is the end of one command, a second one that deletes VICTIM, and a third. */
+/**
+ * A name that, in the NATS protocol, ends the current command, injects a second one that deletes VICTIM, and starts a
+ * third.
+ */
 const commands = 'B 0\r\n\r\nPUB $JS.API.STREAM.DELETE.VICTIM 0\r\n\r\nPUB c';
 const never = new AbortController().signal;
 
-eachServerTiered('a name that is no name', (server, version) => {
+eachServerTiered('an invalid or malicious name', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   const settings = () => plainSettings(server().url);
@@ -45,7 +48,7 @@ eachServerTiered('a name that is no name', (server, version) => {
   }
 
   for (const name of [commands, 'A.B', 'A.*', 'A B', 'A\tB']) {
-    it(`is refused as a stream's: ${JSON.stringify(name)}`, async () => {
+    it(`is rejected as a stream name: ${JSON.stringify(name)}`, async () => {
       const source = await writeStreamFolder(folder('S'), { format, config: { name, subjects: ['s'] } });
       const { plan } = await restored(source);
       assert.deepEqual(await streams(), ['VICTIM']);
@@ -54,7 +57,7 @@ eachServerTiered('a name that is no name', (server, version) => {
     });
   }
 
-  it('is refused where only an archive by itself has it', async () => {
+  it('is rejected if it appears only inside a standalone archive', async () => {
     const source = folder('stream_S.tgz');
     writeFileSync(source, await handMadeArchive({ format: 'v1', config: { name: commands, subjects: ['s'] } }));
     const { plan } = await restored(source);
@@ -64,7 +67,7 @@ eachServerTiered('a name that is no name', (server, version) => {
   });
 
   for (const field of ['name', 'durable_name'] as const) {
-    it(`is refused as the ${field} of a consumer that only the manifest has`, async () => {
+    it(`is rejected as the ${field} of a consumer that appears only in the manifest`, async () => {
       await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'S', subjects: ['s'] }));
       const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: ['S'] }));
       await withClient(server().url, (_, jsm) => jsm.streams.delete('S'));
@@ -78,7 +81,7 @@ eachServerTiered('a name that is no name', (server, version) => {
       Object.assign(manifest.streams[0], { missingConsumers: [consumer] });
       writeFileSync(join(set, 'manifest.json'), JSON.stringify(manifest));
       const { plan } = await restored(set);
-      // The archive proves itself, so that the stream is not lost with the manifest.
+      // The archive can be verified without the manifest, so the stream is still restored.
       assert.deepEqual(await streams(), ['S', 'VICTIM']);
       assert.match(plan.streams[0]?.warnings[0] ?? '', /manifest .* cannot be read/);
       const { whole, problems } = await verified(set);
@@ -87,7 +90,7 @@ eachServerTiered('a name that is no name', (server, version) => {
     });
   }
 
-  it('is refused before a backup asks for it', async () => {
+  it('is rejected before a backup sends a request with it', async () => {
     const request = backupRequest(settings(), folder('backups'), { streams: [commands] });
     await assert.rejects(runBackup(request), { code: 'invalidOption', option: 'streams' });
     assert.deepEqual(await streams(), ['VICTIM']);

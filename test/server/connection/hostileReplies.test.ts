@@ -11,14 +11,14 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const rules = serverRules('2.14.9');
-/** Deletes the stream 1; the number at the end is also that of the first chunk. */
+/** An API subject that deletes the stream "1". Its last token is also a valid number for the first chunk. */
 const command = '$JS.API.STREAM.DELETE.1';
 
-/** Where the API is imported from another account, whoever answers there must not act with our rights here. */
-eachServer('an answer that names a command as the place for data', (server) => {
+/** If the API is imported, the responder in the other account must not be able to act with this user's permissions. */
+eachServer('a reply that names an API command as the data subject', (server) => {
   const settings = (): ConnectionSettings => ({ ...plainSettings(server().url), apiPrefix: 'theirs' });
 
-  /** Runs `ask` while `answer` stands in for the API of another account; the stream must be there afterwards. */
+  /** Runs `ask` while `answer` simulates another account's API, and asserts that the stream still exists afterward. */
   async function survives(
     answer: (request: Msg, nc: NatsConnection) => void,
     ask: (connection: ServerConnection) => Promise<unknown>,
@@ -38,7 +38,7 @@ eachServer('an answer that names a command as the place for data', (server) => {
     });
   }
 
-  it('is not followed by a restore', async () => {
+  it('makes a restore fail without publishing to that subject', async () => {
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
     await survives(
@@ -48,7 +48,7 @@ eachServer('an answer that names a command as the place for data', (server) => {
     );
   });
 
-  it('is not acknowledged by a backup', async () => {
+  it('makes a backup fail without sending an acknowledgment to that subject', async () => {
     const request = { stream: 'S', noConsumers: true, checkMessages: false, chunkSize: 1024, idleTimeoutMs: 10_000 };
     const sink = {
       announce: () => undefined,

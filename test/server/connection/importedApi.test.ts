@@ -21,7 +21,7 @@ const importsAcks = '{ service: { account: OWNER, subject: "$JS.SNAPSHOT.ACK.>" 
 const account = (name: string, imports: string[], more = '') =>
   `${name} { users: [{ user: ${name}, password: p }], imports: [${imports.join(', ')}] ${more} }`;
 
-/** Each account can do a little more than the one before. */
+/** Server configuration with accounts that import progressively more from OWNER. */
 const accounts = `accounts {
   OWNER {
     jetstream: enabled
@@ -45,7 +45,7 @@ async function imported(settings: ConnectionSettings): Promise<boolean> {
 }
 
 eachServerTiered(
-  'a JetStream API of another account',
+  'a JetStream API imported from another account',
   (server, version) => {
     const folder = useTempDir();
     const as = (user: string, apiPrefix = 'owners.API') => ({
@@ -66,21 +66,21 @@ eachServerTiered(
           for (const name of ['SMALL', 'BIG'])
             await jsm.streams.add({ name, subjects: [name], storage: StorageType.File });
           await nc.jetstream().publish('SMALL', 'one');
-          // More than a server sends without an acknowledgement.
+          // More data than a server sends without an acknowledgment.
           for (let id = 0; id < 12; id += 1) await nc.jetstream().publish('BIG', randomBytes(1_000_000));
         },
         { user: 'OWNER', pass: 'p' },
       ),
     );
 
-    it('is told from a prefix of the own account', async () => {
+    it("is distinguished from a prefix of the user's own account", async () => {
       assert.equal(await imported(as('API_ONLY')), true);
       assert.equal(await imported(as('BUSY')), true);
       assert.equal(await imported(as('OWNER', 'own.API')), false);
       assert.equal(await imported(as('OWNER', '$JS.API')), false);
     });
 
-    it('gives no backup without the data, and says soon what has to be exported', async () => {
+    it('fails a backup promptly and names the required exports if the data is not imported', async () => {
       const results = await Promise.all(['API_ONLY', 'BUSY'].map((user) => backUp(user)));
       for (const { name, outcome, error } of results.flatMap(({ streams }) => streams)) {
         assert.equal(outcome, 'failed');
@@ -89,15 +89,15 @@ eachServerTiered(
       }
     });
 
-    // Servers before 2.10.12 send on without an acknowledgement.
+    // Servers before 2.10.12 keep sending without acknowledgments.
     if (!version.startsWith('2.9.')) {
-      it('says the same where only the acknowledgements do not come through', async () => {
+      it('names the required exports if only the acknowledgment subjects are missing', async () => {
         const { streams } = await backUp('WITH_INBOX', 'BIG');
         assert.match(streams[0]?.error?.message ?? '', /the service "\$JS\.SNAPSHOT\.ACK\.>"/);
       });
     }
 
-    it('gives one where all is exported, and takes no restore', async () => {
+    it('supports a backup if everything is exported, but rejects a restore', async () => {
       const { streams, directory = '' } = await backUp('WITH_ALL', 'BIG');
       assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);
       await withClient(server().url, (_, jsm) => jsm.streams.delete('BIG'), { user: 'OWNER', pass: 'p' });
@@ -114,7 +114,7 @@ eachServerTiered(
 );
 
 describe('the JetStream API of a domain', () => {
-  it('is none of another account, also through a leaf node', async () => {
+  it('is not reported as imported when it is reached through a leaf node', async () => {
     const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
     const both = await startHubAndLeaf(newest, oldest);
     try {

@@ -7,12 +7,12 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('a connection over which something comes that no server sends', () => {
+describe('a connection that receives oversized protocol data', () => {
   for (const [what, text] of [
     ['a message without end', (subject: string) => `MSG ${subject} 1 ${2 ** 50}\r\nx`],
     ['a line without end', () => 'x'.repeat(2 * 1024 * 1024)],
   ] as const) {
-    it(`ends by itself at ${what}, and says so`, async () => {
+    it(`closes with an explanatory error on ${what}`, async () => {
       await withNatsServer({ version }, async ({ url }) => {
         const relay = await startRelay({ target: url.replace('nats://', '') });
         const connection = await connectServer(plainSettings(relay.url), { purpose: 'transfer' });

@@ -6,8 +6,8 @@ import { eachServer } from '../../support/servers/eachServer';
 import { startRelay } from '../../support/servers/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('a change whose answer is lost with the link', (server) => {
-  it('is not told as one that was not made', async () => {
+eachServer('a change request whose reply is lost with the connection', (server) => {
+  it('warns that the change may have been applied', async () => {
     const relay = await startRelay({ target: `${server().host}:${server().port}` });
     const connection = await connectServer(plainSettings(relay.url), { purpose: 'transfer' });
     try {

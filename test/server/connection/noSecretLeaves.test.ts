@@ -10,7 +10,7 @@ import { makeSampleStreams } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 
-describe('with a server that wants a password, none is shown', () => {
+describe('secrets for a server that requires a password', () => {
   const credential = { kind: 'the password', value: 'r@ight/w:rd%', secrets: ['r@ight', 'w:rd%'] };
   const folder = useTempDir();
   let server: NatsServer;
@@ -21,7 +21,7 @@ describe('with a server that wants a password, none is shown', () => {
   });
   after(() => server.stop());
 
-  it('where it refuses, whatever was pasted into which field', async () => {
+  it('do not appear in connection errors, regardless of the field that they were entered in', async () => {
     for (const wrong of [...keys, ...passwords]) {
       for (const field of secretFields) {
         const connecting = resolveContext('prod', contextWith(field, wrong.value, server.url)).then((settings) =>
@@ -35,7 +35,7 @@ describe('with a server that wants a password, none is shown', () => {
     }
   });
 
-  it('in the files and in the result of a backup', async () => {
+  it('do not appear in the files or the result of a backup', async () => {
     const url = server.url.replace('//', `//joe:${encodeURIComponent(credential.value)}@`);
     const settings = await resolveContext('prod', { url });
     const { result } = await runBackup(backupRequest(settings, folder('backups')));

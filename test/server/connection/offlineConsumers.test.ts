@@ -6,14 +6,14 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { startCluster } from '../../support/servers/cluster';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('a consumer whose only server has ended', () => {
-  it('is listed once, as missing, though the servers list it without a name too', async () => {
+describe('a consumer whose only server is offline', () => {
+  it('is listed once, as missing, although the servers also list it without a name', async () => {
     const cluster = await startCluster({ version: '2.14.9' });
     try {
       const [there, gone] = await withClient(cluster.url, async (_, jsm) => {
         await jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 });
         const names: { there: string[]; gone: string[] } = { there: [], gone: [] };
-        // The servers choose where each is.
+        // The servers choose the placement, so add consumers until both cases exist.
         for (let id = 0; names.gone.length === 0 || names.there.length === 0; id += 1) {
           const config = { durable_name: `C${id}`, ack_policy: AckPolicy.Explicit, num_replicas: 1 };
           const { name, cluster: group } = await jsm.consumers.add('ORDERS', config);

@@ -11,7 +11,7 @@ eachServer('a read-only context', (server) => {
   const tempDir = useTempDir();
   const settings = () => ({ ...plainSettings(server().url), readOnly: true });
 
-  it('is backed up and planned for, and nothing there is changed', async () => {
+  it('allows backups but rejects every change', async () => {
     await makeSampleStreams(server().url);
     const before = await readStream(server().url, 'ORDERS');
     const { result } = await runBackup(backupRequest(settings(), tempDir('sets')));

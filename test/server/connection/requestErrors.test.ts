@@ -20,7 +20,7 @@ function settingsOf(server: NatsServer, rest: Partial<ConnectionSettings> = {}):
   };
 }
 
-/** Runs `body` on a connection that is closed whatever happens. */
+/** Runs `body` with a connection, and always closes it afterward. */
 async function withConnection(
   settings: ConnectionSettings,
   body: (connection: ServerConnection) => Promise<void>,
@@ -41,8 +41,8 @@ async function failureOf(connection: ServerConnection, subject: string, timeout 
   );
 }
 
-eachServer('a request whose work is cancelled', (server) => {
-  it('says so, and not that the connection was lost', async () => {
+eachServer('a request of a canceled operation', (server) => {
+  it('fails with "cancelled" instead of a lost connection', async () => {
     const cancel = new AbortController();
     const connection = await connectServer(settingsOf(server()), { purpose: 'shared', signal: cancel.signal });
     const underWay = failureOf(connection, 'nobody.answers');
@@ -58,7 +58,7 @@ eachServer('a request whose work is cancelled', (server) => {
 eachServer(
   'a request to a server without JetStream',
   (server) => {
-    it('says that JetStream is not enabled', async () => {
+    it('reports that JetStream is not enabled', async () => {
       await withConnection(settingsOf(server()), async (connection) => {
         assert.equal(connection.info.jetstream, false);
         const { code, message } = (await failureOf(connection, '$JS.API.STREAM.NAMES')) as Error & { code: string };
@@ -81,18 +81,18 @@ const users = `
   ] }`;
 
 eachServer(
-  'a request without the permission',
+  'a request by a user with limited permissions',
   (server) => {
     const credentials = { user: 'reader', password: 'x' };
     const own = () => settingsOf(server(), { credentials, inboxPrefix: '_INBOX_reader' });
 
-    it('works for what is permitted, with the inbox prefix of the context', async () => {
+    it("succeeds on a permitted subject with the context's inbox prefix", async () => {
       await withConnection(own(), async (connection) => {
         readReply(await connection.request(connection.apiSubject('INFO')), what);
       });
     });
 
-    it('names the subject that may not be published to', async () => {
+    it('names the subject if publishing is denied', async () => {
       await withConnection(own(), async (connection) => {
         const error = (await failureOf(connection, '$JS.API.STREAM.CREATE.X')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
@@ -100,7 +100,7 @@ eachServer(
       });
     });
 
-    it('names the inbox prefix where the replies may not be subscribed to', async () => {
+    it('suggests an inbox prefix if subscribing to replies is denied', async () => {
       await withConnection(settingsOf(server(), { credentials }), async (connection) => {
         const error = (await failureOf(connection, '$JS.API.INFO')) as Error & { code: string };
         assert.equal(error.code, 'permissionDenied');
@@ -108,7 +108,7 @@ eachServer(
       });
     });
 
-    it('tells of a publish that the server dropped, which no request would tell', async () => {
+    it('emits a status event for a denied publish, which has no reply', async () => {
       const { promise, resolve } = withResolvers<ConnectionStatus>();
       await withConnection(
         own(),
@@ -123,7 +123,7 @@ eachServer(
       );
     });
 
-    it('times out where somebody listens and does not answer', async () => {
+    it('times out if a subscriber does not reply', async () => {
       await withConnection(own(), async (connection) => {
         connection.subscribe(parseSubject('slow'), () => undefined);
         await connection.flush();
@@ -134,8 +134,8 @@ eachServer(
   { config: users },
 );
 
-eachServer('a request on a connection', (server) => {
-  it('that was lost says so, not that it timed out', async () => {
+eachServer('a request on a lost connection', (server) => {
+  it('reports the lost connection instead of a timeout', async () => {
     const connection = await connectServer(settingsOf(server()), { purpose: 'transfer' });
     connection.subscribe(parseSubject('slow'), () => undefined);
     await connection.flush();
@@ -149,7 +149,7 @@ eachServer('a request on a connection', (server) => {
   });
 });
 
-/** What the client itself makes of a request that is never answered. */
+/** Returns the client's raw error for a request that never gets a reply. */
 async function unanswered(connection: ServerConnection): Promise<unknown> {
   return connection.request(parseSubject('slow'), '', 60_000).then(
     () => assert.fail('the request was answered'),
@@ -163,8 +163,8 @@ function withResolvers<T>(): { promise: Promise<T>; resolve: (value: T) => void 
   return { promise, resolve };
 }
 
-eachServer('a connection whose work is cancelled', (server) => {
-  it('gives that as the reason why it knows its server no more', async () => {
+eachServer('a connection of a canceled operation', (server) => {
+  it('throws "cancelled" when its server info is read', async () => {
     await withConnection(settingsOf(server()), async (connection) => {
       await connection.cancel();
       assert.throws(() => connection.info, { code: 'cancelled' });

@@ -9,18 +9,19 @@ import { startRelay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-/** More than one page, which has 256. */
+/** Consumer names for more than one page of 256 entries. */
 const names = Array.from({ length: 300 }, (_, index) => `C${String(index).padStart(3, '0')}`);
 
-describe('a listing of several pages', () => {
-  it('has every entry that was there all the time, also where others are deleted meanwhile', async () => {
+describe('a multi-page listing', () => {
+  it('includes every remaining entry if another is deleted during the listing', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await withClient(url, async (_, jsm) => {
         await jsm.streams.add({ name: 'S', subjects: ['s'] });
         await inParallel(names, 16, (name) =>
           jsm.consumers.add('S', { durable_name: name, ack_policy: AckPolicy.Explicit }),
         );
-        // So slow that the first page is still on its way when its first entry goes, which moves the others up.
+        // Throttle the connection so that the first page is still in flight when its first entry is deleted, which
+        // shifts the others.
         const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 128 * 1024 });
         const connection = await connectServer(plainSettings(relay.url), { purpose: 'shared' });
         try {

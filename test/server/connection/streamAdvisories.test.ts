@@ -14,7 +14,7 @@ const users = `
   ] }`;
 
 eachServer(
-  'what servers tell of streams',
+  'stream advisories',
   (server) => {
     const as = (user: string, host = `${server().host}:${server().port}`): ConnectionSettings => ({
       context: 'test',
@@ -24,7 +24,7 @@ eachServer(
     });
     const admin = { user: 'all', pass: 'x' };
 
-    it('is heard when they come, change and go, and not for each message', async () => {
+    it('are received when a stream is created, updated or deleted, but not for messages', async () => {
       const connection = await connectServer(as('all'), { purpose: 'shared' });
       let heard = 0;
       const end = hearStreams(connection, () => (heard += 1));
@@ -44,7 +44,7 @@ eachServer(
       await connection.close();
     });
 
-    it('is missed in silence by who may not hear it, however often the link is lost', async () => {
+    it('cause no error for a user who may not subscribe, even after repeated reconnects', async () => {
       const link = await startRelay({ target: `${server().host}:${server().port}` });
       const states: string[] = [];
       const connection = await connectServer(as('deaf', link.url.slice('nats://'.length)), {

@@ -19,7 +19,10 @@ import { writeStreamFolder } from '../../support/streams/streamFolder';
 const never = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'LIMITED', 'ORDERS'];
 
-/** Other tests have servers on this machine, of which nothing tells what their data directories are. */
+/**
+ * Confirmation that no server is running. It is needed because other tests run servers whose data directories cannot be
+ * determined.
+ */
 const confirm = 'stopped';
 
 async function intoStore(request: Omit<ExtractToStoreRequest, 'account' | 'parallel' | 'workerFile'>) {
@@ -37,7 +40,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
     const original = new Map<string, ReadStream>();
     let source = '';
 
-    /** What a server has that starts with the directory. */
+    /** Starts a server on the directory and asserts that it loads the original streams. */
     async function assertLoaded(storeDirectory: string, names: readonly string[] = streams): Promise<void> {
       await withNatsServer({ version, storeDirectory }, async (server) => {
         for (const name of names) assert.deepEqual(await readStream(server.url, name), original.get(name), name);
@@ -48,13 +51,13 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
     before(async () => {
       await withNatsServer({ version, storeDirectory: temp('first') }, async ({ url }) => {
         await makeSampleStreams(url);
-        // What a limit removed is known to the index alone.
+        // Messages removed by a limit are recorded only in the index.
         await withClient(url, async (nc, jsm) => {
           await jsm.streams.add({ name: 'LIMITED', subjects: ['limited.*'], max_msgs: 10 });
           for (let id = 0; id < 30; id += 1) await nc.jetstream().publish(`limited.${id % 3}`, `body ${id}`);
           await jsm.streams.update('LIMITED', { max_msgs: -1 });
         });
-        // One in memory is in no archive V1, as in a cluster those of another server.
+        // A V1 archive omits memory consumers, just as it omits consumers on other servers of a cluster.
         await withClient(url, async (nc, jsm) => {
           await jsm.consumers.add('ORDERS', { durable_name: 'MEM', ack_policy: AckPolicy.Explicit, mem_storage: true });
           const consumer = await nc.jetstream().consumers.get('ORDERS', 'MEM');
@@ -72,7 +75,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       });
     });
 
-    it('gets every message and consumer of a backup', async () => {
+    it('receives every message and consumer of a backup', async () => {
       mkdirSync(temp('store', 'jetstream'), { recursive: true });
       const result = await intoStore({ source, storeDirectory: temp('store') });
       const folder = temp('store', 'jetstream', '$G', 'streams');
@@ -93,7 +96,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       assert.deepEqual(readdirSync(folder).sort(), streams);
     });
 
-    it('takes what "tar xzf" makes of an exported file, which is a backup too', async () => {
+    it('accepts an exported file extracted with "tar xzf", and the file also verifies as a backup', async () => {
       const request = { source, target: temp('files'), parallel: 2, workerFile };
       const { files } = (await finishRun(exportTgz(request, never))).result;
       assert.deepEqual(
@@ -116,7 +119,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       assert.match(second.streams[0]?.error?.message ?? '', /stream_ORDERS\.tgz is there already/);
     });
 
-    it('gets a stream of a cluster with one replica, and so its consumers', async () => {
+    it('receives a clustered stream and its consumers with a single replica', async () => {
       const config = { name: 'R3', subjects: ['r3'], storage: 'file', retention: 'limits', num_replicas: 3 };
       const consumer = { durable_name: 'C', ack_policy: 'explicit', deliver_policy: 'all', num_replicas: 3 };
       const consumers = [{ name: 'C', config: consumer }];
@@ -132,7 +135,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       });
     });
 
-    it('is left alone where it is of a cluster, or of other accounts', async () => {
+    it('is left unchanged if it belongs to a clustered server or to other accounts', async () => {
       const config =
         'server_name: a\ncluster { name: c, listen: "127.0.0.1:-1", routes: ["nats-route://127.0.0.1:1"] }';
       await withNatsServer({ version, storeDirectory: temp('cluster'), config }, () => Promise.resolve());

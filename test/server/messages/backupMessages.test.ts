@@ -23,7 +23,10 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-/** LOG has several blocks and every kind of delete, KEYS has lost messages to its limits. */
+/**
+ * Creates the test streams. LOG has several blocks and every kind of deletion, and KEYS has lost messages to its
+ * limits.
+ */
 async function fill(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   const js = nc.jetstream();
   await jsm.streams.add({ name: 'LOG', subjects: ['log.>'] });
@@ -44,7 +47,7 @@ async function fill(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   for (let seq = 1; seq <= 60; seq++) await js.publish(`key.${seq % 7 === 0 ? seq : seq % 2}`, String(seq));
 }
 
-/** A server leaves out the zeros at the end of a time. */
+/** Normalizes a page's timestamps, because the server omits trailing zeros. */
 function comparable({ messages, hasOlder, hasNewer }: MessagePage): MessagePage {
   const short = (time: string) => time.replace(/(\.\d*?)0*Z$/, '$1Z').replace('.Z', 'Z');
   return { hasOlder, hasNewer, messages: messages.map((each) => ({ ...each, time: short(each.time) })) };
@@ -73,7 +76,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     return page.messages;
   };
 
-  it('has what the server has, and nothing that was deleted, purged or removed by limits', async () => {
+  it('matches the server, without messages that were deleted, purged or removed by limits', async () => {
     for (const stream of ['LOG', 'KEYS', 'EMPTY']) {
       const messages = await assertAsLive(stream, { from: 0n, limit: 200 });
       assert.equal(messages.length, (await api.streamInfo(stream)).state.messages);
@@ -81,7 +84,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     }
   });
 
-  it('is found by subject, sequence and time', async () => {
+  it('can be selected by subject, sequence and time', async () => {
     const [message] = await assertAsLive('LOG', { from: 100n });
     const places = [{}, { before: 115n }, { before: 20n }, { from: 29n }, { from: 159n }];
     for (const place of places)
@@ -91,7 +94,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     for (const since of ['1999-01-01T00:00:00Z', '2999-01-01T00:00:00+01:00']) await assertAsLive('KEYS', { since });
   });
 
-  it('costs a small part of the archive once that is indexed', async () => {
+  it('reads only part of the archive once it is indexed', async () => {
     await read('LOG');
     const { size } = statSync(await archiveOf('LOG'));
     for (const query of [{}, { subject: 'log.rare.*' }]) {
@@ -101,7 +104,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     assert.equal((await read('LOG', { subject: 'log.none' })).bytesRead, 0);
   });
 
-  it('is read from every kind of folder', async () => {
+  it('can be read from every supported source layout', async () => {
     const archive = await archiveOf('KEYS');
     cpSync(dirname(archive), temp('account', 'KEYS'), { recursive: true });
     mkdirSync(temp('flat'));
@@ -116,7 +119,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     await assertAsLive('LOG', { subject: 'log.2', limit: 20 }, temp('flat'));
   });
 
-  it('is refused once the archive is damaged, also where size and date do not show it', async () => {
+  it('fails once the archive is damaged, even if its size and modification time are unchanged', async () => {
     const source = temp('damaged');
     cpSync(dirname(await archiveOf('KEYS')), source, { recursive: true });
     const path = await archiveOf('KEYS', source);
@@ -133,7 +136,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     assert.equal((await readAs(whole)).page.messages.length, 3);
   });
 
-  it('tells how far the index is, and keeps none that was cancelled', async () => {
+  it('reports indexing progress and does not cache a canceled index', async () => {
     await reader.dispose();
     const [cancel, archive] = [new AbortController(), await archiveOf('LOG')];
     const effect = () => Promise.resolve(cancel.abort());

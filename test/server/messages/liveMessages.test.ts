@@ -10,7 +10,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-/** Subject by sequence, of the messages that are left. */
+/** The subjects of the remaining messages, by sequence. */
 type Left = Map<number, string>;
 
 eachServerTiered('a page of live messages', (server) => {
@@ -27,7 +27,7 @@ eachServerTiered('a page of live messages', (server) => {
         left.set(seq, subjectOf(seq));
         await js.publish(subjectOf(seq), `{"seq":${seq}}`);
       }
-      // A gap that is wider than a page, another at the end, and holes.
+      // Create a gap that is wider than a page, another at the end, and single deletions.
       const isGone = (seq: number) => (seq > 300 && seq <= 700) || seq > 890 || seq % 10 === 0;
       for (const seq of [...left.keys()].filter(isGone)) {
         await jsm.streams.deleteMessage('LOG', seq);
@@ -44,7 +44,7 @@ eachServerTiered('a page of live messages', (server) => {
   const matching = (subject?: string) => [...left].flatMap(([seq, each]) => (each === (subject ?? each) ? [seq] : []));
 
   for (const subject of [undefined, 'log.rare', 'log.1']) {
-    it(`follows on another back to the first and forth to the last, of ${subject ?? 'every subject'}`, async () => {
+    it(`supports paging back to the first message and forward to the last, for ${subject ?? 'every subject'}`, async () => {
       const all = matching(subject);
       const filter = subject === undefined ? {} : { subject };
       const back: number[] = [];
@@ -67,7 +67,7 @@ eachServerTiered('a page of live messages', (server) => {
     });
   }
 
-  it('begins at a time', async () => {
+  it('starts at a given time', async () => {
     const at = (seq: number) => read({ from: BigInt(seq), limit: 1 }).then(({ messages }) => messages[0]?.time ?? '');
     for (const seq of [21, 299, 701, 889]) {
       const page = await read({ since: await at(seq), subject: 'log.>' });
@@ -77,7 +77,7 @@ eachServerTiered('a page of live messages', (server) => {
     assert.deepEqual(sequences(await read({ since: '1999-01-01T00:00:00Z', limit: 1 })), [21]);
   });
 
-  it('has headers, body and size, and little of a large body', async () => {
+  it('includes the headers, body and size, and truncates a large body', async () => {
     const large = Buffer.alloc(500_000, 'x');
     await withClient(server().url, async (nc) => {
       const sent = headers();
@@ -96,7 +96,7 @@ eachServerTiered('a page of live messages', (server) => {
     assert.match(message?.time ?? '', /^\d{4}-\d\d-\d\dT.*Z$/);
   });
 
-  it('is empty where there are none', async () => {
+  it('is empty if no message matches', async () => {
     const nothing = { messages: [], hasOlder: false, hasNewer: false };
     assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7 }), nothing);
     assert.deepEqual(await readLiveMessages(api, 'EMPTY', { limit: 7, since: '1999-01-01T00:00:00Z' }), nothing);

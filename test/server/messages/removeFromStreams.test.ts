@@ -10,7 +10,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-eachServerTiered('what is deleted of a stream', (server, version) => {
+eachServerTiered('removeFromStreams', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   beforeEach(() =>
@@ -34,7 +34,7 @@ eachServerTiered('what is deleted of a stream', (server, version) => {
     return stream;
   };
 
-  /** Lets somebody work on the server after the snapshot, while that is flushed. */
+  /** Runs a removal and applies `change` on the server after the safety snapshot, while it is being flushed. */
   const removeAfter = async (change: Parameters<typeof withClient>[1], ...asked: Parameters<typeof remove>) => {
     const effect = async () => void (await withClient(server().url, change));
     const { value, hit } = await withFault({ calls: ['sync'], place: temp('safe'), nth: 1, effect }, () =>
@@ -51,24 +51,24 @@ eachServerTiered('what is deleted of a stream', (server, version) => {
       await jsm.consumers.add('LOG', { durable_name: 'READER', ack_policy: AckPolicy.Explicit });
     });
 
-  it('is not the first message of a stream that was saved empty', async () => {
+  it('keeps the first message of a stream that was empty when it was backed up', async () => {
     await makeAnew();
     const purged = await removeAfter(publish, { kind: 'messages' });
     assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 0, 1]);
   });
 
-  it('is nothing of a stream that was made anew after the backup', async () => {
+  it('deletes nothing from a stream that was recreated after the backup', async () => {
     const { error } = await removeAfter((...client) => makeAnew().then(() => publish(...client)), { kind: 'messages' });
     assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
   });
 
-  it('is no consumer with which a message would go that came after the backup', async () => {
+  it('keeps a consumer if deleting it would remove a message published after the backup', async () => {
     await makeAnew(RetentionPolicy.Interest);
     const { error } = await removeAfter(publish, { kind: 'consumer', consumer: 'READER' });
     assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
   });
 
-  it('is nothing that is not there before the backup, and no other message than was shown', async () => {
+  it('rejects a message or consumer that does not exist, and a message that differs from the one shown', async () => {
     for (const removal of [
       { kind: 'message', seq: 11n },
       { kind: 'consumer', consumer: 'LATER' },
@@ -80,7 +80,7 @@ eachServerTiered('what is deleted of a stream', (server, version) => {
     assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 10]);
   });
 
-  it('is the stream, which is whole in the backup that is named', async () => {
+  it('deletes a stream and reports a backup that restores it completely', async () => {
     const { outcome, savedIn = '', error } = await remove({ kind: 'stream' });
     assert.deepEqual([outcome, error], ['removed', undefined]);
     await assert.rejects(messages(), /not found/);
@@ -88,7 +88,7 @@ eachServerTiered('what is deleted of a stream', (server, version) => {
     assert.equal(await messages(), 10);
   });
 
-  it('is its messages, all or those of a subject, but none that came after the backup', async () => {
+  it('purges all messages or those of one subject, but keeps messages published after the backup', async () => {
     const purged = await removeAfter(publish, { kind: 'messages', subject: 'log.1' });
     assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 5, 6]);
     assert.ok(purged.savedIn);
@@ -96,7 +96,7 @@ eachServerTiered('what is deleted of a stream', (server, version) => {
     assert.deepEqual([rest, await messages()], [{ name: 'LOG', outcome: 'removed', messages: 6 }, 0]);
   });
 
-  it('is one message, or a consumer', async () => {
+  it('deletes a single message or a consumer', async () => {
     assert.equal((await remove({ kind: 'message', seq: 3n })).outcome, 'removed');
     assert.equal(await messages(), 9);
     const again = await remove({ kind: 'message', seq: 3n }, { backUpFirst: false });
@@ -108,7 +108,7 @@ eachServerTiered('what is deleted of a stream', (server, version) => {
     );
   });
 
-  it('is nothing where the stream cannot be saved first', async () => {
+  it('deletes nothing if the stream cannot be backed up first', async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'QUICK', storage: 'memory' as never }));
     const quick = await remove({ kind: 'stream' }, { streams: ['QUICK'] });
     const isSaved = version.startsWith('2.15');

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { ChunkMemory } from '../../../src/engine/transfer/chunkMemory';
 
-describe('the memory of an upload', () => {
+describe('ChunkMemory', () => {
   const upload = (memory: ChunkMemory, ...chunks: Uint8Array[]) =>
     Readable.from(memory.follow(Readable.from(chunks))).toArray();
 
-  it('is given out again when its last byte is acknowledged, and only once', async () => {
+  it('reuses a buffer exactly once after its last byte is acknowledged', async () => {
     const memory = new ChunkMemory();
     const chunk = memory.allocate(10);
     await upload(memory, Buffer.alloc(5), chunk);
@@ -17,7 +17,7 @@ describe('the memory of an upload', () => {
     assert.notEqual(memory.allocate(10), chunk);
   });
 
-  it("is not where only a part of it was sent, or where it is somebody else's", async () => {
+  it('does not reuse a buffer that was only partly sent or that it did not allocate', async () => {
     const memory = new ChunkMemory();
     const [cut, foreign] = [memory.allocate(10), Buffer.alloc(10)];
     await upload(memory, cut.subarray(0, 5), foreign);

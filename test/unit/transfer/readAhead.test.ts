@@ -14,7 +14,7 @@ describe('ReadAhead', () => {
   async function takeAll(ahead: ReadAhead): Promise<Buffer[]> {
     const pieces: Buffer[] = [];
     for (let piece = await ahead.next(); piece !== undefined; piece = await ahead.next()) {
-      // As it goes to the socket: what is handed out must not change any more.
+      // Copy each piece when it is returned, as a socket write would.
       pieces.push(Buffer.from(piece));
     }
     return pieces;
@@ -25,7 +25,7 @@ describe('ReadAhead', () => {
     return new ReadAhead(readChunks(temp('a'), { chunkSize }), pieceSize);
   }
 
-  it('gives every byte of a file in order, in pieces no larger than asked for', async () => {
+  it('returns every byte of a file in order, in pieces no larger than requested', async () => {
     const bytes = randomBytes(2 * mib + 12_345);
     for (const [pieceSize, chunkSize] of [
       [256 * kib, mib],
@@ -38,7 +38,7 @@ describe('ReadAhead', () => {
     }
   });
 
-  it('gives a file smaller than what is kept back, and nothing of an empty one', async () => {
+  it('returns all of a file that is smaller than the reserve, and nothing for an empty file', async () => {
     for (const size of [0, 1, 1000, 256 * kib]) {
       const bytes = randomBytes(size);
       const ahead = overFile(bytes, 256 * kib);
@@ -47,7 +47,7 @@ describe('ReadAhead', () => {
     }
   });
 
-  it('reads no further than 8 MiB and a chunk ahead', async () => {
+  it('reads at most 8 MiB plus one chunk ahead', async () => {
     writeFileSync(temp('a'), Buffer.alloc(24 * mib));
     let read = 0;
     async function* counted(): AsyncGenerator<Uint8Array, void> {
@@ -67,7 +67,7 @@ describe('ReadAhead', () => {
     await chunks.return();
   });
 
-  it('bridges a read that stalls with small pieces of what it kept back, however large its pieces are', async () => {
+  it('bridges a stalled read with small pieces from the reserve, regardless of the piece size', async () => {
     const bytes = randomBytes(3 * mib);
     for (const pieceSize of [256 * kib, mib]) {
       let goOn: () => void = () => undefined;
@@ -93,7 +93,7 @@ describe('ReadAhead', () => {
     }
   });
 
-  it('throws what reading throws, before the end could be taken for the end', async () => {
+  it('throws a read error instead of reporting the end of the file', async () => {
     writeFileSync(temp('a'), Buffer.alloc(3 * mib));
     const ahead = new ReadAhead(readChunks(temp('a'), { chunkSize: 64 * kib, readAhead: 0 }), 64 * kib);
     assert.equal((await ahead.next())?.length, 64 * kib);

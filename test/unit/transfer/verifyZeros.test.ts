@@ -10,7 +10,10 @@ const count = 40;
 const blockSize = 4 * 2 ** 20;
 const messageSize = 250 * blockSize;
 
-/** A whole S2 block of zeros: one byte, a copy of it, and that copy repeated to the end. */
+/**
+ * Returns a complete S2 block of zeros: one literal byte, a copy of it, and a repeat of that copy to the end of the
+ * block.
+ */
 function zeros(): Buffer {
   const repeated = blockSize - 5 - 65540;
   const length = [repeated & 255, (repeated >> 8) & 255, repeated >> 16];
@@ -22,7 +25,7 @@ function zeros(): Buffer {
 describe('an archive of 40 GB of zeros', () => {
   const temp = useTempDir();
 
-  it('tells how far its verification is, and is left at once when that is cancelled', async () => {
+  it('reports verification progress and stops promptly when canceled', async () => {
     const state = { messages: count, bytes: count * messageSize, first_seq: 1, last_seq: count };
     const parts = [s2(Buffer.concat([Buffer.from('NATSARC1'), entry(stateEntry(state))]))];
     const body = Buffer.concat(Array<Buffer>(messageSize / blockSize).fill(zeros()));

@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 
-/** Keeps what the server announced of a snapshot until its end. */
+/** Stores the server's announcement of a snapshot until the snapshot ends. */
 export class AnnouncedSink {
   private announcement: SnapshotAnnouncement | undefined;
 

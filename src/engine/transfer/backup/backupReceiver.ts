@@ -12,23 +12,23 @@ import type { KeptConnections } from '../threads/keptConnections';
 import type { Spool, SpoolThread } from './spoolThread';
 import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
 
-/** More only wait, and take memory twice. */
+/** Maximum number of small archives queued for the spool thread. More would only wait and double their memory use. */
 const writtenAhead = 8;
 
 type Emit = (progress: TransferProgress) => void;
 
 /**
- * Takes snapshots to disk and proves them on the way. The calling thread receives; checking, writing and hashing is the work
- * of the one behind it, so that a disk that stands still for seconds does not end the backup.
+ * Writes snapshots to disk and verifies them as they arrive. The calling thread receives and hashes the data. A spool
+ * thread verifies and writes it, so that a disk that stalls for seconds does not abort the backup.
  */
 export class BackupReceiver {
-  /** That thread has one archive at a time that comes in pieces. */
+  /** Limits the spool thread to one streamed archive at a time. */
   private readonly spools = new AtMost(1);
-  /** Of those that came whole a few, so that a cancel finds little to wait for. */
+  /** Limits the queued in-memory archives, so that cancellation has few writes to wait for. */
   private readonly writes = new AtMost(writtenAhead);
   /**
-   * Streams that are not small any more. Their task comes again where the server refuses another snapshot because it has not
-   * ended the one that was given up.
+   * Streams that have grown beyond the small size. They are remembered because their task is retried if the server
+   * rejects a new snapshot while it is still ending the aborted one.
    */
   private readonly grown = new Set<string>();
 
@@ -37,7 +37,11 @@ export class BackupReceiver {
     private readonly thread: SpoolThread,
   ) {}
 
-  /** @throws BackupError; what the folder then holds is to be removed */
+  /**
+   * Backs up one stream.
+   *
+   * @throws BackupError, in which case the caller must remove the folder's contents
+   */
   async receive(task: BackupTask, emit: Emit, signal: AbortSignal): Promise<BackupTaskResult> {
     this.thread.start();
     const begin = performance.now();
@@ -47,7 +51,7 @@ export class BackupReceiver {
     return { ...result, seconds: (performance.now() - begin) / 1000 };
   }
 
-  /** @returns undefined for a stream that is not small any more */
+  /** Receives a small stream into memory and then writes it. Returns undefined if the stream has grown too large. */
   private async collect(task: BackupTask, emit: Emit, signal: AbortSignal) {
     const { stream, expectedBytes: total } = task;
     const archive = new CollectedArchive(stream, () => {
@@ -81,7 +85,7 @@ export class BackupReceiver {
     await this.connections.use(task.settings, signal, take);
   }
 
-  /** @param fill gives the whole archive to the sink */
+  /** @param fill Writes the complete archive to the sink. */
   private async spool(
     task: BackupTask,
     ringBytes: number,

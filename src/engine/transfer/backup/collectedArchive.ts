@@ -2,19 +2,19 @@ import { BackupError } from '../../errors';
 import type { SnapshotAnnouncement, SnapshotSink } from '../../nats/stream/snapshot';
 import { AnnouncedSink } from './announcedSink';
 
-/** What one small stream may hold of this thread's memory. */
+/** Maximum memory that one small stream may use in this thread. */
 const mostBytes = 1024 * 1024;
 
 /**
- * A small archive in memory, until the thread behind this one has written those before it: so many small streams are on
- * their way at once, and all of them together wait for a round trip.
+ * Buffers a small archive in memory until the spool thread has written the preceding ones. This lets many small streams
+ * be in flight concurrently, so that their round trips overlap.
  */
 export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
   readonly failed = new Promise<BackupError>(() => undefined);
-  /** All is worked off as it comes. */
+  /** Always 0, because chunks are processed as they arrive. */
   readonly waiting = 0;
   private readonly chunks: Uint8Array<ArrayBuffer>[] = [];
-  /** The stream has grown since it was listed: it has to be received like any other. */
+  /** Whether the stream has grown too large since it was listed, and must be streamed to disk instead. */
   isOutgrown = false;
   bytes = 0;
 
@@ -29,7 +29,7 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
     return this.chunks.length;
   }
 
-  /** All of it, in memory of its own. */
+  /** Returns the complete archive in a new buffer. */
   whole(): Uint8Array<ArrayBuffer> {
     const whole = new Uint8Array(this.bytes);
     let at = 0;
@@ -49,7 +49,7 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
     this.onAnnounced();
   }
 
-  /** @throws BackupError when it is {@link isOutgrown} */
+  /** @throws BackupError if the archive becomes too large; see {@link isOutgrown} */
   chunk(bytes: Uint8Array): void {
     this.bytes += bytes.length;
     this.isOutgrown = this.bytes > mostBytes;

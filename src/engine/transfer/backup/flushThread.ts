@@ -5,19 +5,19 @@ import { flushSync } from '../../disk/privateFile';
 import { startThread } from '../threads/startThread';
 import type { BackupError } from '../../errors';
 
-/** Written bytes after which a file is flushed while more is written. Less is flushed at its end in no time. */
+/** Bytes written between background flushes. A smaller amount is flushed quickly enough when the file is finished. */
 const stretchBytes = 64 * 1024 * 1024;
 
-/** What becomes of an order. The system's number of an error, which is negative, is an end too. */
+/** States of a flush request. A negative value is also final: it is the system's error number. */
 const [done, asked, begun] = [0, 1, 2];
 
 interface FlushOrder {
   path: string;
-  /** One word. */
+  /** Request state, as a single shared 32-bit integer. */
   state: Int32Array;
 }
 
-/** The thread itself. */
+/** Entry point of the flush thread. */
 export function serveFlushes(port: MessagePort): void {
   port.on('message', ({ path, state }: FlushOrder) => {
     if (Atomics.compareExchange(state, 0, asked, begun) !== asked) return;
@@ -32,27 +32,27 @@ function flushed(path: string): number {
     return done;
   } catch (error) {
     const { errno = done, syscall } = error as NodeJS.ErrnoException;
-    // That a file cannot be opened once more says nothing of what was written to it.
+    // A failure to reopen the file does not mean that the written data is affected.
     return syscall === 'open' ? done : errno;
   }
 }
 
 /**
- * Has a big file flushed by a thread of its own while it is written: the disk works meanwhile, and there is little left to wait
- * for at the end.
+ * Flushes a large file on a separate thread while it is being written, so that the disk works concurrently and the
+ * final flush is short.
  */
 export class FlushThread {
   private worker: Worker | undefined;
   private order: FlushOrder | undefined;
   private flushedBytes = 0;
 
-  /** @param workerFile what the thread runs */
+  /** @param workerFile Script that the thread runs. */
   constructor(private readonly workerFile: string) {}
 
   /**
-   * To be told of every write: flushes when it is time, and never waits for it.
+   * Starts a background flush if one is due, without waiting for it. Call this after every write.
    *
-   * @throws BackupError what the disk refused in the flush before
+   * @throws BackupError if the previous flush failed
    */
   wrote(path: string, bytes: number): void {
     if (bytes < this.flushedBytes + stretchBytes) return;
@@ -66,16 +66,17 @@ export class FlushThread {
   }
 
   /**
-   * Waits until nobody has the file open: to be called before it is renamed or removed. The next file may follow.
+   * Waits until the flush thread has closed the file. Call this before renaming or removing it. The instance can then
+   * be used for the next file.
    *
-   * @returns what the disk refused: not every system tells it again when the file is flushed at its end
+   * @returns The error of the last flush, if any. Not every operating system reports it again on the final flush.
    */
   end(): BackupError | undefined {
     const { order } = this;
     this.order = undefined;
     this.flushedBytes = 0;
     if (order === undefined) return undefined;
-    // What has not begun is taken back: the thread may never start.
+    // Withdraw a request that has not started, because the thread may never start.
     if (Atomics.compareExchange(order.state, 0, asked, done) === begun) Atomics.wait(order.state, 0, begun);
     const result = Atomics.load(order.state, 0);
     if (result === done) return undefined;
@@ -85,7 +86,8 @@ export class FlushThread {
 
   private start(): Worker {
     const worker = startThread(this.workerFile, 'flush');
-    // Without it the file is flushed at its end; an error without a listener would end this thread too.
+    // Ignore errors: without the thread, the file is still flushed at the end. An unhandled error event would terminate
+    // this thread too.
     return worker.on('error', () => undefined);
   }
 }

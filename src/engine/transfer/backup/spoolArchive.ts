@@ -14,8 +14,9 @@ import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, Who
 import { progressIntervalMs } from '../threads/workerProtocol';
 
 /**
- * The second thread of a backup: it checks and writes what the first one receives and hashes, one archive after the other.
- * All of that waits for the disk on this thread, so nobody else does, and what is under way can be left to itself.
+ * Entry point of the spool thread, which verifies and writes the data that the transfer thread receives and hashes, one
+ * archive at a time. All blocking disk I/O happens here, so no other thread waits for it and a hanging write can be
+ * abandoned.
  */
 export function serveSpool(port: MessagePort, workerFile: string): void {
   loadWasm();
@@ -34,7 +35,7 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
         finished = finish(message.announced, message.sha256);
         break;
       case 'abort':
-        // The last word on this archive: whatever comes later is of the next one.
+        // `aborted` is the last message about this archive. Any later message belongs to the next one.
         void finished.then(() => spool?.abort()).then(() => send({ type: 'aborted' }));
         break;
       case 'whole':
@@ -52,7 +53,7 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
   }
 }
 
-/** Checks and writes an archive that came whole. */
+/** Verifies and writes an archive that was received into memory. */
 function written(id: number, { stream, folder, bytes, announced }: WholeArchive): FromSpool {
   try {
     const verifier = createArchiveVerifier({ stream });
@@ -66,7 +67,7 @@ function written(id: number, { stream, folder, bytes, announced }: WholeArchive)
 }
 
 class ArchiveSpool {
-  /** Resolves when every byte is checked and written. */
+  /** A promise that resolves when every byte has been verified and written. */
   readonly received: Promise<ArchiveSummary>;
   private file: ArchiveSink | undefined;
 

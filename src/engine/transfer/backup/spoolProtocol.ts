@@ -4,21 +4,21 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import type { TransferProgress } from '../../progress';
 import type { WrittenFile } from '../../disk/privateFile';
 
-/** One archive that the second thread checks and writes. */
+/** A request for the spool thread to verify and write one archive. */
 export interface SpoolOrder {
   stream: string;
   /** The stream's own data folder, which exists and is empty. */
   folder: string;
-  /** Bytes of the stream, for progress. */
+  /** Size of the stream in bytes, for progress reporting. */
   expectedBytes: number;
-  /** Of the {@link ByteRing} that the archive comes through. */
+  /** Shared memory of the {@link ByteRing} that carries the archive. */
   memory: SharedArrayBuffer;
 }
 
-/** A small archive that came whole. */
+/** A small archive that was received completely into memory. */
 export interface WholeArchive {
   stream: string;
-  /** As {@link SpoolOrder.folder}. */
+  /** The stream's own data folder, which exists and is empty. */
   folder: string;
   bytes: Uint8Array<ArrayBuffer>;
   announced: SnapshotAnnouncement;
@@ -30,24 +30,24 @@ export interface SpooledArchive {
   files: WrittenFile[];
 }
 
-/** The chunks are counted by who receives them. */
+/** Progress of the spool thread. It omits the chunk count, which the receiving thread tracks. */
 export type SpoolProgress = Omit<TransferProgress, 'chunks'>;
 
 export type ToSpool =
   | { type: 'begin'; order: SpoolOrder }
-  /** After the ring's end, with the hash of all that went through it. */
+  /** Sent after the ring has ended, with the hash of all data that passed through it. */
   | { type: 'finish'; announced: SnapshotAnnouncement; sha256: string }
-  /** After the ring was dropped: nothing is kept. */
+  /** Sent after the ring was dropped. The archive is discarded. */
   | { type: 'abort' }
-  /** Several may wait for their turn. */
+  /** An in-memory archive to write. Several may be queued. */
   | { type: 'whole'; id: number; archive: WholeArchive };
 
 export type FromSpool =
   | { type: 'progress'; progress: SpoolProgress }
   | { type: 'done'; archive: SpooledArchive }
   | { type: 'failed'; error: PlainError }
-  /** The answer to an abort: the file is closed and removed. */
+  /** The reply to an abort. The file has been closed and removed. */
   | { type: 'aborted' }
-  /** Of a whole archive, which is not flushed; or what was wrong with it. */
+  /** The reply to `whole`: the archive was written but not flushed, or it was rejected with an error. */
   | { type: 'written'; id: number; archive: SpooledArchive }
   | { type: 'refused'; id: number; error: PlainError };

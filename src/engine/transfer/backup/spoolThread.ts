@@ -9,30 +9,36 @@ import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, Who
 import { startThread } from '../threads/startThread';
 import { WholeArchives } from './wholeArchives';
 
-/** After a cancel a write that is under way may end; one that hangs is left to itself, with its thread. */
+/**
+ * Grace period for a write in progress after cancellation. A write that takes longer is abandoned, along with its
+ * thread.
+ */
 const abortGraceMs = 500;
-/** A server that does not wait for us has given up by then. */
+/** Timeout for free space in the ring. By then the server has aborted the snapshot anyway. */
 const fullRingMs = 60_000;
 
-/** The thread behind the one that receives: made for the first archive, used for all, replaced when it hangs. */
+/**
+ * Manages the spool thread of a transfer thread. It is started for the first archive, reused for all others, and
+ * replaced if it hangs.
+ */
 export class SpoolThread {
   private worker: Worker | undefined;
   private readonly whole = new WeakMap<Worker, WholeArchives>();
 
-  /** @param workerFile what the thread runs */
+  /** @param workerFile Script that the thread runs. */
   constructor(private readonly workerFile: string) {}
 
-  /** Starts one archive. It ends with `finish` or `abort`, before the next one starts. */
+  /** Starts spooling one archive. Call `finish` or `abort` on the result before starting the next one. */
   begin(order: Omit<SpoolOrder, 'memory'>, ringBytes: number, emit: (progress: SpoolProgress) => void): Spool {
     const worker = this.start();
     return new Spool(worker, { ...order, memory: ByteRing.memory(ringBytes) }, emit, () => this.giveUp(worker));
   }
 
   /**
-   * Has a small archive checked and written that came whole; several may wait. After a cancel nothing more is written, unless the
-   * disk hangs.
+   * Verifies and writes a small in-memory archive. Several may be queued. After a canceled call returns, nothing more
+   * is written unless the disk hangs.
    *
-   * @throws BackupError what was wrong with it
+   * @throws BackupError if verification or writing fails
    */
   async write(archive: WholeArchive, signal: AbortSignal): Promise<SpooledArchive> {
     const worker = this.start();
@@ -47,12 +53,13 @@ export class SpoolThread {
     }
   }
 
-  /** Starts the thread, unless it runs: it takes as long as a connection, so both are begun together. */
+  /** Starts the thread unless it is running. Startup takes as long as connecting, so both are started concurrently. */
   start(): Worker {
     if (this.worker !== undefined) return this.worker;
     const worker = startThread(this.workerFile, 'spool');
     const forget = () => this.forget(worker);
-    // Also for a thread that dies while it has nothing to do: an error without a listener would end this one too.
+    // These listeners also cover a thread that dies while idle. An unhandled error event would terminate this thread
+    // too.
     return (this.worker = worker.on('error', forget).on('exit', forget));
   }
 
@@ -66,12 +73,12 @@ export class SpoolThread {
   }
 }
 
-/** One archive on its way to the disk. */
+/** One archive that is being streamed to disk. */
 export class Spool {
-  /** Resolves with what went wrong behind the ring, at once. */
+  /** A promise that resolves with the error as soon as the spool thread fails. */
   readonly failed: Promise<BackupError>;
   private readonly ring: ByteRing;
-  /** Of what comes from the server: the thread behind the ring has the most to do. */
+  /** Hash of the received data. It is computed here because the spool thread is the busier one. */
   private readonly hash = createHash('sha256');
   private readonly done: Promise<SpooledArchive>;
   private readonly aborted: Promise<void>;
@@ -79,7 +86,7 @@ export class Spool {
   private resolveDone: (archive: SpooledArchive) => void = () => undefined;
   private resolveAborted: () => void = () => undefined;
 
-  /** @param giveUp ends the thread: no other archive goes there */
+  /** @param giveUp Terminates the thread, so that it is not used for another archive. */
   constructor(
     private readonly worker: Worker,
     private readonly order: SpoolOrder,
@@ -94,18 +101,18 @@ export class Spool {
     this.post({ type: 'begin', order });
   }
 
-  /** Bytes that wait for the disk. */
+  /** Bytes waiting to be written to disk. */
   get waiting(): number {
     return this.ring.used;
   }
 
-  /** Bytes that can be taken without waiting. */
+  /** Bytes that can be written without blocking. */
   get room(): number {
     return this.ring.capacity - this.ring.used;
   }
 
   /**
-   * Takes the next bytes. Without room it waits for the disk, and this thread does nothing else meanwhile.
+   * Appends bytes to the archive. If the ring is full, blocks this thread until the disk catches up.
    *
    * @throws BackupError `stalled`
    */
@@ -116,7 +123,11 @@ export class Spool {
     throw new BackupError('stalled', `${text} Check its disk, then back the stream up again.`);
   }
 
-  /** Resolves when the archive is proved, written and flushed. @throws BackupError what was wrong with it */
+  /**
+   * Resolves when the archive has been verified, written and flushed.
+   *
+   * @throws BackupError if any of these steps fails
+   */
   async finish(announced: SnapshotAnnouncement): Promise<SpooledArchive> {
     this.ring.end();
     this.post({ type: 'finish', announced, sha256: this.hash.digest('hex') });
@@ -126,7 +137,10 @@ export class Spool {
     return archive;
   }
 
-  /** Removes what was written. A disk that hangs is not waited for: its thread ends when it answers, and writes no more. */
+  /**
+   * Removes the partial archive. Does not wait for a hanging disk: the thread then exits when the disk responds,
+   * without writing more.
+   */
   async abort(): Promise<void> {
     this.ring.drop();
     this.post({ type: 'abort' });
@@ -147,7 +161,7 @@ export class Spool {
         return this.resolveAborted();
       case 'written':
       case 'refused':
-        // Of an archive that came whole.
+        // These messages concern in-memory archives.
         return;
     }
   };

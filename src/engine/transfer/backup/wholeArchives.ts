@@ -7,7 +7,7 @@ interface Waiting {
   reject: (error: BackupError) => void;
 }
 
-/** The small archives that wait for the thread that checks and writes them. */
+/** Tracks the small archives that are queued for the spool thread. */
 export class WholeArchives {
   private readonly waiting = new Map<number, Waiting>();
   private id = 0;
@@ -18,7 +18,11 @@ export class WholeArchives {
     worker.on('exit', () => this.end('.'));
   }
 
-  /** Resolves when it is proved and written, but not flushed. @throws BackupError what was wrong with it */
+  /**
+   * Resolves when the archive has been verified and written, but not flushed.
+   *
+   * @throws BackupError if verification or writing fails
+   */
   async write(archive: WholeArchive): Promise<SpooledArchive> {
     const id = ++this.id;
     const written = new Promise<SpooledArchive>((resolve, reject) => this.waiting.set(id, { resolve, reject }));

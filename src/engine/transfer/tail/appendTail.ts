@@ -71,8 +71,9 @@ async function buildArchive(
 }
 
 /**
- * The merge cannot see messages that were consumed or deleted after the server had read them. If they push the archive above a
- * limit, a restore drops the oldest messages, which is right only for a stream that does the same.
+ * Checks the merged archive against the stream's limits. The merge cannot see messages that were consumed or deleted
+ * after the server had read them. If they push the archive above a limit, a restore drops the oldest messages, which is
+ * correct only for a stream that does the same.
  */
 function assertWithinLimits(config: StreamConfig, state: JsonObject): void {
   if ((config.retention ?? 'limits') === 'limits' && config['discard'] !== 'new') return;

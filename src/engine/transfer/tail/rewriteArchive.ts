@@ -15,7 +15,10 @@ export interface RewrittenArchive {
   state: JsonObject;
 }
 
-/** Writes an archive with the consumers of `original`, other messages, and the state fields that were measured for them. */
+/**
+ * Writes an archive with the consumers of `original`, the given messages, and the state fields that were measured for
+ * those messages.
+ */
 export async function rewriteArchive(
   { stream, state, folder }: TailTask,
   original: EntryBatches,

@@ -9,7 +9,7 @@ import { readTail } from '../../nats/stream/readTail';
 import { nanosecondsOf } from '../../util/serverTime';
 import type { TailTask } from '../threads/transferTasks';
 
-/** A reply waits behind all the others of its round. */
+/** Reply timeout. It is long because a reply may be queued behind all others of its round. */
 const replyTimeoutMs = 30_000;
 
 /**

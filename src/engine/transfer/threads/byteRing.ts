@@ -1,30 +1,30 @@
-/** Places in the shared header. */
+/** Indexes into the shared header. */
 const [signal, usedBytes, state] = [0, 1, 2];
 const headerBytes = 16;
 
-/** What the writer said last. */
+/** States of the ring. */
 const [open, ended, dropped] = [0, 1, 2];
 
-/** The most that is copied, and that {@link ByteRing.next} gives, at once. */
+/** Maximum bytes per copy, and per result of {@link ByteRing.next}. */
 const sliceBytes = 256 * 1024;
 /**
- * To and from shared memory the engine copies words of so many bytes, and single bytes, at a tenth of the speed, where the two
- * sides do not lie alike in their words. So what is on this side lies as it does in the ring.
+ * Word size in which V8 copies to and from shared memory. If source and target are aligned differently, it copies
+ * single bytes at a tenth of the speed, so the local buffer uses the same alignment as the ring.
  */
 const wordBytes = 8;
 
 /**
- * Bytes on their way from one thread to another, in memory that both have and that never grows. One thread writes, one
- * reads; whoever has to wait does so without its event loop.
+ * A fixed-size ring buffer in shared memory, with one writing thread and one reading thread. Waiting blocks the thread,
+ * including its event loop.
  */
 export class ByteRing {
   private readonly header: Int32Array;
   private readonly data: Buffer;
-  /** Of this side: where it writes or reads next. */
+  /** This thread's next read or write position. */
   private at = 0;
   private readonly slice = Buffer.allocUnsafeSlow(sliceBytes + wordBytes);
 
-  /** @param memory from {@link ByteRing.memory}; each thread makes a ring of its own on it */
+  /** @param memory Shared memory from {@link ByteRing.memory}. Each thread creates its own instance on it. */
   constructor(memory: SharedArrayBuffer) {
     this.header = new Int32Array(memory, 0, headerBytes / 4);
     this.data = Buffer.from(memory, headerBytes);
@@ -44,10 +44,9 @@ export class ByteRing {
   }
 
   /**
-   * Takes all of the bytes, also more than there is room for: then it waits for the reader, and this thread does nothing
-   * else meanwhile.
+   * Writes all of the bytes. If they do not fit, blocks this thread until the reader frees space.
    *
-   * @returns whether they were taken; not if the reader took nothing for `patienceMs`
+   * @returns False if the reader consumed nothing for `patienceMs`.
    */
   write(bytes: Uint8Array, patienceMs: number): boolean {
     for (let done = 0; done < bytes.length;) {
@@ -64,22 +63,25 @@ export class ByteRing {
     return true;
   }
 
-  /** Says that nothing follows. */
+  /** Marks the end of the data. */
   end(): void {
     this.become(ended);
   }
 
-  /** Either side: what is in the ring, or comes later, is of no use any more. */
+  /** Discards the buffered data and all later writes. Either thread may call this. */
   drop(): void {
     this.become(dropped);
   }
 
-  /** Waits for the next bytes, which are good until the next call; undefined at the end, and once all is dropped. */
+  /**
+   * Waits for the next bytes, which are valid until the next call. Returns undefined at the end, or if the ring was
+   * dropped.
+   */
   next(): Uint8Array | undefined {
     this.waitUntil(() => this.used > 0 || !this.is(open), Infinity);
     if (this.is(dropped) || this.used === 0) return undefined;
     const length = Math.min(this.used, this.capacity - this.at, sliceBytes);
-    // A copy: not everything that takes bytes takes shared ones, and their place is free at once.
+    // Copy the bytes, because not every API accepts shared memory, and their space in the ring is freed immediately.
     const start = this.at % wordBytes;
     this.data.copy(this.slice, start, this.at, this.at + length);
     this.advance(length, -length);
@@ -106,7 +108,10 @@ export class ByteRing {
     Atomics.notify(this.header, signal);
   }
 
-  /** Every change is signalled after it was made, so that none is missed between a look and the wait. */
+  /**
+   * Blocks until a condition is true or the wait times out. Every change is signaled after it is made, so none is
+   * missed between the check and the wait.
+   */
   private waitUntil(isSo: () => boolean, patienceMs: number): boolean {
     for (;;) {
       const seen = Atomics.load(this.header, signal);

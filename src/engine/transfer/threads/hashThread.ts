@@ -6,19 +6,22 @@ import { ByteRing } from './byteRing';
 import { startThread } from './startThread';
 
 const ringBytes = 4 * 1024 * 1024;
-/** That thread waits for nothing but the ring: one that takes nothing for so long has ended. */
+/**
+ * Timeout for free space in the ring. The hash thread only waits for the ring, so if it reads nothing for this long, it
+ * has exited.
+ */
 const fullRingMs = 60_000;
 
-/** SHA-256 of bytes that come in pieces. It must be disposed. */
+/** An incremental SHA-256 hash. The caller must dispose of it. */
 export interface Sha256 {
-  /** The bytes may change afterwards. */
+  /** Adds bytes to the hash. The caller may reuse the buffer afterward. */
   update(bytes: Uint8Array): void;
-  /** Lowercase hex. */
+  /** Returns the hash in lowercase hex. */
   digest(): Promise<string>;
   dispose(): void;
 }
 
-/** On the calling thread. */
+/** Creates a hash that is computed on the calling thread. */
 export function hashHere(): Sha256 {
   const hash = createHash('sha256');
   return {
@@ -29,10 +32,10 @@ export function hashHere(): Sha256 {
 }
 
 /**
- * On a thread of its own, which is given the very bytes that the caller has.
+ * Creates a hash that is computed on a separate thread, from exactly the bytes that the caller passes.
  *
- * @param workerFile what the thread runs
- * @throws BackupError `internal` where that thread cannot run
+ * @param workerFile Script that the thread runs.
+ * @throws BackupError `internal` if the thread cannot run
  */
 export async function hashBeside(workerFile: string): Promise<Sha256> {
   const memory = ByteRing.memory(ringBytes);
@@ -43,7 +46,7 @@ export async function hashBeside(workerFile: string): Promise<Sha256> {
   thread.postMessage(memory);
   await answer();
   const digest = answer();
-  // Whoever awaits it hears of its failure; until then it is not unhandled.
+  // Prevent an unhandled rejection. The caller still receives the error when it awaits the digest.
   digest.catch(() => undefined);
   return {
     update: (bytes) => void (ring.write(bytes, fullRingMs) || fail()),
@@ -55,7 +58,7 @@ export async function hashBeside(workerFile: string): Promise<Sha256> {
   };
 }
 
-/** The thread itself: says that it is there, and then the hash. */
+/** Entry point of the hash thread. Posts a ready message, and then the hash. */
 export function serveHash(port: MessagePort): void {
   port.once('message', (memory: SharedArrayBuffer) => {
     const [ring, hash] = [new ByteRing(memory), createHash('sha256')];

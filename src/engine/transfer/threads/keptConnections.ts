@@ -3,28 +3,32 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { ConnectionSettings } from '../../model';
 import { untilAborted } from '../../util/abort';
 
-/** One connection, and how many streams are on their way over it. */
+/** A pooled connection and the number of transfers that use it. */
 interface Kept {
   key: string;
   opening: Promise<ServerConnection>;
-  /** Ends it, also while it is dialled. */
+  /** Controller that closes the connection, even while it is being dialed. */
   life: AbortController;
   users: number;
 }
 
 /**
- * The connections of a worker thread: dialled for the first stream and used for those that follow, also for several at once.
- * Over one on which anything went wrong no other stream is begun.
+ * The connection pool of a worker thread. A connection is opened for the first stream and reused for later and
+ * concurrent ones. After any error on a connection, no further transfer starts on it.
  */
 export class KeptConnections {
   private readonly kept = new Set<Kept>();
 
-  /** Dials before the first stream. What goes wrong is told when that dials again. */
+  /** Connects ahead of the first stream. A failure is ignored here and reported when that stream connects again. */
   prepare(settings: ConnectionSettings): void {
     this.keptFor(settings);
   }
 
-  /** @throws BackupError as `connectServer`; what `body` throws */
+  /**
+   * Runs `body` with a pooled connection.
+   *
+   * @throws BackupError as `connectServer`; any error of `body`
+   */
   async use<T>(
     settings: ConnectionSettings,
     signal: AbortSignal,

@@ -3,15 +3,17 @@ import { startThread } from './startThread';
 import type { TransferTask } from './transferTasks';
 import type { ToWorker } from './workerProtocol';
 
-/** A thread that no run has taken by then is ended. */
+/** Idle time after which an unused spare thread is terminated. */
 const keptMs = 60_000;
 
-/** By the worker's file. None has had a connection, so that nothing of one run comes into another. */
+/**
+ * Spare threads by worker file. None of them has ever had a connection, so no state leaks from one run into another.
+ */
 const spares = new Map<string, { thread: Worker; end: NodeJS.Timeout }>();
 
 /**
- * Starts the thread of a run that is likely to come, unless one waits: its start takes as long as the backup of twenty small
- * streams. It keeps no process from ending.
+ * Starts a spare thread for an expected run, unless one exists. Starting a thread takes as long as backing up twenty
+ * small streams. The spare thread does not keep the process alive.
  */
 export function prepareThread(workerFile: string, kind: TransferTask['kind']): void {
   const { thread, end } = spares.get(workerFile) ?? keep(workerFile, startThread(workerFile));
@@ -19,7 +21,7 @@ export function prepareThread(workerFile: string, kind: TransferTask['kind']): v
   thread.postMessage({ type: 'prepare', kind } satisfies ToWorker);
 }
 
-/** The thread that waits, if there is one. From now on it is the caller's. */
+/** Returns the spare thread, if there is one, and transfers its ownership to the caller. */
 export function takeSpareThread(workerFile: string): Worker | undefined {
   const spare = spares.get(workerFile);
   spares.delete(workerFile);
@@ -28,7 +30,11 @@ export function takeSpareThread(workerFile: string): Worker | undefined {
   return spare?.thread;
 }
 
-/** Has a thread wait again that has only verified. @returns false where another one waits: then it stays the caller's */
+/**
+ * Keeps a thread that has only run verifications as the spare thread.
+ *
+ * @returns False if a spare thread already exists, in which case the caller still owns the thread.
+ */
 export function giveBackThread(workerFile: string, thread: Worker): boolean {
   if (spares.has(workerFile)) return false;
   keep(workerFile, thread.removeAllListeners('message').removeAllListeners('error').removeAllListeners('exit'));
@@ -39,7 +45,7 @@ function keep(workerFile: string, thread: Worker) {
   const drop = () => {
     if (spares.get(workerFile)?.thread === thread) void takeSpareThread(workerFile)?.terminate();
   };
-  // Why it failed is told by the run, when its own thread fails too.
+  // Ignore the error. The run reports it if its own thread fails too.
   thread.on('error', drop).on('exit', drop).unref();
   const spare = { thread, end: setTimeout(drop, keptMs).unref() };
   spares.set(workerFile, spare);

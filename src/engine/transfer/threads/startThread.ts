@@ -1,15 +1,15 @@
 import { Worker } from 'node:worker_threads';
 
 /**
- * Where V8 keeps what was just made, in MB. Left to itself it lets that grow to well over 100 MB a thread, although all that a
- * transfer makes is gone a moment later.
+ * Size limit of V8's young generation, in MB. By default it grows to well over 100 MB per thread, although a transfer's
+ * allocations are all short-lived.
  */
 const youngMb = 6;
 
-/** What a thread does: take tasks, or help one that does. */
+/** The role of a thread: running transfer tasks, or assisting a thread that does. */
 export type ThreadRole = 'transfer' | 'spool' | 'flush' | 'hash';
 
-/** Starts a thread of the worker's file. */
+/** Starts a worker thread with the given role. */
 export function startThread(workerFile: string, role: ThreadRole = 'transfer'): Worker {
   return new Worker(workerFile, { workerData: role, resourceLimits: { maxYoungGenerationSizeMb: youngMb } });
 }

@@ -15,17 +15,20 @@ import type { StoreOwner } from '../../serverStore/findStore';
 import type { RestoreStep } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';
 
-/** One stream's snapshot to one folder. */
+/** A task that writes one stream's snapshot to a folder. */
 export interface BackupTask extends SnapshotRequest {
   kind: 'backup';
   settings: ConnectionSettings;
-  /** Of the server that answers. */
+  /** Version of the server that handles the request. */
   serverVersion: string;
   /** The stream's own data folder, which exists and is empty. */
   folder: string;
-  /** Bytes of the stream, for progress. */
+  /** Size of the stream in bytes, for progress reporting. */
   expectedBytes: number;
-  /** It is received whole before it goes to the disk, beside others of its kind; see `CollectedArchive`. */
+  /**
+   * Whether the archive is received into memory before it is written, concurrently with other small streams. See
+   * `CollectedArchive`.
+   */
   isSmall?: boolean;
 }
 
@@ -37,16 +40,16 @@ export interface BackupTaskResult {
   seconds: number;
   /** The files written, relative to the folder. */
   files: { name: string; size: number; sha256: string }[];
-  /** Small ones are not: all of a run are flushed together. */
+  /** Whether the files have been flushed. Small archives are not, because a run flushes them all together. */
   isFlushed: boolean;
 }
 
-/** Adds the messages that follow a V2 snapshot to its archive. */
+/** A task that adds the messages that follow a V2 snapshot to its archive. */
 export interface TailTask {
   kind: 'tail';
   settings: ConnectionSettings;
   stream: string;
-  /** The creation time of the stream, which tells it from a later one of the same name. */
+  /** The creation time of the stream, which distinguishes it from a later stream with the same name. */
   created: string;
   /** The contents of `backup.json`. */
   config: StreamConfig;
@@ -59,27 +62,27 @@ export interface TailTask {
   timeLimitMs: number;
 }
 
-/** Has neither member if no message follows the snapshot. */
+/** The result of a tail task. Both fields are undefined if no message follows the snapshot. */
 export interface TailTaskResult {
   /** The new archive. Its files are flushed. */
   rewritten?: Pick<BackupTaskResult, 'summary' | 'files'>;
-  /** Why the snapshot was left as it is. */
+  /** The error that caused the snapshot to be left unchanged. */
   error?: PlainError;
 }
 
-/** One archive read from disk to its last record. */
+/** A task that reads and verifies a complete archive. */
 export interface VerifyTask {
   kind: 'verify';
   archivePath: string;
-  /** The name the archive must be of; a V2 archive does not tell. */
+  /** Name of the stream that the archive must contain. A V2 archive does not record it. */
   stream: string;
-  /** `stream` is a guess, and the archive may be of any other one. */
+  /** Whether `stream` is only a guess, so that the archive may contain any stream. */
   anyStream?: boolean;
   /** See `VerifierOptions.sent`. */
   sent?: Partial<StreamConfig>;
-  /** From the manifest; a whole archive with another hash is not the one that was backed up. */
+  /** Expected hash from the manifest. An intact archive with a different hash is not the one that was backed up. */
   sha256?: string;
-  /** It goes on beside others of its kind: most of its time is spent waiting for the disk. */
+  /** Whether the task runs concurrently with other small ones, because it mostly waits for the disk. */
   isSmall?: boolean;
 }
 
@@ -89,50 +92,53 @@ export interface VerifyTaskResult {
   identity: FileIdentity;
 }
 
-/** One archive sent to a server. */
+/** A task that uploads one archive to a server. */
 export interface RestoreTask {
   kind: 'restore';
   settings: ConnectionSettings;
-  /** Of the server that answers. */
+  /** Version of the server that handles the request. */
   serverVersion: string;
   archivePath: string;
   format: ArchiveFormat;
   stream: string;
   config: JsonObject;
   state: JsonObject;
-  /** What was verified: the last piece is sent only if all bytes are the same. */
+  /** Hash of the verified archive. The last chunk is sent only if the data still matches it. */
   sha256: string;
   identity: FileIdentity;
-  /** Bytes that will be sent: those of the file unless it is inside gzip. */
+  /** Number of bytes to send. It equals the file size unless the file is gzip-compressed. */
   archiveBytes: number;
   changes: SentOtherwise;
-  /** The archive names its stream, and it is another name: all of it is written anew on the way. */
+  /** True if the archive contains a different stream name, so that it must be rewritten during the upload. */
   renamed?: true;
   idleTimeoutMs?: number;
   farewellMs?: number;
-  /** It goes on beside others of its kind, over one connection. */
+  /** Whether the task runs concurrently with other small ones over one connection. */
   isSmall?: boolean;
-  /** The server must be sent no other restore meanwhile: this one asks for its turn. */
+  /** Whether no other restore may run on the server concurrently, so that the task must request the server lock. */
   alone?: boolean;
-  /** The server that takes it may be another one than the connected one. */
+  /** Whether the server is in a cluster, so that the restoring server may differ from the connected one. */
   clustered?: boolean;
 }
 
 export type RestoreTaskResult = RestoreTaskSuccess | RestoreTaskFailure;
 
-/** A restore that failed, with what its server said of it: only that tells whose a stream is that is there now. */
+/**
+ * A failed restore with the server's responses, which are the only way to determine whether an existing stream was
+ * created by it.
+ */
 export interface RestoreTaskFailure {
   error: PlainError;
-  /** Absent where nothing was asked of the server. */
+  /** The last step that was reached, or undefined if no request was sent. */
   step?: RestoreStep;
-  /** What the server answered to a restore that was given up. */
+  /** The server's error reply to an aborted restore. */
   refusal?: PlainError;
 }
 
 export interface RestoreTaskSuccess {
   error?: undefined;
   state: StreamState;
-  /** The server's clock is so many milliseconds ahead of ours. */
+  /** Milliseconds by which the server's clock is ahead of the local clock. */
   clockAhead: number;
   chunks: number;
   archiveBytes: number;
@@ -140,64 +146,64 @@ export interface RestoreTaskSuccess {
   recoverSeconds: number;
 }
 
-/** The files of a verified archive V1, as the data directory of a stopped server wants them. */
+/** A task that extracts a verified V1 archive in the layout of a stopped server's data directory. */
 export interface ExtractTask {
   kind: 'extract';
   archivePath: string;
   stream: string;
   form: StreamChanges;
-  /** What was verified. */
+  /** Hash of the verified archive. */
   sha256: string;
   identity: FileIdentity;
   changes: SentOtherwise;
-  /** The newest version of `index.db` that the server takes. */
+  /** The newest version of `index.db` that the server supports. */
   indexVersion: number;
-  /** A folder with the files, or a tar of them inside gzip. */
+  /** Output format: a folder with the files, or a gzip-compressed tar file. */
   as: 'folder' | 'tgz';
-  /** Absolute, and not there yet. What is written of it before a failure stays. */
+  /** Absolute output path, which must not exist yet. Partial output is not removed after a failure. */
   path: string;
-  /** Who gets the folder, where that is another user. */
+  /** Owner to assign to the folder, if it is not the current user. */
   owner?: StoreOwner;
 }
 
-/** A file of a backup set that is copied. */
+/** A file of a backup set to copy. */
 export interface CopiedFile {
-  /** Relative to the set's folder, with forward slashes. */
+  /** Path relative to the set's folder, with forward slashes. */
   path: string;
   size: number;
-  /** From the manifest; absent of what it does not list. */
+  /** Hash from the manifest, or undefined if the manifest does not list the file. */
   sha256?: string;
 }
 
-/** The files of a backup set, written into another folder and read again there. */
+/** A task that copies the files of a backup set to another folder and verifies the copies. */
 export interface CopyTask {
   kind: 'copy';
-  /** What people call the set. */
+  /** Display name of the backup set. */
   stream: string;
-  /** Absolute paths of folders; there is nothing of the files in the second one yet. */
+  /** Absolute paths of the source and target folders. The target must not contain any of the files yet. */
   from: string;
   to: string;
   files: readonly CopiedFile[];
 }
 
-/** A page of the messages in one archive. */
+/** A task that reads one page of messages from an archive. */
 export interface MessagesTask {
   kind: 'messages';
   stream: string;
-  /** How it is verified before its first page. */
+  /** The verification to run before the first page is read. */
   archive: VerifyTask;
   query: MessageQuery;
 }
 
 export interface MessagesTaskResult {
   page: MessagePage;
-  /** Bytes of the archive that were decoded for it. */
+  /** Bytes of the archive that were decoded for the page. */
   bytesRead: number;
 }
 
 export type TransferTask = BackupTask | TailTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
 
-/** Which result belongs to which task. */
+/** The result type of each task type. */
 export type TransferResult<T extends TransferTask> = T extends BackupTask
   ? BackupTaskResult
   : T extends VerifyTask

@@ -10,16 +10,24 @@ import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorker, ToWorker } from './workerProtocol';
 
-/** A worker that does not end its task so soon after an abort is left to itself, with what it waits for. */
+/**
+ * Grace period for a worker to finish its task after an abort. After that, the worker and its pending operation are
+ * abandoned.
+ */
 const abortGraceMs = 1000;
-/** The same of a restore beyond the time that its server has for an answer, which tells whose a stream is. */
+/**
+ * Additional grace period for a restore, after the timeout for the server's reply to the abort. That reply shows
+ * whether the restore created the stream.
+ */
 const afterFarewellMs = 500;
-/** A thread that waits for a disk ends only when that answers. */
+/** Grace period for a thread to terminate. A thread that is blocked on the disk exits only when the disk responds. */
 const endGraceMs = 300;
 
-/** How many small streams one worker receives or sends at once. */
+/** Maximum number of small streams that one worker receives or sends concurrently. */
 export const smallAtOnce = 64;
-/** And how many it verifies: more only keep others from a worker that has time. */
+/**
+ * Maximum number of small archives that one worker verifies concurrently. More would only keep work from idle workers.
+ */
 export const verifiedAtOnce = 8;
 
 interface Pending {
@@ -31,19 +39,24 @@ interface Pending {
 }
 
 /**
- * Worker threads of one run, made when first needed and ended with it. Each runs one task at a time, or many that share a
- * connection.
+ * The worker threads of one run. They are started on demand and terminated with the run. Each runs one task at a time,
+ * or many small ones that share a connection.
  */
 export class WorkerPool {
   private readonly all = new Set<TransferWorker>();
-  /** Node hands on up to a thousand messages of a thread in one go, each with all that follows from it. */
+  /**
+   * Yields to the event loop between results. Node delivers up to a thousand messages of a thread in one batch,
+   * including the work that each triggers.
+   */
   private readonly turns = new Turns();
 
-  /** @param workerFile the bundled worker, or the compiled `worker.js` beside the engine */
+  /** @param workerFile The bundled worker, or the compiled `worker.js` next to the engine. */
   constructor(private readonly workerFile: string) {}
 
   /**
-   * @param turn resolves when a restore that asks for its turn has it; see {@link RestoreTask.alone}
+   * Runs a task on a worker.
+   *
+   * @param turn Resolves when a restore that requests the server lock has acquired it. See {@link RestoreTask.alone}.
    * @throws BackupError of the task; `cancelled` on abort
    */
   async run<T extends TransferTask>(
@@ -66,18 +79,21 @@ export class WorkerPool {
     if (this.all.size === 0) this.spawn().post({ type: 'prepare', kind });
   }
 
-  /** Has the thread that {@link prepare} started dial its connection while the run still asks what it needs to know. */
+  /** Makes the thread that {@link prepare} started connect while the run is still querying the server. */
   connect(settings: ConnectionSettings): void {
     for (const worker of this.all) worker.post({ type: 'connect', settings });
   }
 
-  /** Ends all threads; one that hangs is not waited for, and does nothing more when it wakes. */
+  /** Terminates all threads. Does not wait for a hanging thread, which does no further work when it resumes. */
   async dispose(): Promise<void> {
     await Promise.all([...this.all].map((worker) => worker.dispose()));
     this.all.clear();
   }
 
-  /** One that has others of its kind, so that they share its connection. A worker can die without a task. */
+  /**
+   * Selects a worker, preferring one with similar tasks so that they share its connection. Skips dead workers, because
+   * a worker can die while idle.
+   */
   private workerFor(task: TransferTask): TransferWorker {
     const free = [...this.all].filter((worker) => worker.alive && worker.hasRoomFor(task));
     return free.find((worker) => worker.tasks > 0) ?? free[0] ?? this.spawn();
@@ -90,7 +106,10 @@ export class WorkerPool {
   }
 }
 
-/** Gives the body workers, of which the first starts at once for tasks of this kind, and ends them with it. */
+/**
+ * Runs `body` with a worker pool and disposes of the pool afterward. The first worker starts immediately and prepares
+ * for tasks of the given kind.
+ */
 export async function withWorkers<T>(
   workerFile: string,
   kind: TransferTask['kind'],
@@ -110,7 +129,10 @@ class TransferWorker {
   private readonly worker: Worker;
   private readonly pending = new Map<number, Pending>();
   private id = 0;
-  /** It was started ahead, and has done nothing but verify: the restore that follows a plan finds it waiting. */
+  /**
+   * Whether this is a spare thread that has only run verifications. Such a thread is kept for the restore that follows
+   * a plan.
+   */
   private isSpare: boolean;
 
   constructor(private readonly file: string) {
@@ -126,7 +148,7 @@ class TransferWorker {
     );
   }
 
-  /** Tasks under way. */
+  /** Number of tasks in progress. */
   get tasks(): number {
     return this.pending.size;
   }
@@ -189,7 +211,7 @@ class TransferWorker {
         pending?.progress(message.progress);
         break;
       case 'turn':
-        // Who gets none was cancelled, or has no server any more.
+        // The lock request fails if the run was canceled or lost its server.
         pending?.turn().then(
           () => this.post({ type: 'turn', id: message.id }),
           () => this.post({ type: 'abort', id: message.id }),
@@ -210,7 +232,10 @@ class TransferWorker {
   }
 }
 
-/** Whether it goes on beside others of its kind in one thread. Messages are read where their indexes are. */
+/**
+ * Returns whether a task can share a thread with similar tasks. Message reads always do, because the thread holds their
+ * indexes.
+ */
 function shares(task: TransferTask): boolean {
   return task.kind === 'messages' || ('isSmall' in task && task.isSmall === true);
 }

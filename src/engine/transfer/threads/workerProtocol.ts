@@ -7,9 +7,9 @@ import type { TransferResult, TransferTask } from './transferTasks';
 export const progressIntervalMs = 100;
 
 /**
- * What crosses the thread: tasks and aborts one way, progress at a bounded rate and results the other. A restore asks for
- * its turn at the server when it is ready, and has it when it is answered. Before its first task a worker may hear what
- * to prepare for, and where to connect.
+ * Messages between the main thread and a worker. Tasks and aborts go to the worker; rate-limited progress and results
+ * come back. A restore sends `turn` to request the server lock when it is ready, and holds the lock once it receives
+ * `turn`. Before its first task, a worker may be sent `prepare` and `connect`.
  */
 export type ToWorker =
   | { type: 'prepare'; kind: TransferTask['kind'] }

@@ -43,7 +43,7 @@ describe('extractToStore', () => {
     assert.deepEqual(readdirSync(temp('store', 'jetstream')), []);
   }
 
-  it('says of archive V2 which way there is', async () => {
+  it('rejects a V2 archive and explains how to restore it instead', async () => {
     await make({ format: 'v2' });
     const way = /another form than any server has on its disk\. Start a server of 2\.15 or later and restore/;
     await refused('notSupported', way);
@@ -53,7 +53,7 @@ describe('extractToStore', () => {
     assert.deepEqual([result.files, readdirSync(target)], [[], []]);
   });
 
-  it('writes nothing of an archive whose paths lead out', async () => {
+  it('writes nothing from an archive with paths that escape the target folder', async () => {
     await make();
     for (const path of ['../../../../evil', '/evil', 'obs/../../../evil/o.dat']) {
       const files = [...(await streamMeta('S', { subjects: ['s'] })), { path, content: 'evil' }];
@@ -64,7 +64,7 @@ describe('extractToStore', () => {
     assert.equal(existsSync('/evil'), false);
   });
 
-  it('lays no stream there that the server would leave out or empty', async () => {
+  it('rejects a stream that the server would skip or empty at startup', async () => {
     await make({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
     await refused('archiveMismatch', /max_age is 1 h.*would drop all of them/);
     await make({ config: { name: 'A/B', subjects: ['s'] } });
@@ -79,7 +79,7 @@ describe('extractToStore', () => {
     assert.deepEqual(readdirSync(streams()).sort(), ['S', 'T']);
   });
 
-  it('goes by the server that the data directory shows', async () => {
+  it('uses the server version detected from the data directory, unless one is specified', async () => {
     mkdirSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs'), { recursive: true });
     writeFileSync(temp('store', 'jetstream', '$G', 'streams', 'OLD', 'msgs', '1.idx'), '');
     await make({ config: { name: 'S', subjects: ['s'], allow_msg_ttl: true } });
@@ -89,7 +89,7 @@ describe('extractToStore', () => {
     assert.deepEqual((await extract({ source: temp('T'), serverVersion: '2.14.9' }))[0]?.warnings, []);
   });
 
-  it('leaves nothing behind when it is cancelled', async () => {
+  it('leaves nothing behind when it is canceled', async () => {
     await make();
     const stopped = new AbortController();
     stopped.abort();
@@ -97,11 +97,11 @@ describe('extractToStore', () => {
     assert.deepEqual(readdirSync(temp('store', 'jetstream')), []);
   });
 
-  it('wants no other process to have a file open there', async function () {
+  it('fails if another process has a file open in the data directory', async function () {
     if (process.platform !== 'linux') this.skip();
     await make();
     const file = openSync(temp('store', 'jetstream', 'x'), 'w');
-    // Its own are those of another stream that it lays there.
+    // Files opened by this process are ignored, because they belong to other streams that it is extracting.
     assert.deepEqual((await whoUses(temp('store', 'jetstream'))).openBy, []);
     const other = spawn('sleep', ['60'], { stdio: [file, 'ignore', 'ignore'] });
     try {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { RunMeter } from '../../../../src/engine/jobs/run/runMeter';
 
 describe('RunMeter', () => {
-  it('adds up the streams of a run to one rate and one time left', () => {
+  it('combines the streams of a run into one rate and one remaining time', () => {
     let now = 0;
     const meter = new RunMeter(
       'backup',
@@ -28,7 +28,7 @@ describe('RunMeter', () => {
     assert.deepEqual(done.active, []);
   });
 
-  it('does not promise an end in a second while hundreds of empty streams are left', () => {
+  it('includes the remaining empty streams in the time estimate', () => {
     let now = 0;
     const expected = Array.from({ length: 300 }, (_, index) => [`S${index}`, index === 0 ? 1000 : 0] as const);
     const meter = new RunMeter('backup', expected, () => now);
@@ -39,7 +39,7 @@ describe('RunMeter', () => {
     assert.equal(meter.current().secondsLeft, 29);
   });
 
-  it('grows the total with a live stream, and forgets what a failed one did not bring', () => {
+  it('increases the total when a live stream grows, and drops the untransferred bytes of a failed stream', () => {
     const meter = new RunMeter(
       'backup',
       [

@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { SharedLink } from '../../../../src/engine/jobs/run/sharedLink';
 
-describe('small streams that share a link', () => {
+describe('the in-flight limit for small streams', () => {
   const most = { streams: 64, bytes: 4_000_000 };
 
-  /** Each arrives after those before it, and a round trip of 40 ms later at the soonest. */
+  /**
+   * Simulates transfers over a network. Each finishes after the previous ones, and no sooner than a 40 ms round trip.
+   */
   async function carry(sizes: readonly number[], bytesPerSecond: (at: number) => number) {
     let now = 0;
     const link = new SharedLink(most, () => now);
@@ -34,12 +36,12 @@ describe('small streams that share a link', () => {
 
   const many = (count: number, size: number) => Array.from({ length: count }, () => size);
 
-  it('fill a quick one, up to their number and their bytes', async () => {
+  it('reaches the stream and byte limits on a fast network', async () => {
     assert.equal((await carry(many(300, 5000), () => 1e8)).streams, most.streams);
     assert.equal((await carry(many(300, 250_000), () => 1e8)).bytes, most.bytes);
   });
 
-  it('arrive over a thin one before a server gives them up, also after many tiny ones', async () => {
+  it('keeps transfers below the server timeout on a slow network, even after many tiny streams', async () => {
     for (const bytesPerSecond of [62_500, 125_000, 625_000]) {
       for (const sizes of [many(70, 240_000), many(120, 40_000), [...many(300, 100), ...many(70, 240_000)]]) {
         const { longestMs } = await carry(sizes, () => bytesPerSecond);
@@ -48,7 +50,7 @@ describe('small streams that share a link', () => {
     }
   });
 
-  it('become fewer where it gets thinner', async () => {
+  it('adapts when the network slows down', async () => {
     const { longestMs } = await carry(many(200, 100_000), (at) => Math.max(125_000, 2_000_000 - at * 100));
     assert.ok(longestMs < 5000, `one took ${longestMs} ms`);
   });

@@ -6,8 +6,8 @@ const current: ReplicaInfo = { name: 'n2', current: true, offline: false, active
 const lagging = { ...current, name: 'n3', current: false, lag: 7 };
 const offline = { ...current, name: 'n4', current: false, offline: true };
 
-describe('troubleOfGroup', () => {
-  it('tells the worst that is wrong with the replicas', () => {
+describe('replica problems of a Raft group', () => {
+  it('reports the most severe problem', () => {
     const kindOf = (replicas: ReplicaInfo[], leader: Pick<ClusterInfo, 'leader'> = { leader: 'n1' }) =>
       troubleOfGroup({ name: 'C', ...leader, replicas }, 3)?.kind;
     assert.equal(kindOf([current, current]), undefined);
@@ -17,7 +17,7 @@ describe('troubleOfGroup', () => {
     assert.equal(kindOf([offline, offline], {}), 'lostQuorum');
   });
 
-  it('says so of a single replica too', () => {
+  it('describes a lost quorum for a single replica', () => {
     const { text } = troubleOfGroup({ name: 'C', replicas: [offline] }, 1) ?? {};
     assert.equal(text, 'Quorum is lost: 0 of 1 replica can be reached, 1 is needed. Offline: n4.');
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { clampChunkSize, clampWindowSize, serverRules } from '../../../../src/engine/nats/api/serverRules';
 
 describe('serverRules', () => {
-  it('changes each rule in the release that changed it', () => {
+  it('switches each rule at the release that changed the behavior', () => {
     assert.equal(serverRules('2.12.4').hasWindowSize, false);
     assert.equal(serverRules('2.12.5').hasWindowSize, true);
     assert.equal(serverRules('2.12.5').restoreWindow.chunks, 2);
@@ -35,13 +35,13 @@ describe('serverRules', () => {
     );
   });
 
-  it('reads pre-releases and takes the careful side for what it cannot read', () => {
+  it('parses pre-release versions and uses conservative rules for an unknown version', () => {
     assert.equal(serverRules('2.15.0-preview.1').archiveFormat, 'v2');
     assert.equal(serverRules('v3.0.0').hasWindowSize, true);
     assert.equal(serverRules('unknown').restoreWindow.chunks, 2);
   });
 
-  it('keeps sizes in the range that no server mistakes', () => {
+  it('clamps chunk and window sizes to the range that is safe on every server', () => {
     assert.equal(clampChunkSize(-1), 1024);
     assert.equal(clampChunkSize(1e12), 1024 * 1024);
     assert.equal(clampWindowSize(1e12), 32 * 1024 * 1024);

@@ -24,7 +24,7 @@ const sent = [
   forClient[5],
 ].join('');
 
-/** Writes it in slices of one buffer, which is the next one's afterwards, as a socket is read. */
+/** Writes the test data in slices through one reused buffer, as a socket does. */
 function write(size: number, onTaken: (messages: MessagesInPlace, count: number) => void = () => undefined) {
   const passed: Buffer[] = [];
   const taken: [string, string | undefined, string][] = [];
@@ -43,8 +43,8 @@ function write(size: number, onTaken: (messages: MessagesInPlace, count: number)
   return { passed: Buffer.concat(passed).toString(), taken };
 }
 
-describe('messagesInPlace', () => {
-  it('takes the messages of its subscriptions, and passes all else on as it came, in slices of any size', () => {
+describe('MessagesInPlace', () => {
+  it('intercepts the messages of its subscriptions and forwards everything else unchanged, for any slice size', () => {
     for (let size = 1; size <= sent.length; size++) {
       const { passed, taken } = write(size);
       assert.equal(passed, forClient.join(''), `${size}`);
@@ -57,7 +57,7 @@ describe('messagesInPlace', () => {
     }
   });
 
-  it('passes on what comes for a subscription that has ended', () => {
+  it('forwards the messages of a removed subscription', () => {
     for (let size = 1; size <= sent.length; size++) {
       const { passed, taken } = write(size, (messages, count) => count === 3 && messages.delete(7));
       assert.equal(taken.length, 3);

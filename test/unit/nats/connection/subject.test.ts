@@ -8,10 +8,10 @@ import {
 
 const commands = 'B 0\r\n\r\nPUB $JS.API.STREAM.DELETE.VICTIM 0\r\n\r\nPUB c';
 
-describe('a subject', () => {
+describe('subject validation', () => {
   const refused = { code: 'invalidOption', message: /cannot be part of a subject, because it .*Nothing was sent/ };
 
-  it('is made of tokens that are one each', () => {
+  it('accepts only strings that are a single valid token', () => {
     const api = parseSubject('$JS.API');
     assert.equal(subjectBelow(api, 'STREAM', 'INFO', 'заказы\x1b\u3000a/b'), '$JS.API.STREAM.INFO.заказы\x1b\u3000a/b');
     for (const token of ['', 'a.b', '*', 'a>', 'a b', 'a\tb', 'a\r', '\n', 'a\f', '\ud800', commands]) {
@@ -20,7 +20,7 @@ describe('a subject', () => {
     }
   });
 
-  it('begins with what the context says, if that is one', () => {
+  it("uses the context's prefixes and rejects invalid ones", () => {
     const settings = { context: 'prod', servers: [], credentials: {}, apiPrefix: '$JS.hub.API' };
     assert.deepEqual(prefixesOf(settings), { api: '$JS.hub.API', inbox: '_INBOX' });
     const wrong = { code: 'invalidContext', message: /^Context "prod": .* is not a subject\. Edit the context\.$/ };
@@ -28,7 +28,7 @@ describe('a subject', () => {
     assert.throws(() => prefixesOf({ ...settings, inboxPrefix: commands }), wrong);
   });
 
-  it('that a server names for data is one of the snapshots', () => {
+  it("accepts only snapshot subjects as a server's data subject", () => {
     for (const text of ['$JS.SNAPSHOT.ACK.S.x.1', '_GR_.c1.s1.$JS.SNAPSHOT.ACK.S.x.1']) {
       assert.equal(snapshotSubject(text, 'ACK', 'Backing up S'), text);
     }

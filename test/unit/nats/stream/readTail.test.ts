@@ -19,7 +19,10 @@ class Bucket {
   }
 }
 
-/** Answers the requests of each round together, in the way that `answer` chooses, and returns the subjects that were read. */
+/**
+ * Reads the tail and returns the subjects that were read. `answer` replies to all requests of a round and controls
+ * their order.
+ */
 async function subjectsRead(
   answer: (round: number, requests: (() => void)[]) => void,
   bucket: Bucket,
@@ -66,7 +69,7 @@ describe('readTail', () => {
     assert.deepEqual(await subjectsRead(answer, bucket), ['other', 'raced']);
   });
 
-  it('gives up at its time limit if the stream outruns it', async () => {
+  it('times out if the stream is written faster than it can be read', async () => {
     const bucket = new Bucket();
     const answer = (_: number, requests: (() => void)[]) => {
       for (let id = 0; id < 2000; id += 1) bucket.put('hot');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { Standstill } from '../../../../src/engine/nats/stream/standstill';
 
-describe('Standstill', () => {
-  it('tells how long the computer slept, and takes no other wait for it', () => {
+describe('suspension detection', () => {
+  it('reports how long the computer slept and ignores other delays', () => {
     let now = 0;
     const standstill = new Standstill(() => now);
     now += 500;

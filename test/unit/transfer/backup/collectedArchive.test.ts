@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CollectedArchive } from '../../../../src/engine/transfer/backup/collectedArchive';
 
 describe('CollectedArchive', () => {
-  it('keeps chunks whose memory is used again', () => {
+  it('copies chunks, so that their buffer can be reused', () => {
     const archive = new CollectedArchive('S', () => undefined);
     const chunk = Buffer.alloc(3);
     for (const text of ['one', 'two']) {

@@ -9,13 +9,13 @@ import { withFault } from '../../../support/faults/withFault';
 import { natsArchive, s2, stateEntry } from '../../archive/makeArchive';
 
 const mebibyte = 1024 * 1024;
-/** As many are flushed while more is written. */
+/** Number of 1 MiB messages, enough to trigger a background flush. */
 const count = 65;
 
-describe('a big archive that is flushed while it is written', () => {
+describe('background flushing of a large archive', () => {
   const folder = useTempDir();
 
-  it('fails with what the disk refuses then, as a later flush may not be told of it', async () => {
+  it('fails with the error of a background flush, which a later flush may not report again', async () => {
     const state = stateEntry({ messages: count, bytes: count * mebibyte, first_seq: 1, last_seq: count });
     const messages = Array.from({ length: count }, (_, id) => ({ name: 'a', seq: id + 1, body: 'x'.repeat(mebibyte) }));
     const bytes = s2(natsArchive([state, ...messages]));

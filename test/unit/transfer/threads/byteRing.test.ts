@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ByteRing } from '../../../../src/engine/transfer/threads/byteRing';
 import { repositoryRoot } from '../../../support/servers/tools';
 
-/** Adds up what it reads, and tells it at the end. */
+/** Worker script that reads the whole ring and posts the concatenated bytes. */
 const reader = `
   const { parentPort, workerData } = require('node:worker_threads');
   const { ByteRing } = require(workerData.file);
@@ -16,7 +16,7 @@ const reader = `
 const file = join(repositoryRoot, 'out', 'src', 'engine', 'transfer', 'threads', 'byteRing.js');
 
 describe('ByteRing', () => {
-  it('gives another thread every byte in order, also of pieces larger than itself', async () => {
+  it('delivers every byte to another thread in order, including writes larger than its capacity', async () => {
     const memory = ByteRing.memory(1000);
     const ring = new ByteRing(memory);
     const worker = new Worker(reader, { eval: true, workerData: { file, memory } });
@@ -31,14 +31,14 @@ describe('ByteRing', () => {
     assert.deepEqual(Buffer.from(await received), Buffer.concat(sent));
   });
 
-  it('takes no more than it has room for when nobody reads', () => {
+  it('accepts no more than its capacity if nothing is read', () => {
     const ring = new ByteRing(ByteRing.memory(10));
     assert.equal(ring.write(new Uint8Array(10), 0), true);
     assert.equal(ring.write(new Uint8Array(1), 0), false);
     assert.equal(ring.used, 10);
   });
 
-  it('keeps nobody waiting once it is dropped', () => {
+  it('blocks neither reader nor writer after it is dropped', () => {
     const memory = ByteRing.memory(10);
     const [writer, other] = [new ByteRing(memory), new ByteRing(memory)];
     writer.write(new Uint8Array(10), 0);

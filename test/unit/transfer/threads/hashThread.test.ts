@@ -5,8 +5,8 @@ import type { Worker } from 'node:worker_threads';
 import { hashBeside } from '../../../../src/engine/transfer/threads/hashThread';
 import { workerFile } from '../../../support/engine/engineRun';
 
-describe('SHA-256 on a thread of its own', () => {
-  it('is that of the bytes as they were given, also of more than its ring holds', async () => {
+describe('SHA-256 on a separate thread', () => {
+  it("hashes the bytes as they were when passed, even if they exceed the ring's capacity", async () => {
     const [hash, expected] = [await hashBeside(workerFile), createHash('sha256')];
     const bytes = randomBytes(1_000_003);
     for (let piece = 0; piece < 20; piece++) {
@@ -16,11 +16,11 @@ describe('SHA-256 on a thread of its own', () => {
     assert.equal(await hash.digest().finally(() => hash.dispose()), expected.digest('hex'));
   });
 
-  it('fails where the thread cannot start', async () => {
+  it('fails if the thread cannot start', async () => {
     await assert.rejects(hashBeside(`${workerFile}.gone`), { code: 'internal', message: /thread that hashes/ });
   });
 
-  it('fails where the thread ends without a word', async () => {
+  it('fails if the thread exits without a result', async () => {
     const started = once(process, 'worker') as Promise<[Worker]>;
     const hash = await hashBeside(workerFile);
     await (await started)[0].terminate();

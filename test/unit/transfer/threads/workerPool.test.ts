@@ -16,7 +16,7 @@ const mib = 1024 * 1024;
 describe('WorkerPool', () => {
   const temp = useTempDir();
   let pool: WorkerPool;
-  /** Every worker thread that was made in the test. */
+  /** All worker threads created during the test. */
   let workers: Worker[];
   const take = (worker: Worker) => void workers.push(worker);
 
@@ -40,7 +40,7 @@ describe('WorkerPool', () => {
     return task(file);
   }
 
-  /** So large that whatever happens at the first progress happens in the middle. */
+  /** Creates an archive so large that the first progress event occurs in the middle of the task. */
   function large(): VerifyTask {
     const count = 40;
     const body = 'x'.repeat(mib);
@@ -52,7 +52,7 @@ describe('WorkerPool', () => {
     return task('large');
   }
 
-  it('gives one task after the other to one worker, with its progress and its result', async () => {
+  it('runs consecutive tasks on one worker and reports their progress and results', async () => {
     for (const messages of [3, 5, 7]) {
       const progress: TransferProgress[] = [];
       const { summary, identity } = await pool.run(small('a', messages), (each) => progress.push(each));
@@ -62,7 +62,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 1);
   });
 
-  it('makes as many workers as tasks are under way, and no more', async () => {
+  it('starts no more workers than there are concurrent tasks', async () => {
     const tasks = Array.from({ length: 3 }, (_, index) => small(`file-${index}`, index + 1));
     for (let round = 0; round < 2; round += 1) {
       const results = await Promise.all(tasks.map((each) => pool.run(each, never)));
@@ -74,7 +74,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 3);
   });
 
-  it("passes a task's failure on with its code, and uses the worker again", async () => {
+  it("rejects with a failed task's error code and reuses the worker", async () => {
     writeFileSync(temp('empty'), '');
     await assert.rejects(pool.run(task('missing'), never), { name: 'BackupError', code: 'fileAccess' });
     await assert.rejects(pool.run(task('empty'), never), { name: 'BackupError', code: 'archiveTruncated' });
@@ -82,14 +82,14 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 1);
   });
 
-  it('cancels in the middle, and goes on', async () => {
+  it('cancels a running task and remains usable', async () => {
     const abort = new AbortController();
     const run = pool.run(large(), () => abort.abort(), abort.signal);
     await assert.rejects(run, { code: 'cancelled', message: 'The verification of stream S was cancelled.' });
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
   });
 
-  it('begins nothing that is cancelled already', async () => {
+  it('does not start a task that is already canceled', async () => {
     const abort = new AbortController();
     abort.abort();
     let seen = 0;
@@ -99,21 +99,21 @@ describe('WorkerPool', () => {
     assert.equal(seen, 0);
   });
 
-  it('fails the task of a worker that dies, and goes on with another', async () => {
+  it('fails the task of a worker that dies and continues with a new worker', async () => {
     const run = pool.run(large(), () => void workers[0]?.terminate());
     await assert.rejects(run, { code: 'internal', message: /worker ended in the middle/ });
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });
 
-  it('gives no task to a worker that died while it had none', async () => {
+  it('assigns no task to a worker that died while idle', async () => {
     await pool.run(small('a', 1), never);
     await workers[0]?.terminate();
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
     assert.equal(workers.length, 2);
   });
 
-  it('takes the thread that was started ahead, once', async () => {
+  it('uses the spare thread only once', async () => {
     prepareThread(workerFile, 'verify');
     prepareThread(workerFile, 'verify');
     await pool.run(small('a', 1), never);
@@ -122,7 +122,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 2);
   });
 
-  it('leaves that thread to the next run where it has only verified', async () => {
+  it('keeps the spare thread for the next run if it has only run verifications', async () => {
     prepareThread(workerFile, 'restore');
     await pool.run(small('a', 1), never);
     await pool.dispose();
@@ -131,7 +131,7 @@ describe('WorkerPool', () => {
     assert.equal(workers.length, 1);
   });
 
-  it('leaves no thread to the next run that was given credentials', async () => {
+  it('does not keep a thread that has received credentials', async () => {
     prepareThread(workerFile, 'restore');
     await pool.run(small('a', 1), never);
     pool.connect(plainSettings('nats://127.0.0.1:1'));
@@ -139,20 +139,20 @@ describe('WorkerPool', () => {
     assert.equal(takeSpareThread(workerFile), undefined);
   });
 
-  it('does without a thread that was started ahead and has died', async () => {
+  it('starts a new thread if the spare thread has died', async () => {
     prepareThread(workerFile, 'verify');
     const [spare] = (await once(process, 'worker')) as [Worker];
     await spare.terminate();
     assert.equal((await pool.run(small('a', 2), never)).summary.messages, 2);
   });
 
-  it('says why a worker cannot start', async () => {
+  it('reports why a worker cannot start', async () => {
     const broken = new WorkerPool(temp('no-worker.js'));
     await assert.rejects(broken.run(small('a', 1), never), { code: 'internal', message: /no-worker\.js/ });
     await broken.dispose();
   });
 
-  it('ends every worker with the run, and what is under way fails', async () => {
+  it('terminates all workers and fails running tasks when it is disposed of', async () => {
     await pool.run(small('a', 1), never);
     let begun: () => void = () => undefined;
     const first = new Promise<void>((resolve) => (begun = resolve));
