@@ -1,5 +1,5 @@
-// Prints, as JSON, what the nats-server that it is built with takes the members of a stream's and a consumer's
-// configuration for, in the order of their declaration. Run by scripts/fields.mjs.
+// Prints the stream and consumer configuration fields of the nats-server version that this program is built with,
+// as JSON, in declaration order. Run by scripts/fields.mjs.
 package main
 
 import (
@@ -17,7 +17,7 @@ type field struct {
 	Name    string `json:"name"`
 	Type    any    `json:"type"`
 	Members string `json:"members,omitempty"`
-	// Only where it is not the one that the type's zero value is: a struct that is no pointer is never null.
+	// Set only if it differs from the type's usual zero value. A non-pointer struct is never null.
 	Default any `json:"default,omitempty"`
 }
 
@@ -28,11 +28,11 @@ type structure struct {
 
 type choice struct {
 	Words []string `json:"words"`
-	// Another way to write the first word.
+	// Alternative spelling of the first enum value.
 	Alias *string `json:"alias,omitempty"`
 }
 
-// As FieldType of src/engine/config/fields/fieldTypes.ts has them.
+// Maps Go types to the names in FieldType of src/engine/config/fields/fieldTypes.ts.
 var plainTypes = map[reflect.Type]string{
 	reflect.TypeFor[string]():            "text",
 	reflect.TypeFor[[]string]():          "texts",
@@ -106,11 +106,11 @@ func describeField(name string, of reflect.Type) field {
 	return result
 }
 
-// The words of an enumeration: what each value is written as and read again from.
+// Returns the JSON strings of an enum: for each value, the string that it marshals to and unmarshals from.
 func wordsOf(of reflect.Type) choice {
 	var found choice
 	first := -1
-	// Where the value that a text is read as is not the one it was written for, the text is an alias.
+	// A string is an alias if it unmarshals to a different value than the one that it was marshaled from.
 	try := func(value int, text []byte) {
 		read := reflect.New(of)
 		if json.Unmarshal(text, read.Interface()) != nil {
