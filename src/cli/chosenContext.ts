@@ -1,14 +1,22 @@
 import { BackupError, ContextStore, isBackupError, resolveContext, type ConnectionSettings } from '../engine';
 import type { Invocation } from './readArguments';
 
-/** The context that is meant, chosen as the `nats` command line does. @throws BackupError `invalidOption`, `fileAccess` */
+/**
+ * Returns the name of the context to use, chosen in the same order as the NATS CLI does.
+ *
+ * @throws BackupError `invalidOption`, `fileAccess`
+ */
 export async function contextOf({ context }: Invocation): Promise<string> {
   const name = context ?? (process.env['NATS_CONTEXT'] || (await new ContextStore().selected()));
   if (name !== undefined) return name;
   throw new BackupError('invalidOption', 'No context is selected. Name one with --context or NATS_CONTEXT.');
 }
 
-/** How to reach that context, over connections that refuse to write. @throws BackupError why it cannot be used */
+/**
+ * Resolves the chosen context to settings for read-only connections.
+ *
+ * @throws BackupError if the context cannot be used.
+ */
 export async function settingsOf(invocation: Invocation, signal: AbortSignal): Promise<ConnectionSettings> {
   const name = await contextOf(invocation);
   const file = await new ContextStore().read(name);

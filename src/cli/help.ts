@@ -1,4 +1,4 @@
-/** What `--help` prints. */
+/** Text that `--help` prints. */
 export const help = `Backs up NATS JetStream, verifies backups and finds drift. Changes nothing on a server.
 
 Usage: node cli.js <command> [options]

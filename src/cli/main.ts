@@ -1,4 +1,4 @@
-/** The entry of `dist/cli.js`. */
+/** Runs the command line and returns its status. This is the entry point of `dist/cli.js`. */
 import { exitCodes, reportError, toPlainError, type RunStatus } from '../engine';
 import { help } from './help';
 import { readVersion } from './installation';
@@ -18,21 +18,24 @@ async function main(args: string[]): Promise<RunStatus> {
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }
-  // Also where the arguments could not be read.
+  // Check the raw arguments, so that `--json` also applies if they could not be parsed.
   printOutcome(outcome, args.includes('--json'));
   return outcome.status;
 }
 
-/** A second signal does no more than the first: `timeout` and npm send each one twice. */
+/**
+ * Returns a signal that aborts on SIGINT or SIGTERM. A second signal has no further effect, because `timeout` and npm
+ * send each signal twice.
+ */
 function cancelledBySignals(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => controller.abort());
   return controller.signal;
 }
 
-// A log that nobody reads any more ends no backup.
+// A closed log pipe must not abort a backup.
 process.stderr.on('error', () => undefined);
 process.stdout.on('error', () => setImmediate(() => (process.exitCode ||= exitCodes.failed)));
-// Node ends with this if it runs out of work before there is a result.
+// Node exits with this code if the event loop drains before there is a result.
 process.exitCode = exitCodes.failed;
 void main(process.argv.slice(2)).then((status) => (process.exitCode = exitCodes[status]));

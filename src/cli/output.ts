@@ -11,13 +11,13 @@ import {
   type RunReport,
 } from '../engine';
 
-/** A report, with the result or the error that it is about. */
+/** A report together with the result or error that it describes. */
 export type Outcome = RunReport & ({ result: object } | { error: PlainError });
 
-/** Seldom enough for the log of a pipeline, which keeps every line. */
+/** Minimum interval between progress lines. It is long because a CI log keeps every line. */
 const progressMs = 5000;
 
-/** A result goes to standard output; so does an error where JSON is wanted. */
+/** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {
   if (asJson) {
     process.stdout.write(`${redactedJson({ exitCode: exitCodes[outcome.status], ...outcome })}\n`);
@@ -27,7 +27,7 @@ export function printOutcome(outcome: Outcome, asJson: boolean): void {
   for (const line of [...outcome.details, outcome.summary]) printLine(output, line);
 }
 
-/** Prints to standard error what a run tells on its way. */
+/** Creates a listener that prints the messages and progress of a run to standard error. */
 export function createLog(quiet: boolean): (event: RunEvent<never>) => void {
   let lastProgress = performance.now();
   return (event) => {
@@ -45,7 +45,10 @@ function describeProgress({ streamsDone, streamsTotal, bytes, total }: RunProgre
   return total === 0 ? streams : `${streams}, ${formatBytes(bytes)} of ${formatBytes(total)}`;
 }
 
-/** Names come from servers and folders of others: none may steer the terminal. */
+/**
+ * Prints a line with secrets redacted and control characters escaped. Names come from untrusted servers and folders,
+ * and must not control the terminal.
+ */
 function printLine(output: NodeJS.WriteStream, text: string): void {
   output.write(`${visible(redact(text))}\n`);
 }

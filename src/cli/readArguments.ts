@@ -23,7 +23,7 @@ const optionsOf = {
   drift: [...common, 'stream', 'allow-programs'],
 };
 
-/** What a command line asks for. Paths are absolute. */
+/** A parsed command line. Paths are absolute. */
 export interface Invocation {
   command: keyof typeof optionsOf;
   context: string | undefined;
@@ -38,7 +38,8 @@ export interface Invocation {
 }
 
 /**
- * Nothing on a command line is passed over: not a second context, nor the empty text of a variable that was not set.
+ * Parses and validates the command line. No argument is silently ignored: a repeated `--context` is an error, and so is
+ * the empty value that an unset variable produces.
  *
  * @throws BackupError `invalidOption`
  */
@@ -79,7 +80,8 @@ function parse(args: string[]) {
   try {
     return parseArgs({ args, options, allowPositionals: true, tokens: true });
   } catch (error) {
-    // After its first sentence Node tells how to pass an argument that begins with a dash.
+    // Keep only the first sentence. The rest of Node's message explains how to pass an argument that starts with a
+    // dash.
     throw invalid(`${messageOf(error).split(/\.\s/)[0]}.`);
   }
 }

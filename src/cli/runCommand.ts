@@ -14,7 +14,11 @@ import { readVersion, workerFile } from './installation';
 import { createLog, type Outcome } from './output';
 import type { Invocation } from './readArguments';
 
-/** Takes a command to its end. @throws BackupError when it cannot start */
+/**
+ * Runs a command to completion.
+ *
+ * @throws BackupError if the command cannot start.
+ */
 export function runCommand(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   return { backup: backUp, verify, drift: checkDrift }[invocation.command](invocation, signal);
 }
