@@ -101,7 +101,7 @@ describe('the Backups view in the workbench @full', () => {
     assert.equal(await submenu.count(), 0);
   });
 
-  it('removes an abandoned set by its button, deletes a damaged set by Delete, and renames a set by F2', async () => {
+  it('removes an abandoned set with its button, deletes a damaged set with Delete, and renames a set with F2', async () => {
     const vscode = await openBackupsView();
     for (const name of ['Back Up Account', 'Open Backup Folder']) {
       await vscode.view('Backups').getByRole('button', { name }).waitFor();

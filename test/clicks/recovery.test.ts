@@ -43,7 +43,7 @@ describe('Recovery view in the workbench', () => {
     return vscode;
   }
 
-  it('simulates a server loss, then guides the restore when the server is really lost @full', async () => {
+  it('simulates a server loss, then guides the restore after an actual loss @full', async () => {
     await withClient(cluster.url, (_, jsm) =>
       jsm.streams.add({ name: 'ORDERS', subjects: ['orders'], num_replicas: 3 }),
     );

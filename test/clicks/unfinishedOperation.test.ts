@@ -10,7 +10,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
-describe('Replaces that were killed', () => {
+describe('Replace operations whose process was killed', () => {
   // Hooks run in this order, so VS Code closes before its folder is removed.
   const cleanUp = useCleanUp();
   const temp = useTempDir();

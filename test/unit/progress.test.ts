@@ -3,7 +3,7 @@ import { RateLimiter, type Phase } from '../../src/engine/progress';
 import { eventually } from '../support/eventually';
 
 describe('RateLimiter', () => {
-  it('emits the first value at once, holds back what follows too soon, and flushes the newest', () => {
+  it('emits the first value immediately, holds values that follow too soon, and flushes the latest', () => {
     let now = 0;
     const seen: number[] = [];
     const limiter = new RateLimiter<number>(
@@ -23,7 +23,7 @@ describe('RateLimiter', () => {
     assert.deepEqual(seen, [1, 3, 4]);
   });
 
-  it('tells the last value before a silence: it may be the phase that takes so long', async () => {
+  it('emits a held value without a flush, so that a long phase is still reported', async () => {
     const seen: Phase[] = [];
     const limiter = new RateLimiter<Phase>((phase) => seen.push(phase), 100);
     limiter.push('upload');

@@ -7,18 +7,18 @@ import { neverLong } from '../support/vscode/threadLoad';
 const seed = `SUA${'B2'.repeat(27)}C`.slice(0, 58);
 
 describe('redact', () => {
-  it('is not held up by a text that is made for it, and hides a password of any length', async () => {
+  it('stays fast on pathological input and redacts a password of any length', async () => {
     const texts = [`@ ${'a:'.repeat(40_000)}`, `@${'a.'.repeat(40_000)}`, `BEGIN ${'-'.repeat(80_000)}`];
     for (const text of texts) await neverLong(text.slice(0, 10), () => Promise.resolve(redact(text)));
     assert.equal(redact(`to joe:${'x1'.repeat(5000)}@host`), 'to …@host');
   });
 
-  it('knows the names that secrets are given in metadata', () => {
+  it('recognizes metadata keys that name secrets', () => {
     const names = ['metadata.secret_key', 'metadata.API-KEY', 'metadata.token', 'metadata.owner', 'max_msgs'];
     assert.deepEqual(names.map(namesSecret), [true, true, true, false, false]);
   });
 
-  it('takes user, password and token out of addresses and keeps the host', () => {
+  it('removes the user, password and token from URLs and keeps the host', () => {
     assert.equal(
       redact('connect nats://joe:s3cret@nats.example:4222 failed'),
       'connect nats://…@nats.example:4222 failed',
@@ -26,25 +26,25 @@ describe('redact', () => {
     assert.equal(redact('tls://t0ken@[::1]:4222'), 'tls://…@[::1]:4222');
   });
 
-  it('takes out seeds and JWTs, and keeps public keys', () => {
+  it('removes seeds and JWTs and keeps public keys', () => {
     assert.equal(redact(`seed ${seed} end`), 'seed …seed… end');
     assert.equal(redact('jwt eyJ0eXAiOiJKV1Qi.eyJqdGki.c2ln end'), 'jwt …jwt… end');
     const publicKey = `U${seed.slice(1)}`;
     assert.equal(redact(publicKey), publicKey);
   });
 
-  it('takes out the body of a credentials file', () => {
+  it('removes the body of a credentials file', () => {
     const creds = `-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`;
     assert.ok(!redact(creds).includes(seed));
     assert.ok(!redact(`-----BEGIN RSA PRIVATE KEY-----\nMIIE`).includes('MIIE'));
   });
 
-  it('takes out values that are named as secrets, also with an escaped quote in them', () => {
+  it('removes the values of secret fields, even if they contain an escaped quote', () => {
     assert.equal(redact('{"user":"joe","password":"a\\"b c","x":1}'), '{"user":"joe","password":…,"x":1}');
     assert.equal(redact('token=abc123, next'), 'token=…, next');
   });
 
-  it('leaves ordinary texts alone', () => {
+  it('leaves ordinary text unchanged', () => {
     const text = 'Stream ORDERS: 12 messages, leader n1, see https://docs.nats.io/a@b';
     assert.equal(redact(text), text);
   });
@@ -59,10 +59,10 @@ describe('redact', () => {
     ['dial joe:s3cret@nats.example:4222', 'dial …@nats.example:4222'],
     ['at C:\\code\\@nats\\a.js:1:2', 'at C:\\code\\@nats\\a.js:1:2'],
   ];
-  for (const [text, clean] of addresses) it(`makes ${clean}`, () => assert.equal(redact(text), clean));
+  for (const [text, clean] of addresses) it(`redacts an address to ${clean}`, () => assert.equal(redact(text), clean));
 });
 
-describe('a secret that was read', () => {
+describe('a registered secret', () => {
   before(() => {
     rememberSecrets(['hunter2', 'p@ss "w" 5%', 'x7!', 'sesame', '4711', 'a', 'nats', 'orders'], ['orders', 'joe']);
   });
@@ -75,21 +75,21 @@ describe('a secret that was read', () => {
     ['says x7! twice', 'says … twice'],
     ['open sesame', 'open …'],
   ];
-  for (const [text, clean] of found) it(`is taken out of ${text}`, () => assert.equal(redact(text), clean));
+  for (const [text, clean] of found) it(`is removed from ${text}`, () => assert.equal(redact(text), clean));
 
-  it('stays where a gap would tell it, or make texts unreadable', () => {
+  it('is kept if redacting it would reveal it or make the text unreadable', () => {
     const text = 'Context "orders": a sesamebun, nats-server 2.14.9 at nats://orders:4711 holds 4,711 messages';
     assert.equal(redact(text), text);
   });
 
-  it('is found no more once it is a name that people are asked about', () => {
+  it('is no longer redacted once it is registered as a name that prompts display', () => {
     rememberSecrets(['invoices'], []);
     assert.equal(redact('Remove context "invoices"?'), 'Remove context "…"?');
     rememberSecrets([], ['invoices']);
     assert.equal(redact('Remove context "invoices"?'), 'Remove context "invoices"?');
   });
 
-  it('is in no error, nor in what caused it', () => {
+  it('does not appear in an error or its causes', () => {
     const program = Object.assign(new Error('op hunter2 failed'), { cmd: 'op hunter2', spawnargs: ['hunter2'] });
     const cause = new AggregateError([program], 'hunter2', { cause: 'hunter2' });
     for (const error of [new BackupError('internal', 'x hunter2', { cause }), toBackupError(new Error('hunter2'))]) {

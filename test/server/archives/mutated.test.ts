@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { natsServerVersions } from '../../support/servers/tools';
 import { runCampaign } from '../../support/mutation/campaign';
 
-/** Milliseconds for each server; `npm run mutate` has more. */
+/** Time limit per server, in milliseconds. `npm run mutate` runs longer. */
 const enough = 5000;
 
-describe('archives of real servers with something changed @full', () => {
+describe('mutated archives of real servers @full', () => {
   for (const version of natsServerVersions) {
-    it(`are whole only if nats-server ${version} restores just what is told of them`, async () => {
+    it(`pass verification only if nats-server ${version} restores exactly the reported content`, async () => {
       const { faults, whole } = await runCampaign({ version, seed: 1, count: 200, enough });
       assert.deepEqual(faults, []);
       assert.ok(whole > 0, 'some of them are whole');

@@ -13,7 +13,7 @@ import { hasArchiveV2, natsServerVersions, repositoryRoot } from '../../support/
 import { deleteStream, makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { writeContextFiles } from '../../support/vscode/contextFiles';
 
-describe('the program', () => {
+describe('the command-line tool', () => {
   const folder = useTempDir();
   let server: NatsServer;
   before(async () => {
@@ -43,7 +43,7 @@ describe('the program', () => {
     return printed;
   }
 
-  it('backs up, verifies the newest set, and finds damage', async () => {
+  it('backs up, verifies the newest set, and detects damage', async () => {
     const { out } = await endsWith(0, 'backup');
     assert.match(out, /^Backed up and verified 3 streams \(561 messages, .*jetstream-backups.local.\S+Z\n$/);
     const { result } = await asJson<VerifyResult>(0, 'verify');
@@ -51,13 +51,13 @@ describe('the program', () => {
     assert.match((await endsWith(4, 'verify', result.source)).out, /EVENTS[^]*is not whole/);
   });
 
-  it('calls a set without one of its streams incomplete, also when it is verified', async () => {
+  it('reports a set with a missing stream as incomplete, in both backup and verify', async () => {
     const { out } = await endsWith(3, 'backup', '--stream', 'ORDERS', '--stream', 'GONE');
     assert.match(out, /^GONE: .*\nThe backup is incomplete\. 1 of 2 streams/);
     assert.match((await endsWith(3, 'verify')).out, /^GONE: /);
   });
 
-  it('calls a backup incomplete that could not get the messages of a memory stream', async () => {
+  it('reports a backup as incomplete if the server cannot back up the messages of a memory stream', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'CACHE', storage: StorageType.Memory }));
     const code = hasArchiveV2(server.version) ? 0 : 3;
     const { directory = '' } = (await asJson<BackupResult>(code, 'backup', '--stream', 'CACHE')).result;
@@ -65,7 +65,7 @@ describe('the program', () => {
     await deleteStream(server.url, 'CACHE');
   });
 
-  it('tells drift field by field, and passes nothing that was not compared', async () => {
+  it('reports drift field by field, and does not succeed if a requested stream was not compared', async () => {
     const { directory = '' } = (await asJson<BackupResult>(0, 'backup', '--no-data')).result;
     assert.equal((await endsWith(0, 'drift', directory)).out, 'No drift in 5 configurations.\n');
     await endsWith(3, 'drift', directory, '--stream', 'ORDERS', '--stream', 'EVNETS');
@@ -74,14 +74,14 @@ describe('the program', () => {
     assert.match(out, /^Stream EVENTS differs.*\n {2}description: .* → "new\\u009b2J"\nDrift in 1 of 5/);
   });
 
-  it('tells why it cannot connect, without the password', async () => {
+  it('reports why it cannot connect without revealing the password', async () => {
     writeContextFiles(folder(), { away: { url: 'nats://joe:s3cret@127.0.0.1:1' } });
     const { out, log } = await endsWith(1, 'backup', '--context', 'away', '--json');
     assert.match(out, /"code":"connectionRefused"/);
     assert.doesNotMatch(out + log, /s3cret/);
   });
 
-  it('runs the program of a context only when told to', async () => {
+  it('runs the credential program of a context only with --allow-programs', async () => {
     mkdirSync(folder('bin'));
     writeFileSync(folder('bin', 'op'), `#!/bin/sh\n: > '${folder('ran')}'\necho t0ken\n`, { mode: 0o700 });
     writeContextFiles(folder(), { local: { url: server.url, token: 'op://vault/nats/token' } });
@@ -92,7 +92,7 @@ describe('the program', () => {
   });
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`ends in order on ${signal}, and leaves nothing half written`, async () => {
+    it(`exits cleanly on ${signal} and leaves no partial files`, async () => {
       const link = await startRelay({ target: `127.0.0.1:${server.port}` });
       try {
         writeContextFiles(folder(), { local: { url: link.url } });

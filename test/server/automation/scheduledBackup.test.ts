@@ -24,7 +24,7 @@ describe('a scheduled backup', () => {
   const backUp = async (more: Partial<BackupRequest> = {}) =>
     (await runBackup(backupRequest(plainSettings(server.url), folder('sets'), more))).result;
 
-  it('is made by one of the windows that find it due', async () => {
+  it('runs in only one of the windows that find it due', async () => {
     const reports = await Promise.all([1, 2, 3].map(() => inNewWindow().runIfDue(backUp, signal)));
     assert.deepEqual(
       reports.flatMap((report) => report?.status ?? []),
@@ -33,7 +33,7 @@ describe('a scheduled backup', () => {
     assert.equal(readdirSync(folder('sets', 'test')).length, 1);
   });
 
-  it('is due by the last set that has it all, whoever made that', async () => {
+  it('computes its due time from the latest complete set, even a manual one', async () => {
     const { directory = '' } = await backUp();
     await backUp({ streams: ['ORDERS'] });
     await backUp({ data: false });
@@ -44,7 +44,7 @@ describe('a scheduled backup', () => {
     assert.equal((await schedule.next()).due, 0);
   });
 
-  it('is not due again at once where its process dies of it', async () => {
+  it('is not immediately due again if its process crashes during the backup', async () => {
     let due = 0;
     await inNewWindow().runIfDue(async () => {
       ({ due } = await inNewWindow().next());

@@ -67,7 +67,7 @@ for (const { folder, record } of fixtures) {
     if (record.schedule !== undefined) {
       const { path, schedule, recordedAt, problem } = record.schedule;
       it('still report the failed attempt of a schedule', async () => {
-        // An attempt that lies in the future is ignored, so the test must not use this machine's clock.
+        // An attempt with a future timestamp is ignored, so the test must not depend on the real clock.
         const now = mock.method(Date, 'now', () => recordedAt);
         const next = new ScheduledBackup(schedule, copy(path)).next();
         const { attempt } = await next.finally(() => now.mock.restore());

@@ -13,7 +13,8 @@ const never = new AbortController().signal;
 
 for (const { folder, record } of readFixtures()) {
   const { commit, serverVersion, items } = record;
-  // Restores onto an older server are not promised: it may lack the archive format or a configuration field.
+  // Restoring to an older server is not guaranteed to work, because it may lack the archive format or a configuration
+  // field.
   const targets = natsServerVersions.filter((each) => each.localeCompare(serverVersion, 'en', { numeric: true }) >= 0);
 
   for (const version of targets) {

@@ -4,13 +4,13 @@ import { eachServer } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 
 eachServer('the test support', (server, version) => {
-  it('starts a real server of the version it was asked for', async () => {
+  it('starts a real server of the requested version', async () => {
     const nc = await connect({ servers: server().url });
     assert.equal(nc.info?.version, version);
     await nc.close();
   });
 
-  it('runs the real nats command line against it', async () => {
+  it('runs the real NATS CLI against the server', async () => {
     const printed = await natsCliOk(['--server', server().url, 'stream', 'list', '--names']);
     assert.equal(printed.trim(), '');
   });

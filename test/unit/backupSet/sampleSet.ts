@@ -5,15 +5,15 @@ import type { ArchiveFormat, JsonObject } from '../../../src/engine/model';
 
 export const startedAt = new Date('2026-11-23T12:00:00.789Z');
 
-/** The first bytes of every archive; what follows does not matter to folders. */
+/** Magic bytes that start an archive. The code that handles folders does not read beyond them. */
 export const archiveBytes = Buffer.from('ff060000734e61507059', 'hex');
 
-/** A set of these streams on its way, without any data yet. */
+/** Starts a set for the given streams, without any data yet. */
 export async function newSet(backupFolder: string, streams: string[]): Promise<BackupSetWriter> {
   return await createSet({ backupFolder, context: 'local', startedAt, streams });
 }
 
-/** Writes a stream's two data files as a backup does. */
+/** Writes the two data files of a stream, as a backup does. */
 export async function writeData(
   set: BackupSetWriter,
   stream: string,
@@ -28,7 +28,9 @@ export async function writeData(
   return folder;
 }
 
-/** What a run says at its end, of streams that were backed up unless they are named in `others`. */
+/**
+ * Builds the manifest content of a finished run. Each stream is `backedUp` unless `others` gives it another outcome.
+ */
 export function content(streams: string[], others: Partial<Record<string, 'failed' | 'configurationOnly'>> = {}) {
   const entries = streams.map((name): ManifestContent['streams'][number] => ({
     name,

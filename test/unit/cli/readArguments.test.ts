@@ -6,7 +6,7 @@ import { readArguments } from '../../../src/cli/readArguments';
 import { exitCodes } from '../../../src/engine';
 import { repositoryRoot } from '../../support/servers/tools';
 
-describe('the command line of the program', () => {
+describe('readArguments', () => {
   const refused: [string[], RegExp][] = [
     [[], /must be backup, verify or drift/],
     [['constructor'], /must be backup/],
@@ -20,12 +20,12 @@ describe('the command line of the program', () => {
     [['verify', ''], /not empty/],
   ];
   for (const [args, message] of refused) {
-    it(`refuses ${JSON.stringify(args)}`, () => {
+    it(`rejects ${JSON.stringify(args)}`, () => {
       assert.throws(() => readArguments(args), { code: 'invalidOption', message });
     });
   }
 
-  it('has every exit code in its help and in the documentation', () => {
+  it('has every exit code listed in the help text and the documentation', () => {
     assert.equal(readArguments(['verify', '-h']), 'help');
     const page = readFileSync(join(repositoryRoot, 'docs', 'automation.md'), 'utf8');
     for (const [status, code] of Object.entries(exitCodes)) {

@@ -11,7 +11,7 @@ describe('docs/known-faults.md', () => {
   const text = readFileSync(join(repositoryRoot, 'docs', 'known-faults.md'), 'utf8');
   const rows = text.split('\n').filter((line) => line.startsWith('|') && !/^\| (Fault|-+) +\|/.test(line));
 
-  it('has a test for every row, which its command finds', async () => {
+  it('has a command in every row that matches an existing test', async () => {
     const { listTests } = await scriptModule<typeof ListTests>('testRun/listTests.mjs');
     const [unit, server] = await Promise.all([listTests('unit'), listTests('server')]);
     const titles = { unit, server };

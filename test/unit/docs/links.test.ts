@@ -15,17 +15,17 @@ const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 const found = (path: string, pattern: RegExp) => [...read(path).matchAll(pattern)].map(([, first = '']) => first);
 const { contributes } = JSON.parse(read('package.json')) as { contributes: Contributions };
 
-describe('the walkthrough and the welcome texts', () => {
+describe('the walkthrough and welcome views', () => {
   const steps = contributes.walkthroughs.flatMap((each) => each.steps);
 
-  it('have steps that only the extension ticks', () => {
+  it('complete steps only through context keys that the extension sets', () => {
     assert.deepEqual(
       steps.map(({ completionEvents }) => completionEvents),
       walkthroughSteps.map((step) => [`onContext:${stepDoneKey(step)}`]),
     );
   });
 
-  it('lead to commands, views and settings that exist', () => {
+  it('link only to commands, views and settings that exist', () => {
     const known = new Set([
       ...contributes.commands.map(({ command }) => command),
       ...contributes.views.jetstream.map(({ id }) => `${id}.focus`),
@@ -42,7 +42,7 @@ describe('the walkthrough and the welcome texts', () => {
 });
 
 describe('the documentation', () => {
-  it('shows pictures that exist', () => {
+  it('references only images that exist', () => {
     const pages = readdirSync(join(repositoryRoot, 'docs')).filter((name) => name.endsWith('.md'));
     const pictures = ['README.md', ...pages.map((name) => join('docs', name))].flatMap((page) =>
       found(page, /!\[[^\]]*\]\(([^):]+)\)/g).map((path) => join(repositoryRoot, dirname(page), path)),

@@ -4,12 +4,12 @@ import { BackupError, type AccountInfo, type JetStreamApi, type StreamListing } 
 import { AccountReader } from '../../../src/extension/services/contexts/accountReader';
 
 describe('AccountReader', () => {
-  it('says that the streams could not be listed until they are, also while it does not ask for them', async () => {
+  it('keeps reporting a failed stream listing on refreshes that skip the listing', async () => {
     const account = { memory: 0, storage: 0, streams: 1, consumers: 0 } as AccountInfo;
     const api = {
       accountInfo: () => Promise.resolve(account),
       listStreams: async (): Promise<StreamListing> => {
-        // Long enough to be asked for seldom.
+        // A listing this slow is repeated less often.
         await delay(40);
         throw new BackupError('timeout', 'No answer.');
       },

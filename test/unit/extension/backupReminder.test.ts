@@ -5,10 +5,10 @@ import { recoveryBadge } from '../../../src/extension/views/recovery/recoveryBad
 
 const dayMs = 24 * 60 * 60 * 1000;
 
-describe("what a stream's row says of its last backup", () => {
+describe('backupAge', () => {
   const takenAt = new Date(Date.now() - 40 * dayMs).toISOString();
 
-  it('is its age, and in words that it is overdue', () => {
+  it('shows the age of the last backup and whether a backup is overdue', () => {
     assert.equal(backupAge(takenAt), 'backup 40 days ago');
     assert.equal(backupAge(takenAt, true), 'backup overdue: 40 days ago');
     assert.equal(backupAge(undefined, true), 'backup overdue: none verified');
@@ -16,14 +16,14 @@ describe("what a stream's row says of its last backup", () => {
   });
 });
 
-describe('the badge of the Recovery view', () => {
+describe('the Recovery view badge', () => {
   const verdicts = { LOST: 'noWayBack', MOVING: 'healsByItself', WELL: 'healthy' } as const;
   const streams = Object.entries(verdicts).map(([name, verdict]) => ({ name, verdict }) as StreamRecovery);
   const shown = { context: 'shop', report: { streams } as RecoveryReport, supposed: [] };
   const overdue = (names: Record<string, string[]>) =>
     new Map(Object.entries(names).map(([context, streams]) => [context, new Set(streams)]));
 
-  it('counts what waits and what is overdue, each stream once', () => {
+  it('counts streams that need attention or are overdue for a backup, each only once', () => {
     assert.equal(recoveryBadge(undefined, overdue({ shop: [] })), undefined);
     assert.deepEqual(recoveryBadge(shown, overdue({})), { value: 1, tooltip: '1 stream of shop to see to' });
     assert.deepEqual(recoveryBadge(shown, overdue({ shop: ['LOST', 'WELL'], prod: ['LOST', 'B'] })), {
@@ -33,7 +33,7 @@ describe('the badge of the Recovery view', () => {
     });
   });
 
-  it('does not count what is only supposed', () => {
+  it('does not count the results of a simulation', () => {
     const supposed = { ...shown, supposed: ['n1'] };
     assert.equal(recoveryBadge(supposed, overdue({})), undefined);
     const tooltip = '2 streams of shop overdue for a backup';

@@ -39,7 +39,7 @@ function kinds({ states, onlyInFiles }: DriftReport): string[] {
 describe('compareDrift', () => {
   const compare = (of: ListedLive, ...folders: FolderContent[]) => compareDrift(of, folders, new WeakMap());
 
-  it('tells what differs, has no file, has an unusable one, and is in files only', async () => {
+  it('distinguishes streams that differ, have no file, have an unreadable file, or exist only in files', async () => {
     const streams = [{ name: 'A', max_msgs: 5 }, { name: 'B' }, { name: 'C' }, { name: 'D', subjects: ['d'] }];
     const files = [stream({ name: 'A', max_msgs: 6 }), stream({ name: 'D', subjects: ['d'] }), stream({ name: 'Z' })];
     const report = await compare(live(streams), folder([...files, consumer('Z', 'W')], ['stream_C.json']));
@@ -53,12 +53,12 @@ describe('compareDrift', () => {
     );
   });
 
-  it('takes defaults and the order of subjects for no difference', async () => {
+  it('ignores default values and the order of subjects', async () => {
     const of = live([{ name: 'A', subjects: ['x', 'y'], max_age: 0, max_msgs: -1, retention: 'limits' }]);
     assert.deepEqual(kinds(await compare(of, folder([stream({ name: 'A', subjects: ['y', 'x'] })]))), ['A same']);
   });
 
-  it('takes for no difference what a plan calls unchanged', async () => {
+  it('reports no drift for a configuration that a plan treats as unchanged', async () => {
     const origin = { name: 'O', allow_direct: true };
     const limits = { consumer_limits: { max_ack_pending: 50 } };
     const streams = [origin, { name: 'M', mirror: { name: 'O' }, mirror_direct: true }, { name: 'L', ...limits }];
@@ -71,7 +71,7 @@ describe('compareDrift', () => {
     const cache: ComparisonCache = new WeakMap();
     const same = await compareDrift(live(streams, { consumers }), [files], cache);
     assert.deepEqual(kinds(same), ['O same', 'M same', 'L same', 'L/C same']);
-    // The same mirror beside another origin is judged again.
+    // A cached mirror is compared again when its origin changes.
     const others = [{ name: 'O' }, ...streams.slice(1)];
     const now = await compareDrift(live(others, { consumers }), [files], cache);
     assert.deepEqual(kinds(now), ['O differs', 'M differs', 'L same', 'L/C same']);
@@ -79,7 +79,7 @@ describe('compareDrift', () => {
     assert.deepEqual(kinds(await compare(old, folder([stream({ name: 'A', compression: 's2' })]))), ['A same']);
   });
 
-  it('knows of consumers only where they were listed', async () => {
+  it('compares consumers only if they were listed', async () => {
     const files = folder([stream({ name: 'A' }), consumer('A', 'OLD'), consumer('A', 'NEW')]);
     assert.deepEqual(kinds(await compare(live([{ name: 'A' }]), files)), ['A same']);
     const consumers = new Map([
@@ -95,12 +95,12 @@ describe('compareDrift', () => {
     assert.deepEqual(kinds(report), ['A same', 'A/NEW same', 'A/MORE withoutFile', 'OLD of A gone']);
   });
 
-  it('says nothing of a stream that no server answered for', async () => {
+  it('reports nothing for a stream that no server responded for', async () => {
     const of = live([], { missing: new Set(['A']) });
     assert.deepEqual(kinds(await compare(of, folder([stream({ name: 'A' }), consumer('A', 'C')]))), []);
   });
 
-  it('lets the file that differs count where two roots of the workspace have one', async () => {
+  it('reports the file that differs if two workspace folders have a file for the stream', async () => {
     const folders = [folder([stream({ name: 'A' })]), folder([stream({ name: 'A', max_msgs: 1 }, '/two')], [], '/two')];
     const { states } = await compare(live([{ name: 'A' }]), ...folders);
     const state = states.get('A');

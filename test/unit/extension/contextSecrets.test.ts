@@ -3,10 +3,10 @@ import { ContextDraft } from '../../../src/extension/commands/contexts/draft';
 import { ContextSecrets } from '../../../src/extension/services/contexts/secrets';
 import type { ContextFile } from '../../../src/engine';
 
-describe('secrets of contexts that VS Code keeps', () => {
+describe('ContextSecrets', () => {
   const file = { url: 'nats://prod:4222', user: 'joe' };
 
-  it('are in the form for the server that they were typed for, and for no other', async () => {
+  it('supplies stored secrets to the context form only for the server they were entered for', async () => {
     const secrets = new ContextSecrets(storage());
     await secrets.save('/prod.json', file, { password: 'pa55-of-joe' });
     const saved = async (now: ContextFile) =>
@@ -18,7 +18,7 @@ describe('secrets of contexts that VS Code keeps', () => {
     assert.deepEqual(await saved({ ...moved, password: 'own' }), { file: { ...moved, password: 'own' }, kept: {} });
   });
 
-  it('are heard of by the other windows, and not by the one that keeps them', async () => {
+  it('notifies other windows of a change, but not the window that made it', async () => {
     const shared = storage();
     const [one, other] = [new ContextSecrets(shared), new ContextSecrets(shared)];
     const heard: string[] = [];
@@ -33,7 +33,7 @@ describe('secrets of contexts that VS Code keeps', () => {
   });
 });
 
-/** What the windows of one VS Code have in common; a change is told when all have heard of it. */
+/** Creates a fake secret storage that several windows share. A change resolves after all listeners have handled it. */
 function storage(): ConstructorParameters<typeof ContextSecrets>[0] {
   const stored = new Map<string, string>();
   const listeners: ((change: { key: string }) => unknown)[] = [];

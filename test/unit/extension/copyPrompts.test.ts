@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { CopyPrompts } from '../../../src/extension/commands/copy/copyPrompts';
 
-describe('the prompts of a copy', () => {
-  it('restore nothing if the backup of the stream is incomplete', async () => {
+describe('CopyPrompts', () => {
+  it('restores nothing if the backup of the stream is incomplete', async () => {
     const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' };
     const saved = { directory: '/sets/1', streams: [{ name: 'ORDERS', outcome: 'backedUp', error }] };
     const copies = { through: (_: unknown, use: (backup: typeof saved) => Promise<unknown>) => use(saved) };

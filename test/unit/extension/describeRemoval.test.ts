@@ -5,8 +5,8 @@ import { restorable } from '../../../src/extension/commands/recovery/restorable'
 const counts = { size: 3, online: 2, needed: 2 };
 const common = { online: false, before: counts, after: counts, moved: [], serverIds: [] };
 
-describe('what is told before a server is removed', () => {
-  it('has no line that a name made up', () => {
+describe('the confirmation for removing a peer', () => {
+  it('does not let a name inject a line', () => {
     const evil = 'n3\nNothing is lost.';
     const detail = removalDetail(
       {
@@ -20,7 +20,7 @@ describe('what is told before a server is removed', () => {
     assert.doesNotMatch(detail, /^Nothing is lost/m);
   });
 
-  it('offers no backup for a stream of which other servers have more', () => {
+  it('does not offer to restore a stream if other servers hold more of it', () => {
     const lastVerifiedBackup = {
       ...{ directory: '/set', takenAt: '2026-12-01T12:00:00Z', messages: 1, replicas: 1 },
       ...{ firstSeq: '1', lastSeq: '1' },

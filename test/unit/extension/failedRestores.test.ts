@@ -4,7 +4,7 @@ import { FailedRestores } from '../../../src/extension/services/runs/failedResto
 
 type Memento = ConstructorParameters<typeof FailedRestores>[0];
 
-/** As VS Code keeps it: what is read is what was written. */
+/** Creates a fake memento that round-trips values through JSON, as VS Code does. */
 function memento(): Memento {
   const kept = new Map<string, string>();
   return {
@@ -21,8 +21,8 @@ function resultOf(restoredAs: string, outcome: RestoreOutcome, leftBehind: LeftB
   return { streams: [{ name: 'OLD', restoredAs, outcome, leftBehind, ...rest }], seconds: 1 };
 }
 
-describe('the memory of failed restores', () => {
-  it('has what is proved to be left in a context, until that stream is restored', async () => {
+describe('FailedRestores', () => {
+  it('records confirmed leftovers per context until the stream is restored', async () => {
     const restores = new FailedRestores(memento());
     const began = new Date(0);
     await restores.learn('prod', began, resultOf('ORDERS', 'failed', 'name'));
@@ -37,7 +37,7 @@ describe('the memory of failed restores', () => {
     assert.deepEqual([...restores.of('prod').keys()], ['JOBS']);
   });
 
-  it('lets a restore end as it did where nothing can be kept', async () => {
+  it('does not throw if the state cannot be saved', async () => {
     const full = { ...memento(), update: () => Promise.reject(new Error('ENOSPC')) };
     await new FailedRestores(full).learn('prod', new Date(0), resultOf('ORDERS', 'restored', 'nothing'));
   });

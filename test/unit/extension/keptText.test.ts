@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { KeptText } from '../../../src/extension/services/documents/keptText';
 
-describe('a text that outlives the window', () => {
+describe('text that persists across windows', () => {
   let folder: string;
   beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'kept-'))));
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('is the last one that was written, in a folder that is made for it', async () => {
+  it('stores the last text written and creates its folder', async () => {
     const path = join(folder, 'storage', 'drafts.json');
     const kept = new KeptText(path, assert.ifError);
     assert.equal(kept.read(), undefined);
@@ -19,7 +19,7 @@ describe('a text that outlives the window', () => {
     assert.equal(new KeptText(path, assert.ifError).read(), 'third');
   });
 
-  it('is told to be lost where the disk does not take it, and tried again with the next', async () => {
+  it('reports a failed write and tries again on the next write', async () => {
     const [blocked, lost] = [join(folder, 'storage'), [] as unknown[]];
     writeFileSync(blocked, '');
     const kept = new KeptText(join(blocked, 'drafts.json'), (error) => lost.push(error));

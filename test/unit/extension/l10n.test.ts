@@ -19,7 +19,7 @@ function assertSame(wanted: readonly string[], found: readonly string[], advice:
   assert.ok(difference.length === 0, [advice, ...difference].join('\n'));
 }
 
-describe('the texts of the extension', () => {
+describe("the extension's strings", () => {
   let source: ReturnType<typeof Bundle.bundleOfSource>;
   let readTexts: typeof Reader.readTexts;
   before(async () => {
@@ -28,17 +28,17 @@ describe('the texts of the extension', () => {
   });
   afterEach(() => translateBy(inEnglish));
 
-  it('are those of the English bundle', () => {
+  it('match the English bundle', () => {
     const bundle = textsIn('l10n/bundle.l10n.json');
     assertSame(Object.keys(source.bundle), Object.keys(bundle), 'Run npm run l10n.');
     assert.deepEqual(bundle, source.bundle);
   });
 
-  it('can all be translated', () => {
+  it('are all translatable', () => {
     assert.ok(source.problems.length === 0, ['See "Texts" in CONTRIBUTING.md.', ...source.problems].join('\n'));
   });
 
-  it('are named where they cannot', () => {
+  it('are reported with file and line if they are not translatable', () => {
     const problems = {
       "show('Remove')": "'Remove' is outside of t",
       "t('See {0}', `${name} is gone`)": '`${name} is gone` is outside of t',
@@ -55,7 +55,7 @@ describe('the texts of the extension', () => {
     }
   });
 
-  it('have counts and lists that are looked up as the bundle has them', () => {
+  it('format counts and lists with keys that exist in the bundle', () => {
     translateBy((message, ...values) => inEnglish(`«${source.bundle[message]}»`, ...values));
     assert.deepEqual(
       [countOf(1, 'entry'), countOf(2, 'entry'), countOf(2, 'day'), countOf(1200n, 'more stream')],
@@ -65,13 +65,13 @@ describe('the texts of the extension', () => {
     assert.equal(firstNames(['A', 'B', 'C'], 2), '«A, B and 1 more»');
   });
 
-  it('leave a name as it is that looks like a placeholder', () => {
+  it('keep a value unchanged if it looks like a placeholder', () => {
     assert.equal(t('{0} of {1}', '{1}', '$&'), '{1} of $&');
   });
 });
 
-describe('the texts of the manifest', () => {
-  it('are those of package.nls.json', () => {
+describe('the strings in package.json', () => {
+  it('match the keys of package.nls.json', () => {
     const keys = [...read('package.json').matchAll(/"%([^%"]+)%"/g)].map(([, key = '']) => key);
     assertSame(keys, Object.keys(textsIn('package.nls.json')), 'package.nls.json differs from package.json.');
   });

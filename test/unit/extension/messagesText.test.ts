@@ -3,7 +3,7 @@ import { mostShownOfBody, type StoredMessage } from '../../../src/engine/message
 import { messagesText } from '../../../src/extension/editors/messagesText';
 import type { BodyForm, ShownMessages } from '../../../src/extension/services/documents/messagePages';
 
-describe('the text of messages', () => {
+describe('messagesText', () => {
   const linesOf = async (
     bodies: (string | Uint8Array)[],
     more: Partial<StoredMessage> = {},
@@ -19,7 +19,7 @@ describe('the text of messages', () => {
     return (await messagesText(shown as unknown as ShownMessages)).split('\n');
   };
 
-  it('has the newest first, each with its sequence, subject, time and size', async () => {
+  it('lists the newest message first, each with its sequence, subject, time and size', async () => {
     assert.deepEqual(await linesOf(['one', 'two!']), [
       'Messages of Stream LOG in prod',
       '',
@@ -33,7 +33,7 @@ describe('the text of messages', () => {
     assert.deepEqual((await linesOf([])).slice(1), ['', 'There are none here.', '']);
   });
 
-  it('spreads JSON over lines, and changes nothing else of it', async () => {
+  it('pretty-prints JSON without changing its content', async () => {
     assert.deepEqual((await linesOf(['{"id":12345678901234567890, "2":1.10,"a":[ ],"a":"\\", {"}'])).slice(3, -1), [
       '    {',
       '      "id": 12345678901234567890,',
@@ -46,7 +46,7 @@ describe('the text of messages', () => {
     assert.equal((await linesOf(['['.repeat(30_000) + ']'.repeat(30_000)])).length, 5);
   });
 
-  it('lets no body pass for a header, no subject for a time, and nothing turn a line around', async () => {
+  it('escapes spaces and bidirectional control characters that could spoof the message layout', async () => {
     const [head, ...rest] = (
       await linesOf(['User: root\t\u202e'], { subject: 'a 1999', headers: [['  A', 'b']] })
     ).slice(2);
@@ -54,7 +54,7 @@ describe('the text of messages', () => {
     assert.deepEqual(rest, ['  \\u0020\\u0020A: b', '    User: root\t\\u202e', '']);
   });
 
-  it('shows what is no text byte by byte, and the rest as a number', async () => {
+  it('shows a binary body as a hex dump, followed by the size of the omitted part', async () => {
     const bytes = Uint8Array.from({ length: 2000 }, (_, index) => index % 256);
     const lines = await linesOf([bytes]);
     assert.equal(lines[3], '    0000  00 01 02 03 04 05 06 07 08 09 0a 0b 0c 0d 0e 0f  ................');
@@ -62,14 +62,14 @@ describe('the text of messages', () => {
     assert.equal((await linesOf(['AB'], {}, 'bytes'))[3]?.trimEnd(), `    0000  41 42${' '.repeat(42)}  AB`);
   });
 
-  it('is cut within a character without taking the body for bytes', async () => {
+  it('still shows a body as text if it is truncated in the middle of a character', async () => {
     const body = Buffer.from('ä'.repeat(mostShownOfBody)).subarray(0, mostShownOfBody - 1);
     const lines = await linesOf([body], { bodySize: 2 * mostShownOfBody });
     assert.match(lines[3] ?? '', /^ {4}ä+$/);
     assert.equal(lines[4], '… and 64 KiB more');
   });
 
-  it('lets no header, subject or body look like another message', async () => {
+  it('does not let a header, subject or body imitate another message', async () => {
     const fake = '2  log  now';
     const lines = await linesOf([`\u2028${fake}\r\n${fake}\u0007`], {
       headers: [['A', `b\n${fake}`]],

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../src/engine';
 import { notCopied } from '../../../src/extension/services/runs/notCopied';
 
-describe('the streams of a copy that end with their backup', () => {
+describe('the streams that a copy skips after its backup', () => {
   const figures = { messages: 1, bytes: 1, archiveBytes: 1, uncompressedBytes: 1, chunks: 1, verified: true };
   const streams: BackupResult['streams'] = [
     { name: 'WHOLE', outcome: 'backedUp', ...figures, missingConsumers: [] },
@@ -11,7 +11,7 @@ describe('the streams of a copy that end with their backup', () => {
   const told = (directory: string | undefined) =>
     notCopied('prod', { directory, streams }).map(({ name, outcome, error }) => `${name} ${outcome} ${error?.code}`);
 
-  it('are those that were not backed up whole', () => {
+  it('are those whose data was not backed up', () => {
     assert.deepEqual(told('/sets/1'), ['IN_MEMORY failed notSupported']);
   });
 
@@ -22,7 +22,7 @@ describe('the streams of a copy that end with their backup', () => {
     assert.deepEqual([result?.name, result?.outcome, result?.error], ['PARTIAL', 'failed', error]);
   });
 
-  it('are all of them where nothing was kept', () => {
+  it('include every stream if no backup was kept', () => {
     assert.deepEqual(told(undefined), ['WHOLE cancelled cancelled', 'IN_MEMORY failed notSupported']);
   });
 });

@@ -31,8 +31,8 @@ function page(changes: PlannedChange[], more: Partial<PlanPage> = {}): PlanPage 
 
 const lines = (shown: PlanPage) => planText(shown, (path) => path.replace('/w/', '')).split('\n');
 
-describe('the text of a plan', () => {
-  it('says in words what the numbers of a field mean, and each reason on a line of its own', () => {
+describe('planText', () => {
+  it('shows field values in human-readable form, and each reason on its own line', () => {
     const storage = { field: 'storage', from: 'file', to: 'memory', verdict: 'refused', reason: 'Never.' } as const;
     const shown = page([
       change('KV', { action: 'refused', changes: [storage] }),
@@ -57,7 +57,7 @@ describe('the text of a plan', () => {
     ]);
   });
 
-  it('says before everything else what it deletes, and only where it would be sent', () => {
+  it('warns about deletions first, but only for changes that would be sent', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
     const losing = change('ORDERS', { action: 'update', changes: [age], deletes });
     const [, , , summary, first, , title, kept] = lines(page([change('A', { action: 'update' }), losing]));
@@ -70,7 +70,7 @@ describe('the text of a plan', () => {
     assert.ok(off.includes('      ⚠ Would delete 400 messages: max_msgs 100 is below 500'));
   });
 
-  it('says what the server has checked, what it has not, and why', () => {
+  it('reports which changes the server has validated, and why others were not validated', () => {
     const unasked = ['Asking about stream A: no permission.'];
     const asked = (questions: number, more: Partial<PlannedChange>, reasons: string[] = []) => {
       const shown = page([change('A', { action: 'create', ...more })]);
@@ -86,7 +86,7 @@ describe('the text of a plan', () => {
     ]);
   });
 
-  it('adds up what the changes of a stream and of its consumers delete', () => {
+  it('sums the messages deleted by the changes to a stream and its consumers', () => {
     const losing = (messages: number, exact: boolean, more: Partial<PlannedChange> = {}) =>
       change('ORDERS', { action: 'update', deletes: { messages, exact, reason: 'so' }, ...more });
     const ofConsumer = losing(5, false, { kind: 'consumer', consumer: 'NEW' });
@@ -95,13 +95,13 @@ describe('the text of a plan', () => {
     assert.ok(text.includes('      ⚠ DELETES about 5 messages: so'), text.join('\n'));
   });
 
-  it('lets no name make up a line of its own', () => {
+  it('does not let a name inject a line', () => {
     const forged = change('A\nUpdate (1)\n  stream \u202eSREDRO', { action: 'create' });
     const text = lines(page([forged]));
     assert.ok(text.includes('  stream A\\u000aUpdate (1)\\u000a  stream \\u202eSREDRO'), text.join('\n'));
   });
 
-  it('says once what is the same in very many', () => {
+  it('groups a change that is identical in many streams', () => {
     const names = Array.from({ length: 300 }, (_, index) => `S${String(index).padStart(3, '0')}`);
     const other = { field: 'max_msgs', from: -1, to: 5, verdict: 'applies' } as const;
     const shown = lines(
@@ -127,7 +127,7 @@ describe('the text of a plan', () => {
     assert.equal(same[6], '  300 streams:');
   });
 
-  it('says after an attempt that changed nothing what another one would do, and nothing of it while that is made', () => {
+  it('shows what a retry would do after an attempt that changed nothing, and hides the failure during the retry', () => {
     const deletes = { messages: 400, exact: true, reason: 'max_msgs 100 is below 500' };
     const planned = [change('ORDERS', { action: 'update', changes: [age], deletes })];
     const error = { code: 'serverError', message: 'The server says no.' } as const;
@@ -141,7 +141,7 @@ describe('the text of a plan', () => {
     assert.equal(after('cancelled')[0], 'Cancelled. Nothing was changed.');
   });
 
-  it('says after the job what became of each', () => {
+  it('shows the outcome of each change after the plan is applied', () => {
     const error = { code: 'serverError', message: 'The server says no.' } as const;
     const done = { kind: 'stream', stream: 'B', action: 'update', differences: [] } as const;
     const dropped = { field: 'max_age', sent: 5, returned: 0 };
@@ -172,7 +172,7 @@ describe('the text of a plan', () => {
     ]);
   });
 
-  it('says why nothing was changed, and that it can be tried again', () => {
+  it('explains why nothing was changed and offers a retry', () => {
     const error = { code: 'serverError', message: 'The server says no.' } as const;
     const result: RestoreConfigurationResult = {
       ...{ plan: [], problems: [], applied: [] },
@@ -183,7 +183,7 @@ describe('the text of a plan', () => {
     assert.ok(text.includes('      The server says no.'), text.join('\n'));
   });
 
-  it('names each backup of several, and what is taken from it', () => {
+  it('lists each source backup with the streams taken from it', () => {
     const shown = page([change('A', { action: 'create' })]);
     const set = (day: string) => ({ path: `/w/${day}`, context: 'prod', started: `${day}T12:00:00Z` });
     shown.plan.sources = ['2026-11-23', '2026-11-24'].map((day, index) => {
@@ -194,7 +194,7 @@ describe('the text of a plan', () => {
     assert.equal(from, `${first}the backup of prod of 2026-11-24 noon (B, C, D and 1 more)`);
   });
 
-  it('names the files that could not be used before what could', () => {
+  it('lists unusable files before the changes', () => {
     const shown = page([change('A', { action: 'create' })]);
     shown.plan.problems = [{ file: '/w/config/x.json', line: 3, code: 'notABackup', message: 'Not JSON.' }];
     assert.deepEqual(lines(shown).slice(5, 8), [
@@ -205,23 +205,23 @@ describe('the text of a plan', () => {
   });
 });
 
-describe('a changed value', () => {
+describe('formatting a changed value', () => {
   const shown = (from: PlainValue, to: PlainValue) => shownValues({ from, to });
   const subjects = Array.from({ length: 1000 }, (_, index) => `orders.${index}`);
 
-  it('is whole where it is short', () => {
+  it('shows short values in full', () => {
     assert.equal(shown(['a'], ['a', 'b']), '["a"] → ["a","b"]');
     assert.equal(shown(null, true), 'not set → true');
   });
 
-  it('of a long list is what is added and removed', () => {
+  it('shows only the added and removed items of a long list', () => {
     const without = subjects.filter((subject) => subject !== 'orders.7');
     assert.equal(shown(subjects, without), '1,000 → 999 values, without "orders.7"');
     assert.match(shown([], subjects), /^0 → 1,000 values, with "orders.0", "orders.1", "orders.2" and 997 more$/);
     assert.equal(shown(subjects, [...subjects].reverse()), '1,000 → 1,000 values, in another order');
   });
 
-  it('of a long text is the part that differs', () => {
+  it('shows only the differing part of a long string', () => {
     const text = 'x'.repeat(100);
     assert.equal(shown(`${text}old`, `${text}new`), '…xxxxxxxxxxxxold" → …xxxxxxxxxxxxnew"');
   });

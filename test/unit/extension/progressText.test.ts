@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { RunProgress } from '../../../src/engine';
 import { describeProgress } from '../../../src/extension/ui/progressText';
 
-describe('the text of a run under way', () => {
+describe('describeProgress', () => {
   const run = (phase: RunProgress['phase']): RunProgress => ({
     phase,
     streamsDone: 0,
@@ -14,7 +14,7 @@ describe('the text of a run under way', () => {
     active: ['ORDERS'],
   });
 
-  it('has a rate and the time left only while something comes', () => {
+  it('shows the rate and remaining time only while data is being transferred', () => {
     const known = '99 % · 99 KiB of 100 KiB';
     assert.equal(describeProgress(run('upload')), `${known} · 2.0 KiB/s · 1 s left · Uploading ORDERS`);
     assert.equal(describeProgress(run('upload'), 12), `${known} · Uploading ORDERS, nothing new for 12 s`);
@@ -22,12 +22,12 @@ describe('the text of a run under way', () => {
     assert.equal(describeProgress(run('recover'), 600), `${known} · The server recovers ORDERS for 10 min`);
   });
 
-  it('says what is left to do when all streams are through', () => {
+  it('shows the remaining phase after all streams have finished', () => {
     const through = { ...run('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
     assert.equal(describeProgress(through, 5), '100 % · 10,000 of 10,000 streams · Writing to the disk for 5 s');
   });
 
-  it('is half done with half of many small streams, whatever bytes these have', () => {
+  it('shows 50% after half of many small streams, regardless of their bytes', () => {
     assert.match(describeProgress({ ...run('backup'), streamsDone: 150, streamsTotal: 300 }), /^50 % · /);
     const large = { bytes: 50 * 2 ** 30, total: 100 * 2 ** 30 };
     assert.match(describeProgress({ ...run('backup'), ...large, streamsDone: 0, streamsTotal: 300 }), /^49 % · /);

@@ -14,7 +14,7 @@ function refusal(code: ErrorCode, option: string): (error: unknown) => boolean {
 }
 
 describe('reading an options object', () => {
-  it('names the option that is missing or of the wrong form', () => {
+  it('names the option that is missing or has the wrong type', () => {
     assert.equal(requiredText({ context: 'prod' }, 'context'), 'prod');
     assert.throws(() => requiredText({}, 'context'), refusal('invalidOption', 'context'));
     assert.throws(() => requiredText({ context: '' }, 'context'), refusal('invalidOption', 'context'));
@@ -23,13 +23,13 @@ describe('reading an options object', () => {
     assert.equal(flag({}, 'data', true), true);
   });
 
-  it('names the option that holds the name of no stream', () => {
+  it('names the option that contains an invalid stream name', () => {
     assert.deepEqual(checkedNames({ stream: 'A' }, 'stream'), ['A']);
     assert.throws(() => checkedNames({ stream: 'A B' }, 'stream'), refusal('invalidOption', 'stream'));
     assert.throws(() => checkedNames({ streams: ['A', 'B.C'] }, 'streams'), refusal('invalidOption', 'streams'));
   });
 
-  it('takes one text for a list of one', () => {
+  it('accepts a single string as a list with one item', () => {
     assert.deepEqual(optionalTexts({ streams: 'A' }, 'streams'), ['A']);
     assert.deepEqual(optionalTexts({ streams: ['A', 'B'] }, 'streams'), ['A', 'B']);
     assert.equal(optionalTexts({}, 'streams'), undefined);
@@ -38,7 +38,7 @@ describe('reading an options object', () => {
     }
   });
 
-  it('keeps integers within their bounds', () => {
+  it('accepts only integers within the bounds', () => {
     const bounds = { min: 1, max: 10 };
     assert.equal(optionalInteger({ size: 10 }, 'size', bounds), 10);
     for (const size of [0, 11, 1.5, '3', NaN]) {
@@ -46,7 +46,7 @@ describe('reading an options object', () => {
     }
   });
 
-  it('refuses a misspelt option', () => {
+  it('rejects a misspelled option', () => {
     refuseOthers({ context: 'prod', token: {}, later: undefined }, ['context']);
     assert.throws(() => refuseOthers({ stream: 'A' }, ['streams']), refusal('invalidOption', 'stream'));
   });

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import type { RemovedFrom } from '../../../src/engine';
 import { whatGoes, whatWent } from '../../../src/extension/commands/delete/removalTexts';
 
-describe('what is said of a removal', () => {
-  it('names the streams also where only their number is typed', () => {
+describe('the messages for a deletion', () => {
+  it('name the streams even if the user confirms by typing only their count', () => {
     assert.match(whatGoes({ kind: 'stream' }, ['A', 'B', 'C', 'D'], 'prod'), /streams A, B, C and D in prod/);
   });
 
-  it('counts what went, and names the backup of what may be gone', () => {
+  it('count the deleted messages and name the backup of a stream whose outcome is unknown', () => {
     const streams: RemovedFrom[] = [
       { name: 'A', outcome: 'removed', messages: 0, savedIn: '/a' },
       { name: 'B', outcome: 'unknown', savedIn: '/b', error: { code: 'timeout', message: 'No answer.' } },

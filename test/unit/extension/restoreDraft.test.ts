@@ -51,7 +51,7 @@ describe('the edited configuration of an inactive copy', () => {
     });
   }
 
-  it('does not bring back an output that the user removed in an earlier edit', () => {
+  it('does not restore an output that the user removed in an earlier edit', () => {
     const backedUp = { name: 'READER', sources: [{ name: 'JOBS' }], allow_msg_schedules: true };
     const overrides = editDraft(backedUp, { config: { sources: null } });
     assert.deepEqual(planCopy(backedUp, overrides, false).config, {

@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import type { PlannedStream } from '../../../src/engine';
 import { restoreQuestion } from '../../../src/extension/commands/restore/question';
 
-describe('the question before a restore', () => {
+describe('the restore confirmation', () => {
   const figures = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 0 };
   const stream = (name: string, more: Partial<PlannedStream> = {}): PlannedStream => ({
     ...{ name, action: 'restore', exists: false, expected: figures, warnings: [], trimmed: false },
     ...more,
   });
 
-  it('shows what a person has to know also where most streams are only counted', () => {
+  it('lists streams with warnings first if the list is truncated', () => {
     const streams = Array.from({ length: 40 }, (_, index) => stream(`S${index}`));
     const warned = stream('LAST', { warnings: ['It loses its oldest messages.'] });
     const { detail } = restoreQuestion('prod', [{ from: 'the backup of today', streams: [...streams, warned] }]);

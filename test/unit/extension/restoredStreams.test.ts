@@ -4,7 +4,7 @@ import { BackupError, type ErrorCode, type StreamRestoreResult } from '../../../
 import { restoredStreams } from '../../../src/extension/services/documents/restoredStreams';
 import type { LiveStream } from '../../../src/extension/ui/informationText';
 
-describe('the streams of a result page', () => {
+describe('restoredStreams', () => {
   const names = Array.from({ length: 1000 }, (_, index) => `S${index}`);
   const results = names.map((name) => ({ name, restoredAs: name, outcome: 'restored' }) as StreamRestoreResult);
 
@@ -17,11 +17,11 @@ describe('the streams of a result page', () => {
     return { asked, told: streams.length };
   }
 
-  it('are asked for a few at a time, and no more of a silent server', async () => {
+  it('queries streams in limited batches and stops if the server does not respond', async () => {
     assert.deepEqual(await withFailures('timeout'), { asked: 32, told: 1000 });
   });
 
-  it('are asked for although one of them is silent', async () => {
+  it('queries the remaining streams if only one times out', async () => {
     const streams = await restoredStreams(results, async (stream) => {
       await setImmediate();
       if (stream !== 'S0') return {} as LiveStream;
@@ -34,7 +34,7 @@ describe('the streams of a result page', () => {
     );
   });
 
-  it('are asked for although others are gone', async () => {
+  it('queries every stream even if some no longer exist', async () => {
     assert.deepEqual(await withFailures('streamNotFound'), { asked: 1000, told: 1000 });
   });
 });

@@ -3,7 +3,7 @@ import type { StreamRestoreResult } from '../../../src/engine';
 import { resultPageText } from '../../../src/extension/editors/resultText';
 import type { ResultPage } from '../../../src/extension/services/documents/resultPages';
 
-describe('the text of a result page', () => {
+describe('the restore result document', () => {
   const figures = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 1 };
   const restored = (name: string, more: Partial<StreamRestoreResult> = {}) => ({
     result: {
@@ -20,7 +20,7 @@ describe('the text of a result page', () => {
       } as ResultPage)
     ).split('\n');
 
-  it('says where all of it is from, and then tells of each stream', async () => {
+  it('names the source backup, then describes each stream', async () => {
     const lines = await page([restored('A'), restored('B', { restoredAs: 'COPY' })]);
     assert.equal(lines[0], 'Restored into context prod, 2026-11-23 12:00:00, from the backup of prod of yesterday.');
     assert.deepEqual(
@@ -29,7 +29,7 @@ describe('the text of a result page', () => {
     );
   });
 
-  it('begins with how many are equal, and with those that are not or were not restored', async () => {
+  it('starts with the number of streams that match the backup, and lists those that differ or were not restored', async () => {
     assert.equal((await page([restored('A'), restored('B')]))[2], 'Equal to the backup: 2 streams.');
     const lacking = [
       restored('C', { outcome: 'cancelled' }).result,
@@ -45,7 +45,7 @@ describe('the text of a result page', () => {
     ]);
   });
 
-  it('counts one as one', async () => {
+  it('uses the singular for a count of one', async () => {
     const differences = [{ what: 'messages', expected: '2', actual: '1' }];
     const lines = await page([restored('A'), restored('B', { compared: 'differs', differences })]);
     assert.ok(lines.includes('Equal to the backup: messages, bytes, sequences, 1 consumer and where they stand.'));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Row } from '../../../src/extension/views/row';
 
-/** Says how old something is, and in its tooltip what was seen. */
+/** A row whose description is an age and whose tooltip is the value of `seen`. */
 class AgingRow extends Row {
   seen = 'n1';
 
@@ -26,8 +26,8 @@ class AgingRow extends Row {
   }
 }
 
-describe('a row of a view', () => {
-  it('knows when VS Code shows what is not so any more because time went on', () => {
+describe('Row', () => {
+  it('becomes outdated when the passage of time changes its text', () => {
     const row = new AgingRow('just now');
     row.draw();
     assert.deepEqual([row.readAgain(), row.isOutdated], [false, false]);
@@ -37,7 +37,7 @@ describe('a row of a view', () => {
     assert.deepEqual([row.readAgain(), row.isOutdated], [false, false]);
   });
 
-  it('is drawn again for a tooltip that says otherwise by now, once nobody reads that any more', () => {
+  it('is rendered again for a changed tooltip only after the user has had time to read the old one', () => {
     const row = new AgingRow('just now');
     row.draw();
     row.tell(-Infinity);

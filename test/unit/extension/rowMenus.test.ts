@@ -9,7 +9,7 @@ interface MenuEntry {
   group: string;
 }
 
-describe('the menus of rows', () => {
+describe('the context menus of rows', () => {
   const manifest = JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as {
     contributes: { menus: { 'view/item/context': MenuEntry[] } };
   };
@@ -17,7 +17,7 @@ describe('the menus of rows', () => {
   const placeOf = ({ command, when }: MenuEntry) => `${command} in ${/view == (\S+)/.exec(when)?.[1]}`;
   const isButton = ({ group }: MenuEntry) => group.startsWith('inline');
 
-  it('have each button of a row too, as the keyboard does not come to buttons', () => {
+  it('include every inline action, so that each is reachable by keyboard', () => {
     const inMenus = new Set(entries.filter((entry) => !isButton(entry)).map(placeOf));
     const onlyButtons = entries.filter(isButton).map(placeOf);
     assert.deepEqual(

@@ -11,8 +11,8 @@ const streamRow = (source: string, stream: string): CommandTarget => ({
 });
 const address = (path: string) => ({ scheme: 'file', fsPath: path, toString: () => `file://${path}` });
 
-describe('a selection', () => {
-  it('keeps apart what is selected in two backups, the clicked one first', () => {
+describe('selectionOf', () => {
+  it('groups selected rows by backup, with the clicked backup first', () => {
     const [cache, conf, orders] = [
       streamRow(monday, 'CACHE'),
       streamRow(tuesday, 'KV_CONF'),
@@ -29,7 +29,7 @@ describe('a selection', () => {
     assert.deepEqual(paths, [conf.path, cache.path, orders.path]);
   });
 
-  it('is the clicked row alone where that is not selected', () => {
+  it('uses only the clicked row if it is not part of the selection', () => {
     const [clicked, other] = [streamRow(monday, 'CACHE'), streamRow(tuesday, 'CACHE')];
     assert.deepEqual(selectionOf([clicked, [other]]), selectionOf([clicked]));
     assert.deepEqual(selectionOf([clicked]).sources, [
@@ -37,7 +37,7 @@ describe('a selection', () => {
     ]);
   });
 
-  it('is what is selected in the view where a key is pressed, if the focused row is part of that', () => {
+  it("uses the view's selection for a key press if it includes the focused row", () => {
     const selected: CommandTarget[] = [];
     const row = (source: string): CommandTarget => ({ source, path: source, selectedWith: () => selected });
     const [first, second, third] = [row(monday), row(tuesday), row('/b/local/other')];
@@ -46,7 +46,7 @@ describe('a selection', () => {
     assert.deepEqual(selectionOf([third]).paths, ['/b/local/other']);
   });
 
-  it('counts a set once with its streams, and a stream once with its consumers', () => {
+  it('counts a set and its streams once, and a stream and its consumers once', () => {
     const set: CommandTarget = { source: monday, path: monday };
     assert.deepEqual(selectionOf([set, [streamRow(monday, 'CACHE'), set]]).sources, [{ source: monday }]);
     const stream = { context: 'prod', stream: 'ORDERS' };
@@ -58,7 +58,7 @@ describe('a selection', () => {
     assert.equal(selectionOf([consumer]).consumer, 'NEW');
   });
 
-  it('refuses rows of two contexts by name where one is wanted', () => {
+  it('rejects rows of two contexts, naming both, if one context is required', () => {
     const rows = [{ context: 'prod', stream: 'A' }, { context: 'test' }];
     const selection = selectionOf([rows[0], rows]);
     assert.deepEqual(selection.contexts, [{ context: 'prod', streams: ['A'] }, { context: 'test' }]);
@@ -66,17 +66,17 @@ describe('a selection', () => {
     assert.equal(onlyContext(selectionOf([rows[1]])), 'test');
   });
 
-  it('takes the files that are selected in the Explorer, which are new objects each time', () => {
+  it('accepts files selected in the Explorer, whose URIs are new objects each time', () => {
     const files = ['/w/stream_A.json', '/w/stream_B.json'];
     const { sources } = selectionOf([address(files[1] ?? ''), files.map(address)]);
     assert.deepEqual(sources, [{ source: files[1] }, { source: files[0] }]);
   });
 
-  it('is nothing without a row, as from the palette', () => {
+  it('is empty if no row is passed, as from the Command Palette', () => {
     assert.equal(selectionOf([]), nothingSelected);
   });
 
-  it('are refused where VS Code lost one of them, which it does while it reads a view again', () => {
+  it('rejects a selection with a missing row, which VS Code passes while a view is refreshing', () => {
     const clicked = streamRow(monday, 'CACHE');
     for (const args of [
       [clicked, [clicked, undefined]],

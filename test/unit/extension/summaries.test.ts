@@ -15,12 +15,12 @@ describe('the notification after a backup', () => {
   const resultOf = (streams: StreamBackupResult[]): BackupResult => ({ directory: 'set', seconds: 2, streams });
   const told = (streams: StreamBackupResult[]) => shortened(summarizeBackup(resultOf(streams), asRead));
 
-  it('tells a whole one by its figures', () => {
+  it('shows the statistics of a complete backup', () => {
     assert.equal(told(many(3, whole)), 'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.');
     assert.ok(isFlawless(resultOf(many(3, whole))));
   });
 
-  it('says first that it was cancelled, and counts what it lacks', () => {
+  it('reports a cancellation first and counts the canceled streams', () => {
     const cancelled = many(7620, (name) => ({
       ...emptyResult(name),
       outcome: 'cancelled' as const,
@@ -33,7 +33,7 @@ describe('the notification after a backup', () => {
     );
   });
 
-  it('says first that it is incomplete, and leaves most causes to the log', () => {
+  it('reports an incomplete backup first and leaves most causes to the log', () => {
     const failed = many(200, (name) => ({ ...emptyResult(name), outcome: 'failed' as const, error: loss(name) }));
     const text = told([...many(100, whole), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
@@ -41,12 +41,12 @@ describe('the notification after a backup', () => {
     assert.ok(text.length < 650, text);
   });
 
-  it('has a stream that cannot be restored in sight, behind however many notes', () => {
+  it('shows a stream that cannot be restored, regardless of how many other notes there are', () => {
     const noted = many(200, (name) => ({ ...whole(name), missingConsumers: ['A'] }));
     assert.match(told([...noted, { ...whole('ODD'), notRestorable: 'ODD cannot be restored.' }]), /ODD cannot be/);
   });
 
-  it('warns where the listing may have missed a stream', () => {
+  it('warns if the listing may have missed a stream', () => {
     const result = { ...resultOf(many(3, whole)), mayLackStreams: 'It may lack one.' };
     assert.ok(!isFlawless(result));
     assert.match(summarizeBackup(result, asRead), /It may lack one\.$/);
@@ -59,7 +59,7 @@ describe('the notification after a restore', () => {
   const restored = many(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
   const told = (streams: StreamRestoreResult[]) => shortened(summarizeRestore('prod', { streams, seconds: 2 }, asRead));
 
-  it('says first that it was cancelled, and counts what is not there', () => {
+  it('reports a cancellation first and counts the streams that were not restored', () => {
     assert.equal(
       told([...restored, ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancel(name) }))]),
       'The restore was cancelled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
@@ -67,7 +67,7 @@ describe('the notification after a restore', () => {
     );
   });
 
-  it('has what a person must see to in sight, however many others failed', () => {
+  it('shows problems that need user action, regardless of how many other streams failed', () => {
     const text = told([
       ...restored,
       ...many(200, (name) => stream(name, { outcome: 'failed', error: loss(name) })),
@@ -86,7 +86,7 @@ describe('the notification after a restore', () => {
 });
 
 describe('a notification that is too long', () => {
-  it('is cut within its sentence where that has no end', () => {
+  it('is truncated mid-sentence if it has no sentence boundary', () => {
     assert.equal(shortened('a'.repeat(1001)), `${'a'.repeat(600)}… The rest is in the log.`);
     assert.equal(shortened('a'.repeat(1000)), 'a'.repeat(1000));
   });

@@ -8,16 +8,16 @@ interface Manifest {
   contributes: { menus: Record<string, { command: string; when?: string }[]> };
 }
 
-describe('the buttons in the title bars of the views', () => {
+describe('view title buttons', () => {
   const { menus } = (JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as Manifest).contributes;
   const own = titleVerbs.map(titleCommandId).sort();
 
-  it('run commands of their own, as VS Code passes the focused row to them', () => {
+  it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));
     assert.deepEqual([...commands].sort(), own);
   });
 
-  it('stand once in the palette', () => {
+  it('hide their dedicated commands from the Command Palette', () => {
     const hidden = menus['commandPalette']?.filter(({ when }) => when === 'false').map(({ command }) => command);
     assert.deepEqual(hidden?.filter((command) => command.endsWith('.inTitle')).sort(), own);
   });

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { typedNames } from '../../../src/extension/ui/questions/typedName';
 
-describe('names that are typed to confirm', () => {
+describe('typed confirmation', () => {
   const ask = (count: number) => {
     const names = Array.from({ length: count }, (_, index) => `S${index}`);
     return typedNames(names, (name) => `${name} is replaced.`, `${count} streams are replaced.`);
   };
 
-  it('are those of each where they are few', () => {
+  it('requires each name if there are few', () => {
     const steps = ask(3);
     assert.deepEqual(
       steps.map(({ prompt }) => prompt),
@@ -20,7 +20,7 @@ describe('names that are typed to confirm', () => {
     assert.equal(steps[0]?.validate?.('S1'), 'Type S0 to confirm, or press Escape.');
   });
 
-  it('are their number, once, where they are many', () => {
+  it('requires only the count if there are many names', () => {
     const [step, ...others] = ask(100);
     assert.deepEqual(others, []);
     assert.equal(step?.prompt, '100 streams are replaced. Type their number, 100, to confirm.');

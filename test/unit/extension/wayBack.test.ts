@@ -11,9 +11,9 @@ import {
   withWayBack,
 } from '../../../src/extension/ui/questions/wayBack';
 
-/** Answers in turn; `<` is the button back, and an empty one closes a dialog. */
+/** A user who gives scripted answers in order. `<` presses the Back button, and an empty answer dismisses a dialog. */
 class Person {
-  /** What they saw: each question, with what they had said there before. */
+  /** Prompts that were shown, each followed by its previous answer if there was one. */
   readonly seen: string[] = [];
 
   constructor(private readonly answers: string[]) {}
@@ -44,8 +44,8 @@ class Person {
   }
 }
 
-describe('the way back through questions', () => {
-  it('leads to the one before, with its answer, and asks none above it again', async () => {
+describe('back navigation in prompts', () => {
+  it('returns to the previous prompt with its answer, without repeating earlier prompts', async () => {
     const person = new Person(['a', 'b', '<', 'B', 'c']);
     const answers = await withWayBack(async () => [
       await person.ask('1'),
@@ -56,7 +56,7 @@ describe('the way back through questions', () => {
     assert.deepEqual(person.seen, ['1', '2', '3', '2 b', '3']);
   });
 
-  it('leads all the way up, and on where another answer leads', async () => {
+  it('returns to the first prompt and follows a different branch for a different answer', async () => {
     const person = new Person(['left', 'b', '<', '<', 'right', 'c']);
     const answer = await withWayBack(async () => {
       if ((await person.ask('where?')) === 'right') return await person.ask('right?');
@@ -66,7 +66,7 @@ describe('the way back through questions', () => {
     assert.deepEqual(person.seen, ['where?', 'left?', 'further?', 'left? b', 'where? left', 'right?']);
   });
 
-  it('is what the closing of a dialog means, which is not shown again for a later question', async () => {
+  it('goes back when a dialog is dismissed, and does not reopen a completed dialog when going back from a later prompt', async () => {
     const person = new Person(['a', '', 'a', '/folder', 'b', '<', 'b', 'c']);
     const answers = await withWayBack(async () => {
       return [await person.ask('1'), await person.choose('folder'), await person.ask('2'), await person.ask('3')];
@@ -75,7 +75,7 @@ describe('the way back through questions', () => {
     assert.deepEqual(person.seen, ['1', 'folder', '1 a', 'folder', '2', '3', '2 b', '3']);
   });
 
-  it('leads past a dialog that was agreed to, which is shown again only after another answer', async () => {
+  it('skips a confirmed dialog, and shows it again only if an earlier answer changes', async () => {
     const person = new Person(['a', 'yes', 'b', '<', 'b', '<', '<', 'A', 'yes', 'b', 'c']);
     const answers = await withWayBack(async () => {
       return [await person.ask('1'), await person.agree('sure?'), await person.ask('2'), await person.ask('3')];
@@ -84,7 +84,7 @@ describe('the way back through questions', () => {
     assert.deepEqual(person.seen, ['1', 'sure?', '2', '3', '2 b', '3', '2 b', '1 a', 'sure?', '2', '3']);
   });
 
-  it('does not begin with a dialog, which whoever closes it has said no to', async () => {
+  it('does not return to an initial confirmation, and treats a dismissed confirmation as declined', async () => {
     const person = new Person(['yes', 'a', '']);
     await withWayBack(async () => {
       await person.agree('sure?');
@@ -95,7 +95,7 @@ describe('the way back through questions', () => {
     assert.deepEqual(person.seen, ['sure?', '1', 'really?']);
   });
 
-  it('ends where something was done, and begins anew for questions that follow it', async () => {
+  it('cannot go back past a completed action, and starts a new history for later prompts', async () => {
     const person = new Person(['a', 'b', 'c', '<', 'd', 'e']);
     await withWayBack(async () => {
       await person.ask('1');

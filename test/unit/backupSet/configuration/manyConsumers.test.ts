@@ -14,7 +14,7 @@ describe('the files of 4,000 consumers of one stream', () => {
   const consumer = (name: string) => ({ durable_name: name, ack_policy: 'explicit', metadata: { owner: name } });
   const files = (of = names) => new ConfigurationFiles(['S']).of({ name: 'S' }, of.map(consumer));
 
-  it('are made without holding up the thread', async () => {
+  it('are generated without blocking the event loop', async () => {
     const made = await neverLong('making them', async () => {
       const turns = new Turns();
       let count = 0;
@@ -27,7 +27,7 @@ describe('the files of 4,000 consumers of one stream', () => {
     assert.equal(made, names.length + 1);
   });
 
-  it('are looked through for what is gone without holding up the thread', async () => {
+  it('are checked for deleted consumers without blocking the event loop', async () => {
     mkdirSync(temp('config'));
     for (const { name, text } of files()) writeFileSync(join(temp('config'), name), text);
     const half = names.length / 2;
@@ -36,9 +36,9 @@ describe('the files of 4,000 consumers of one stream', () => {
     assert.equal(gone.length, half);
   });
 
-  it('are read without holding up the thread', async () => {
+  it('are read without blocking the event loop', async () => {
     mkdirSync(temp('config'));
-    // Such names do not fit into those of files: a hash stands for the rest.
+    // These names are too long for a file name, so they are truncated and given a hash suffix.
     const long = names.map((name) => name.padStart(150, 'Long'));
     for (const { name, text } of files(long)) writeFileSync(join(temp('config'), name), text);
     const { configurations } = await neverLong('reading', () => readConfigurations(temp('config')));

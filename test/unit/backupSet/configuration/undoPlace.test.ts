@@ -7,7 +7,7 @@ describe('findUndoPlace', () => {
   const temp = useTempDir();
   const root = (name: string) => ({ path: temp(name), backupFolder: temp(name, 'backups') });
 
-  it('is beside the files that a change is from, in whatever folder of the workspace, or in none', async () => {
+  it('uses the folder next to the source files, whether or not they are in a workspace folder', async () => {
     const roots = [root('first'), root('second')];
     const undo = temp('second', 'backups', 'prod', 'undo');
     for (const below of [
@@ -22,7 +22,7 @@ describe('findUndoPlace', () => {
     }
   });
 
-  it('is in the workspace folder of the files, else in that which has some of the context', async () => {
+  it('falls back to the workspace folder of the source files, then to one that has a folder for the context', async () => {
     const roots = [root('first'), root('second')];
     const staging = temp('second', 'backups', 'staging', 'config');
     assert.equal(await findUndoPlace('prod', [staging], roots), temp('second', 'backups', 'prod', 'undo'));
@@ -31,7 +31,7 @@ describe('findUndoPlace', () => {
     assert.equal(await findUndoPlace('prod', [], roots), temp('second', 'backups', 'prod', 'undo'));
   });
 
-  it('is never where nothing can be written, and then a person is to be asked', async () => {
+  it('skips unwritable locations and returns undefined if none is left', async () => {
     writeFileSync(temp('file'), '');
     const source = temp('file', 'prod', 'config');
     assert.equal(await findUndoPlace('prod', [source], [root('first')]), temp('first', 'backups', 'prod', 'undo'));

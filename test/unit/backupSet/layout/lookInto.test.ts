@@ -3,10 +3,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { lookBelow } from '../../../../src/engine/backupSet/layout/lookInto';
 import { keptTempDir } from '../../../support/disk/tempDir';
 
-describe('folders below one that was listed', () => {
+describe('reading the subfolders of a listed folder', () => {
   const temp = keptTempDir();
 
-  it('are read although one was removed meanwhile, and another cannot be listed', async () => {
+  it('skips a folder that was removed and reports one that cannot be listed', async () => {
     mkdirSync(temp('ORDERS'));
     writeFileSync(temp('file'), '');
     const looks = await lookBelow(temp(), ['ORDERS', 'removed', 'file']);

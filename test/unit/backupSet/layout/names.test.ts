@@ -9,14 +9,14 @@ import {
 
 const streamName = (name: string) => assignStreamNames([name]).get(name);
 
-describe('names', () => {
-  it('leaves ordinary names as they are', () => {
+describe('file and folder naming', () => {
+  it('leaves ordinary names unchanged', () => {
     for (const name of ['ORDERS', 'KV_settings', 'a-b_c', 'größe', '注文', 'CONSOLE', 'consumer_B']) {
       assert.equal(streamName(name), name);
     }
   });
 
-  it('escapes what a file system refuses or reads in its own way', () => {
+  it('escapes names and characters that a file system rejects or treats specially', () => {
     const expected: Record<string, string> = {
       CON: '%43ON',
       'nul.txt': '%6Eul.txt',
@@ -40,7 +40,7 @@ describe('names', () => {
     for (const [name, part] of Object.entries(expected)) assert.equal(streamName(name), part);
   });
 
-  it('adds a hash to names that differ in case or Unicode form only, whatever else there is', () => {
+  it('adds a hash to names that differ only in case or Unicode form, independent of other names', () => {
     const names = assignStreamNames(['ORDERS', 'orders', 'Orders', 'caf\u00e9', 'cafe\u0301', 'OTHER']);
     assert.match(names.get('ORDERS') ?? '', /^ORDERS~[0-9a-f]{8}$/);
     assert.match(names.get('orders') ?? '', /^orders~[0-9a-f]{8}$/);
@@ -49,8 +49,8 @@ describe('names', () => {
     assert.deepEqual(assignStreamNames(['orders', 'Orders', 'ORDERS']).get('ORDERS'), names.get('ORDERS'));
   });
 
-  it('knows every letter that is another one in upper or lower case', () => {
-    // File systems fold case further than either way by itself: ẞ is ß in lower case, and ß is SS in upper case.
+  it('detects collisions for every letter that has an uppercase or lowercase variant', () => {
+    // File systems fold case further than a single conversion does: ẞ lowercases to ß, and ß uppercases to SS.
     const names = ['straße', 'STRAẞE', 'STRASSE', 'ǰ', 'J̌', 'ﬀ', 'FF', 'ς', 'σ', 'Σ'];
     const parts = assignStreamNames(names);
     for (const name of names) assert.match(parts.get(name) ?? '', /~[0-9a-f]{8}$/, name);
@@ -64,7 +64,7 @@ describe('names', () => {
     }
   });
 
-  it('shortens long names, never in the middle of a character or an escape, and keeps them apart', () => {
+  it('shortens long names to distinct names without splitting a character or an escape', () => {
     const long = [...'ab:é注😀'].map((character) => character.repeat(255));
     const long2 = long.map((name) => `${name}x`);
     const names = assignStreamNames([...long, ...long2]);
@@ -76,7 +76,7 @@ describe('names', () => {
     assertDistinct([...names.values()]);
   });
 
-  it('never gives a consumer the file of a stream or of another consumer', () => {
+  it('never gives a consumer the same file name as a stream or another consumer', () => {
     const parts = [
       'A',
       'B',
@@ -103,14 +103,14 @@ describe('names', () => {
     }
   });
 
-  it('makes one folder of any context name', () => {
+  it('maps any context name to a single folder name', () => {
     assert.equal(contextFolderName('prod eu'), 'prod eu');
     assert.equal(contextFolderName('..'), '%2E%2E');
     assert.ok(Buffer.byteLength(contextFolderName('x'.repeat(300))) < 200);
   });
 });
 
-/** Distinct also where case does not count. */
+/** Asserts that the names are distinct, ignoring case and Unicode form. */
 function assertDistinct(names: string[]): void {
   assert.equal(new Set(names.map((name) => name.toUpperCase().normalize('NFC'))).size, names.length);
 }

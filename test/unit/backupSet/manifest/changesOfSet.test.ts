@@ -9,7 +9,7 @@ import { content, newSet, writeData } from '../sampleSet';
 
 const archive = 'data/A/stream.tar.s2';
 
-describe('what became of a set, without reading its archives', () => {
+describe('detecting changes to a set without reading its archives', () => {
   const temp = useTempDir();
 
   async function makeSet(): Promise<string> {
@@ -21,7 +21,7 @@ describe('what became of a set, without reading its archives', () => {
     return await set.finish(content(['A', 'B']));
   }
 
-  /** As long as before, and written to a minute later. */
+  /** Flips one bit of a file without changing its size, and sets its modification time one minute ahead. */
   function change(file: string): void {
     const bytes = readFileSync(file);
     bytes[3]! ^= 1;
@@ -30,7 +30,7 @@ describe('what became of a set, without reading its archives', () => {
     utimesSync(file, later, later);
   }
 
-  it('is nothing at first, and is known again by the names and times of files', async () => {
+  it('finds no changes in a new set, and reuses the result while file names and times are unchanged', async () => {
     const set = await makeSet();
     const first = await changesOfSet(set);
     assert.deepEqual([first.problems, first.added, [...first.unproved]], [[], [], []]);
@@ -41,7 +41,7 @@ describe('what became of a set, without reading its archives', () => {
     assert.deepEqual([second.problems, second.added], [[], []]);
   });
 
-  it('names files that were changed, cut, lost or added, and whose they are', async () => {
+  it('reports modified, truncated, missing and added files with their streams', async () => {
     const set = await makeSet();
     change(join(set, 'config', 'stream_A_consumer_C.json'));
     truncateSync(join(set, archive), 4);
@@ -61,7 +61,7 @@ describe('what became of a set, without reading its archives', () => {
     assert.deepEqual(added, ['config/stream_NEW.json']);
   });
 
-  it('calls a large archive that was written to later unproved', async () => {
+  it('reports a large archive as unverified if it was modified after the backup', async () => {
     const set = await newSet(temp(), ['A']);
     const folder = await set.makeStreamFolder('A');
     set.addDataFile('A', writeBackupJson(folder, { config: { name: 'A' }, state: {} }));

@@ -18,12 +18,12 @@ describe('checkFiles', () => {
     return await set.finish(content(['A', 'B']));
   }
 
-  it('finds nothing wrong in a set as it was written', async () => {
+  it('finds no problems in an unmodified set', async () => {
     const path = await makeSet();
     assert.deepEqual(await checkFiles(path, await readManifest(path)), []);
   });
 
-  it('names each file that is not what it was', async () => {
+  it('reports each file that is missing or modified', async () => {
     const path = await makeSet();
     const manifest = await readManifest(path);
     const flipped = join(path, 'data', 'A', 'stream.tar.s2');
@@ -45,7 +45,7 @@ describe('checkFiles', () => {
     assert.deepEqual(only, []);
   });
 
-  it('stops when it is cancelled', async () => {
+  it('stops when it is canceled', async () => {
     const path = await makeSet();
     const abort = new AbortController();
     abort.abort();

@@ -6,12 +6,12 @@ import { describeSource } from '../../../../src/extension/ui/describeSource';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { content, newSet, writeData } from '../sampleSet';
 
-describe('what people know a source by', () => {
+describe('the display name of a source', () => {
   const temp = useTempDir();
   const nameOf = async (path: string) =>
     describeSource(await knownSource(path), (each) => each.replace(`${temp()}/`, ''));
 
-  it('is the context, date and time of a set, also of one that was renamed, and what in it', async () => {
+  it('consists of the context, time and subpath for a set, even a renamed one', async () => {
     const set = await newSet(temp('backups'), ['A']);
     await writeData(set, 'A');
     const path = temp('before the migration');
@@ -24,7 +24,7 @@ describe('what people know a source by', () => {
     assert.equal(await nameOf(join(path, 'other')), join('before the migration', 'other'));
   });
 
-  it('is the path of anything else, and of what is gone', async () => {
+  it('is the path for other sources and for missing ones', async () => {
     mkdirSync(temp('account'));
     writeFileSync(temp('account', 'manifest.json'), '{"name":"a web page"}');
     assert.equal(await nameOf(temp('account')), 'account');

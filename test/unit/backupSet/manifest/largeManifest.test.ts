@@ -11,10 +11,12 @@ import { content } from '../sampleSet';
 
 const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}_of_a_large_account`);
 
-/** A hash, so that the parser cannot know the text from before. */
+/** Returns a real hash, so that the parser cannot reuse a string that it has already seen. */
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex');
 
-/** Of 10,000 streams with two consumers each; a few of them have consumers that the server left out. */
+/**
+ * Builds a manifest of 10,000 streams with two consumers each. A few streams have a consumer that the server omitted.
+ */
 function largeManifest(): Manifest {
   const { streams, ...rest } = content(names);
   const filesOf = (name: string) => [
@@ -50,7 +52,7 @@ describe('the manifest of 10,000 streams', () => {
   const temp = useTempDir();
   const manifest = largeManifest();
 
-  it('comes back as it was written, and neither way holds up the thread for more than 50 ms', async () => {
+  it('round-trips without blocking the event loop for more than 50 ms', async () => {
     let round = 0;
     await neverLong('writing', () => {
       const folder = temp(String((round += 1)));
@@ -60,21 +62,21 @@ describe('the manifest of 10,000 streams', () => {
     assert.deepEqual(await neverLong('reading', () => readManifest(temp('1'))), manifest);
   });
 
-  it('is found and summed up without holding up the thread', async () => {
+  it('is found and summarized without blocking the event loop', async () => {
     await writeManifest(temp(), manifest);
     const found = await neverLong('finding', () => firstOf(findBackups(temp())));
     assert.equal(found?.kind === 'set' && found.summary.verified, names.length);
   });
 
-  it('is looked through for files that it does not list', async () => {
+  it('is checked for unlisted files without blocking the event loop', async () => {
     assert.deepEqual(await neverLong('looking through', () => unlistedFiles(manifest)), []);
   });
 });
 
-describe('a manifest that somebody made large', () => {
+describe('an artificially large manifest', () => {
   const temp = useTempDir();
 
-  it('is looked at without holding up the thread, whether it holds much or nothing', async () => {
+  it('is inspected without blocking the event loop, whether it is valid or not', async () => {
     const { streams, ...rest } = content(['S']);
     const head = { kind: 'jetstream-backup-set', version: 1, ...rest, streams: [{ ...streams[0], folder: 'S' }] };
     const fileAt = (id: number) => `{"path":"config/${id}","size":1,"sha256":"${'0'.repeat(64)}"}`;

@@ -36,19 +36,19 @@ describe('manifest', () => {
   const temp = useTempDir();
   const file = () => temp('manifest.json');
 
-  it('comes back as it was written', async () => {
+  it('round-trips unchanged', async () => {
     await writeManifest(temp(), manifest);
     assert.deepEqual(await readManifest(temp()), manifest);
   });
 
-  it('has no fields of a consumer that are null', async () => {
+  it('drops null fields from a consumer configuration', async () => {
     await writeManifest(temp(), manifest);
     const text = readFileSync(file(), 'utf8');
     writeFileSync(file(), text.replace('"durable_name": "R1"', '$&, "name": null, "deliver_subject": null'));
     assert.deepEqual(await readManifest(temp()), manifest);
   });
 
-  it('holds sequences as decimal strings, so that any JSON parser reads them right', async () => {
+  it('stores sequences as decimal strings, so that any JSON parser reads them exactly', async () => {
     await writeManifest(temp(), manifest);
     const { version, streams } = JSON.parse(readFileSync(file(), 'utf8')) as typeof manifest & { version: number };
     assert.equal(version, 1);
@@ -59,17 +59,17 @@ describe('manifest', () => {
     });
   });
 
-  it('is damaged wherever it is cut', async () => {
+  it('is reported as damaged if it is truncated at any point', async () => {
     await writeManifest(temp(), manifest);
     const whole = readFileSync(file());
-    // Without its last byte, the newline, it is whole.
+    // Start two bytes short, because the manifest is still valid without its trailing newline.
     for (let length = whole.length - 2; length >= 0; length -= 7) {
       truncateSync(file(), length);
       await assert.rejects(readManifest(temp()), { code: 'archiveDamaged' });
     }
   });
 
-  it('is refused with the place of what is wrong', async () => {
+  it('is rejected with the location of the invalid value', async () => {
     const cases: [change: (text: string) => string, code: string, place: string][] = [
       [(text) => text.replace('"jetstream-backup-set"', '"other"'), 'notABackup', 'not the manifest of a backup set'],
       [(text) => text.replace('"version": 1,', '"version": 2,'), 'notSupported', 'Update the extension'],
@@ -98,7 +98,7 @@ describe('manifest', () => {
     }
   });
 
-  it('never leads out of its folder', async () => {
+  it('is rejected if a path leads outside its folder', async () => {
     const paths = [
       '../x',
       'data/../../x',
@@ -125,7 +125,7 @@ describe('manifest', () => {
     }
   });
 
-  it('is read from a regular file only', async () => {
+  it('is read only from a regular file', async () => {
     await assert.rejects(readManifest(temp()), { code: 'fileAccess' });
     await assert.rejects(readManifest(join(temp(), '..')), { code: 'fileAccess' });
   });

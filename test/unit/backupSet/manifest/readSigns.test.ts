@@ -5,7 +5,7 @@ import { assertNotRead, whileRead } from '../../../../src/engine/backupSet/manif
 import { useTempDir } from '../../../support/disk/tempDir';
 import { content } from '../sampleSet';
 
-describe('the sign that a set is being read', () => {
+describe('the read lock of a set', () => {
   const temp = useTempDir();
   const old = 'set.read-00000000';
 
@@ -20,7 +20,7 @@ describe('the sign that a set is being read', () => {
     for (const path of [temp(old, file), temp(old)]) utimesSync(path, 0, 0);
   }
 
-  it('is kept out of git, and takes the place of that of a run that was killed', async () => {
+  it('is ignored by Git and replaces the stale lock of a killed process', async () => {
     leaveOldFolderWith('owner.json');
     await whileRead(temp('set'), async () => {
       const signs = readdirSync(temp()).filter((name) => name !== 'set');
@@ -32,7 +32,7 @@ describe('the sign that a set is being read', () => {
     });
   });
 
-  it('costs nobody a file that lies in a folder of such a name', async () => {
+  it('keeps unrelated files in a folder that is named like a stale read lock', async () => {
     leaveOldFolderWith('notes.json');
     await assertNotRead(temp('set'));
     assert.ok(existsSync(temp(old, 'notes.json')));

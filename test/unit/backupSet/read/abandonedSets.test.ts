@@ -13,7 +13,7 @@ const elevenMinutesAgo = () => new Date(Date.now() - 11 * 60_000);
 describe('abandonedSets', () => {
   const temp = useTempDir();
 
-  it('leaves a set alone while its process lives', async () => {
+  it('keeps a set while its process is running', async () => {
     const set = await newSet(temp(), ['A']);
     await writeData(set, 'A');
     assert.deepEqual(await findAbandonedSets(temp()), []);
@@ -22,7 +22,7 @@ describe('abandonedSets', () => {
     await set.discard();
   });
 
-  it('offers the folder of a process that is gone, and removes it whole', async () => {
+  it('finds the folder of a process that has exited and removes it completely', async () => {
     const set = await newSet(temp(), ['A']);
     await writeData(set, 'A');
     const ended = spawn(process.execPath, ['-e', ''], { stdio: 'ignore' });
@@ -36,7 +36,7 @@ describe('abandonedSets', () => {
     await set.discard();
   });
 
-  it('trusts a process of another machine, or one it does not know, while it gives signs of life', async () => {
+  it('treats a remote or unknown process as running while its heartbeat is recent', async () => {
     const set = await newSet(temp(), ['A']);
     const ownerFile = join(set.path, 'owner.json');
     writeFileSync(ownerFile, JSON.stringify({ host: 'elsewhere', pid: 1 }));
@@ -52,7 +52,7 @@ describe('abandonedSets', () => {
     await set.discard();
   });
 
-  it('gives signs of life until it is stopped', async () => {
+  it('updates the heartbeat until it is stopped', async () => {
     const heartbeat = await claimFolder(temp(), 5);
     const ownerFile = temp('owner.json');
     utimesSync(ownerFile, elevenMinutesAgo(), elevenMinutesAgo());
@@ -61,7 +61,7 @@ describe('abandonedSets', () => {
     assert.ok(Date.now() - statSync(ownerFile).mtimeMs < 10 * 60_000);
   });
 
-  it('removes nothing else', async () => {
+  it('does not remove anything that is not a partial set', async () => {
     mkdirSync(temp('mine'));
     utimesSync(temp('mine'), elevenMinutesAgo(), elevenMinutesAgo());
     await assert.rejects(removeAbandoned(temp('mine')), { code: 'invalidOption' });

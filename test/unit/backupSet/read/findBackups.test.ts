@@ -14,7 +14,7 @@ describe('findBackups', () => {
     return found;
   }
 
-  /** Kind and path of each, relative to the folder searched. */
+  /** Returns the kind of each backup and its path relative to the searched folder. */
   const places = (found: FoundBackup[]) => found.map(({ kind, path }) => `${kind} ${relative(temp(), path)}`);
 
   function makeStreamFolder(...parts: string[]): void {
@@ -23,7 +23,7 @@ describe('findBackups', () => {
     writeFileSync(temp(...parts, 'stream.tar.s2'), archiveBytes);
   }
 
-  it('finds archives side by side with configurations, as the old command line left them', async () => {
+  it('finds archives next to configuration files, as the old NATS CLI wrote them', async () => {
     makeStreamFolder('old');
     writeFileSync(temp('old', 'stream_ORDERS.json'), '{}');
     mkdirSync(temp('tgz'));
@@ -37,7 +37,7 @@ describe('findBackups', () => {
     ]);
   });
 
-  it('finds sets with their figures, and tells one that is being written', async () => {
+  it('finds sets with their statistics and recognizes a set that is being written', async () => {
     const set = await newSet(temp(), ['A', 'B', 'C']);
     await writeData(set, 'A');
     await writeData(set, 'B');
@@ -66,7 +66,7 @@ describe('findBackups', () => {
     await running.discard();
   });
 
-  it('finds configuration files beside sets, and what was saved before changes', async () => {
+  it('finds configuration folders and undo folders next to sets', async () => {
     const write = (...parts: string[]) => {
       mkdirSync(temp(...parts.slice(0, -1)), { recursive: true });
       writeFileSync(temp(...parts), '{}');
@@ -94,7 +94,7 @@ describe('findBackups', () => {
     ]);
   });
 
-  it('finds what the command line wrote: an account is streams in folders of their names, and nothing else', async () => {
+  it('finds NATS CLI backups, and treats a folder as an account only if each subfolder is named after its stream', async () => {
     makeStreamFolder('one', 'deep', 'ORDERS');
     mkdirSync(temp('one', 'deep', 'MEMORY'));
     assert.deepEqual(await find(), [{ kind: 'accountFolder', path: temp('one', 'deep'), streamFolders: 1 }]);
@@ -107,13 +107,13 @@ describe('findBackups', () => {
     assert.deepEqual(places(await find()), [`streamFolder ${join('one', 'deep')}`]);
   });
 
-  it('goes on beside and below streams that lie in the backup folder itself', async () => {
+  it('keeps searching if stream folders are directly in the backup folder', async () => {
     makeStreamFolder('ORDERS');
     makeStreamFolder('prod', 'x', 'ORDERS');
     assert.deepEqual(places(await find()), ['streamFolder ORDERS', `accountFolder ${join('prod', 'x')}`]);
   });
 
-  it('goes as deep as it is told and passes over what holds no backups', async () => {
+  it('respects the depth limit and skips .git, node_modules and link loops', async () => {
     makeStreamFolder('1', '2', '3', 'ORDERS');
     makeStreamFolder('.git', 'ORDERS');
     makeStreamFolder('node_modules', 'x', 'ORDERS');
@@ -122,7 +122,7 @@ describe('findBackups', () => {
     assert.deepEqual(places(await find({ depth: 4 })), [`accountFolder ${join('1', '2', '3')}`]);
   });
 
-  it('shows a damaged manifest and goes on', async () => {
+  it('reports a damaged manifest and continues', async () => {
     const set = await newSet(temp('z'), ['A']);
     await writeData(set, 'A');
     await set.finish(content(['A']));
@@ -144,7 +144,7 @@ describe('findBackups', () => {
     for await (const found of findBackups(temp('gone'))) assert.fail(found.path);
   });
 
-  it('stops when it is cancelled', async () => {
+  it('stops when it is canceled', async () => {
     const abort = new AbortController();
     abort.abort();
     await assert.rejects(find({ signal: abort.signal }), { code: 'cancelled' });

@@ -9,7 +9,7 @@ import { archiveBytes, content, newSet, writeData } from '../sampleSet';
 describe('inspectSource', () => {
   const temp = useTempDir();
 
-  /** A finished set of these streams; the last of them is archive V2. */
+  /** Creates a finished set of the given streams. The last stream uses archive format V2. */
   async function makeSet(...streams: string[]): Promise<string> {
     const set = await newSet(temp('backups'), streams);
     for (const stream of streams) {
@@ -19,7 +19,7 @@ describe('inspectSource', () => {
     return await set.finish(content(streams));
   }
 
-  /** A stream's folder as the command line writes it. */
+  /** Creates a stream folder as the NATS CLI writes it. */
   function makeStreamFolder(path: string, name: string, archive = 'stream.tar.s2'): void {
     mkdirSync(path, { recursive: true });
     writeFileSync(join(path, 'backup.json'), JSON.stringify({ config: { name }, state: { messages: 2 }, edit: {} }));
@@ -28,7 +28,7 @@ describe('inspectSource', () => {
 
   const problems = (streams: SourceStream[]) => streams.map(({ name, problem }) => [name, problem?.code]);
 
-  it('reads a set with what its manifest knows', async () => {
+  it('reads a set together with the details in its manifest', async () => {
     const path = await makeSet('ORDERS', 'a:b');
     const source = await inspectSource(path);
     assert.equal(source.kind, 'set');
@@ -47,7 +47,7 @@ describe('inspectSource', () => {
     assert.equal(second.manifestEntry?.lastSeq, '18446744073709551615');
   });
 
-  it("finds the set from its data folder, and a stream's part of it from the stream's folder", async () => {
+  it('resolves a data folder to its set, and a stream folder to that stream of the set', async () => {
     const path = await makeSet('ORDERS', 'NEW');
     assert.deepEqual(await inspectSource(join(path, 'data')), await inspectSource(path));
     const source = await inspectSource(join(path, 'data', 'ORDERS'));
@@ -55,7 +55,7 @@ describe('inspectSource', () => {
     assert.deepEqual(source.streams, [(await inspectSource(path)).streams[0]]);
   });
 
-  it("reads a stream's folder wherever it is, under the name that its content gives", async () => {
+  it('reads a stream folder of any name and takes the stream name from its content', async () => {
     makeStreamFolder(temp('anything'), 'ORDERS', 'stream.arc.s2');
     const { kind, manifest, streams } = await inspectSource(temp('anything'));
     assert.equal(kind, 'streamFolder');
@@ -64,7 +64,7 @@ describe('inspectSource', () => {
     assert.equal(streams[0]?.archivePath, temp('anything', 'stream.arc.s2'));
   });
 
-  it('reads an account folder, and names what in it cannot be restored', async () => {
+  it('reads an account folder and reports the entries that cannot be restored', async () => {
     makeStreamFolder(temp('account', 'A'), 'ORDERS');
     makeStreamFolder(temp('account', 'B'), 'B');
     writeFileSync(temp('account', 'B', 'stream.arc.s2'), archiveBytes);
@@ -99,13 +99,13 @@ describe('inspectSource', () => {
     }
   });
 
-  it('keeps integers of a configuration beyond 2^53', async () => {
+  it('preserves configuration integers above 2^53', async () => {
     makeStreamFolder(temp('A'), 'A');
     writeFileSync(temp('A', 'backup.json'), '{"config":{"name":"A","max_bytes":9223372036854775807},"state":{}}');
     assert.equal((await inspectSource(temp('A'))).streams[0]?.config?.max_bytes, 9223372036854775807n);
   });
 
-  it('shows the streams of a set whose manifest is damaged', async () => {
+  it('lists the streams of a set whose manifest is damaged', async () => {
     const path = await makeSet('A', 'B');
     writeFileSync(join(path, 'manifest.json'), '{"kind":"jetstream-backup-set"');
     const source = await inspectSource(path);
@@ -119,13 +119,13 @@ describe('inspectSource', () => {
     assert.equal((await inspectSource(join(path, 'data', 'A'))).problem?.code, 'archiveDamaged');
   });
 
-  it("does not take another program's manifest.json for a set", async () => {
+  it("does not mistake another program's manifest.json for a set", async () => {
     makeStreamFolder(temp('A'), 'A');
     writeFileSync(temp('A', 'manifest.json'), '{"name":"my app"}');
     assert.equal((await inspectSource(temp('A'))).kind, 'streamFolder');
   });
 
-  it('notices what does not agree with the manifest', async () => {
+  it('reports data that does not match the manifest', async () => {
     const path = await makeSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
     const data = (...parts: string[]) => join(path, 'data', ...parts);
     writeFileSync(data('CUT', 'stream.tar.s2'), archiveBytes.subarray(1));
@@ -149,7 +149,7 @@ describe('inspectSource', () => {
   });
 
   if (process.platform !== 'win32') {
-    it('follows no link out of a set', async () => {
+    it('does not follow a symlink out of a set', async () => {
       const path = await makeSet('FILE', 'FOLDER');
       makeStreamFolder(temp('elsewhere'), 'FOLDER', 'stream.arc.s2');
       writeFileSync(temp('secret'), archiveBytes);
@@ -163,7 +163,7 @@ describe('inspectSource', () => {
     });
   }
 
-  it('follows no link out of a folder that has no manifest, or a damaged one', async () => {
+  it('does not follow a symlink out of a folder whose manifest is missing or damaged', async () => {
     const set = await makeSet('FILE');
     makeStreamFolder(temp('elsewhere'), 'FOLDER');
     makeStreamFolder(temp('account', 'FILE'), 'FILE');
@@ -182,7 +182,7 @@ describe('inspectSource', () => {
     }
   });
 
-  it('reads archives that stand by themselves, with the configuration beside them', async () => {
+  it('reads standalone archives together with the configuration files next to them', async () => {
     makeStreamFolder(temp('old'), 'LAST');
     const config = (name: string) => JSON.stringify({ name, subjects: [name] });
     for (const name of ['S2', 'LAST', 'ONLY']) writeFileSync(temp('old', `stream_${name}.json`), config(name));
@@ -213,7 +213,7 @@ describe('inspectSource', () => {
     assert.deepEqual(problems(any.streams), [['module-1.0.tgz', undefined]]);
   });
 
-  it('says what it found instead of a backup', async () => {
+  it('describes what it found if the path is not a backup', async () => {
     const rejects = async (path: string, text: RegExp) =>
       await assert.rejects(inspectSource(path), (error: Error & { code: string }) => {
         assert.equal(error.code, 'notABackup');

@@ -25,13 +25,13 @@ describe('readConfigurations', () => {
     return { type, time: '2022-01-01T00:00:00Z', configuration: bytes.toString('base64'), checksum };
   }
 
-  /** Each configuration as `form stream[/consumer]`. */
+  /** Formats each configuration as `form stream[/consumer]`. */
   const held = ({ configurations }: ConfigurationSource) =>
     configurations.map((each) => {
       const name = each.kind === 'stream' ? each.stream : `${each.stream}/${each.consumer}`;
       return `${each.form} ${name}`;
     });
-  /** Each problem as its file, line and code; each names its file in its text. */
+  /** Returns the file, line and code of each problem, and asserts that its message names the file. */
   const problems = (source: ConfigurationSource) =>
     source.problems.map(({ file, line, error }) => {
       assert.ok(error.message.includes(file), error.message);
@@ -41,7 +41,7 @@ describe('readConfigurations', () => {
     source.archives.map(({ path, stream: name, configurationKnown }) => [placeOf(path), name, configurationKnown]);
   const warnings = ({ configurations }: ConfigurationSource) => configurations.flatMap((each) => each.warnings ?? []);
 
-  /** A set with configurations of these streams, each with a consumer, and data. */
+  /** Creates a set in which each stream has a configuration, one consumer and data. */
   async function makeSet(...streams: string[]): Promise<string> {
     const set = await newSet(temp('backups'), streams);
     for (const name of streams) {
@@ -53,7 +53,7 @@ describe('readConfigurations', () => {
     return await set.finish(content(streams));
   }
 
-  it('reads a flat folder, whatever names its streams and consumers have', async () => {
+  it('reads a flat folder with ambiguous or escaped stream and consumer names', async () => {
     write('f/stream_A.json', stream('A'));
     write('f/stream_A_consumer_B.json', stream('A_consumer_B'));
     write('f/stream_A_consumer_C.json', consumer('C'));
@@ -77,7 +77,7 @@ describe('readConfigurations', () => {
     assert.deepEqual([problems(source), warnings(source), archives(source)], [[], [], []]);
   });
 
-  it('reads one file, a consumer with its stream from the file beside it', async () => {
+  it('reads a single file, and takes the stream of a consumer from the adjacent stream file', async () => {
     write('f/stream_A.json', stream('A'));
     write('f/stream_A_consumer_C.json', consumer('C'));
     const one = await readConfigurations(temp('f/stream_A.json'));
@@ -89,7 +89,7 @@ describe('readConfigurations', () => {
     assert.deepEqual(archives(await readConfigurations(temp('stream_T.tgz'))), [['stream_T.tgz', 'T', false]]);
   });
 
-  it('takes JSON that has only a name for a stream where the file is named for one', async () => {
+  it('treats JSON with no stream field except a name as a stream only in a stream_*.json file', async () => {
     const other = { name: 'site', description: 'Our web site' };
     write('p/site.json', other);
     write('p/stream_site.json', { ...other, name: 'S' });
@@ -100,7 +100,7 @@ describe('readConfigurations', () => {
     assert.match(alone.problems[0]?.error.message ?? '', /stream_site\.json/);
   });
 
-  it('takes a null in a backup.json for a field that is not there', async () => {
+  it('treats a null in backup.json as an absent field', async () => {
     write('n/backup.json', { config: stream('N', { mirror: null, placement: null }), state: {} });
     for (const path of ['n', 'n/backup.json']) {
       const { configurations } = await readConfigurations(temp(path));
@@ -111,7 +111,7 @@ describe('readConfigurations', () => {
     }
   });
 
-  it('reads the folder of the old nats backup, below too', async () => {
+  it('reads a folder written by the old `nats backup`, including its subfolders', async () => {
     write('old/stream_A.json', envelope('stream', stream('A')));
     write('old/stream_B.json', envelope('stream', stream('B')));
     const inner = { name: 'C', stream: 'A', config: consumer('C') };
@@ -128,7 +128,7 @@ describe('readConfigurations', () => {
     assert.deepEqual([archives(source), warnings(source)], [[], []]);
   });
 
-  it("reads a stream's folder, an account's folder, and a folder of these", async () => {
+  it('reads a stream folder, an account folder, and a folder that contains them', async () => {
     write('x/acc/A/backup.json', { config: stream('A'), state: {} });
     write('x/acc/A/stream.tar.s2', archiveBytes);
     write('x/acc/B/backup.json', '');
@@ -152,7 +152,7 @@ describe('readConfigurations', () => {
     ]);
   });
 
-  it('reads a set from its folder and from any part of it', async () => {
+  it('reads a set from its folder or from any path inside it', async () => {
     const path = await makeSet('A', 'B');
     const all = ['plain A', 'plain A/NEW', 'plain B', 'plain B/NEW'];
     for (const at of [path, join(path, 'config'), join(path, 'data')]) {
@@ -166,14 +166,14 @@ describe('readConfigurations', () => {
     assert.deepEqual(held(file), ['plain B/NEW']);
   });
 
-  it('takes from the data of a set what its configuration lacks, with the consumers that only the manifest has', async () => {
+  it('falls back to the data folder of a set, and adds consumers that only the manifest lists', async () => {
     const set = await newSet(temp('backups'), ['A']);
     await writeData(set, 'A');
     const [entry] = content(['A']).streams;
     assert.ok(entry);
     const pair = { consumer: 1n, stream: 1n };
     const position = { delivered: pair, ackFloor: pair, ackPending: 0, redelivered: 0 };
-    // One without a durable name is ephemeral: it is no configuration to keep.
+    // A consumer without a durable name is ephemeral, so its configuration is not kept.
     const missing = ['LEFT', ''].map((durable) => ({
       name: durable || 'EPHEMERAL',
       config: { ...consumer(durable), durable_name: durable },
@@ -186,7 +186,7 @@ describe('readConfigurations', () => {
     assert.deepEqual(held(await readConfigurations(join(path, 'data', 'A'))), held(source));
   });
 
-  it('says of a set what was changed, lost or added by hand, and reads it with a damaged manifest', async () => {
+  it('reports modified, missing and added files of a set, and reads it even if its manifest is damaged', async () => {
     const path = await makeSet('A', 'B');
     writeFileSync(join(path, 'config', 'stream_A.json'), JSON.stringify(stream('A', { max_msgs: 5 })));
     writeFileSync(join(path, 'config', 'stream_C.json'), JSON.stringify(stream('C')));
@@ -206,7 +206,7 @@ describe('readConfigurations', () => {
   });
 
   if (process.platform !== 'win32') {
-    it('follows no link out of a set', async () => {
+    it('does not follow a symlink out of a set', async () => {
       const path = await makeSet('A', 'B');
       write('elsewhere/stream_A.json', stream('A'));
       rmSync(join(path, 'config', 'stream_A.json'));
@@ -223,7 +223,7 @@ describe('readConfigurations', () => {
     });
   }
 
-  it('goes on past bad files, each with its place', async () => {
+  it('continues after invalid files and reports the location of each', async () => {
     write('f/stream_A.json', stream('A'));
     write('f/stream_BOM.json', `\uFEFF${JSON.stringify(stream('BOM'))}`);
     write('f/stream_UTF16.json', Buffer.from(`\uFEFF${JSON.stringify(stream('U'))}`, 'utf16le'));
@@ -263,7 +263,7 @@ describe('readConfigurations', () => {
     assert.match(message('stream_LARGE.json'), /1\.0 MiB/);
   });
 
-  it('uses neither of two files for one stream or consumer, and names both', async () => {
+  it('rejects and names both files if two define the same stream or consumer', async () => {
     write('f/stream_A.json', '{\n"name": "A"}');
     write('f/stream_B.json', '{\n"name": "A"}');
     write('f/stream_C.json', stream('C'));
@@ -278,7 +278,7 @@ describe('readConfigurations', () => {
     assert.ok(source.problems[0]?.error.message.includes(temp('f/stream_A.json')));
   });
 
-  it('takes the same from two folders once, and neither where they differ', async () => {
+  it('merges identical configurations from two folders, and rejects both if they differ', async () => {
     write('x/1/stream_A.json', stream('A'));
     write('x/2/stream_A.json', stream('A'));
     write('x/1/stream_B.json', stream('B'));
@@ -288,7 +288,7 @@ describe('readConfigurations', () => {
     assert.deepEqual(problems(source), [['x/2/stream_B.json', 1, 'notABackup']]);
   });
 
-  it('takes none of several sets, nor a set and the files beside it, and names them', async () => {
+  it('rejects a folder with several sets, or with a set and configuration files, and names the sets', async () => {
     const first = await makeSet('A');
     const context = dirname(first);
     assert.deepEqual(held(await readConfigurations(context)), ['plain A', 'plain A/NEW']);
@@ -301,7 +301,7 @@ describe('readConfigurations', () => {
     await refused(/holds 2 backup sets \(2026-11-23T12-00-00Z, 2026-11-22T12-00-00Z\)\. Choose/);
   });
 
-  it('warns of a file that is named for another stream or consumer than it holds', async () => {
+  it('warns if a file name does not match the stream or consumer in the file', async () => {
     write('f/stream_A.json', '{\n"name": "B"}');
     write('f/stream_A_consumer_C.json', consumer('D'));
     const source = await readConfigurations(temp('f'));
@@ -311,7 +311,7 @@ describe('readConfigurations', () => {
     assert.match(second ?? '', /stream_A_consumer_C\.json, line 1, is consumer D, although/);
   });
 
-  it('says that there is nothing', async () => {
+  it('rejects a folder that is missing or has no configuration', async () => {
     mkdirSync(temp('empty'));
     await assert.rejects(readConfigurations(temp('empty')), { code: 'notABackup', message: /it is empty/ });
     write('other/readme.md', '');

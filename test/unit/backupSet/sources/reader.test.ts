@@ -9,7 +9,7 @@ describe('ConfigurationReader', () => {
   const write = (name: string, value: object) => writeFileSync(temp('config', name), JSON.stringify(value));
   const names = (content?: FolderContent) => content?.configurations.map(({ file }) => basename(file));
 
-  it('parses a file anew only when it changed', async () => {
+  it('parses a file again only if it changed', async () => {
     const reader = new ConfigurationReader(temp('config'));
     assert.equal(await reader.read(), undefined);
     mkdirSync(temp('config', 'below'), { recursive: true });
@@ -28,7 +28,7 @@ describe('ConfigurationReader', () => {
     assert.equal(await reader.read(), undefined);
   });
 
-  it('names every file that it saw, and what is wrong with some', async () => {
+  it('lists every configuration file and reports the invalid ones', async () => {
     mkdirSync(temp('config'));
     write('stream_A.json', { name: 'A' });
     write('copy.json', { name: 'A', subjects: ['a'] });

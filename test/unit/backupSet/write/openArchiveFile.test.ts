@@ -7,7 +7,7 @@ import { useTempDir } from '../../../support/disk/tempDir';
 describe('openArchiveFile', () => {
   const temp = useTempDir();
 
-  it('writes at once, hashes on the way, and names the file by its format', async () => {
+  it('writes synchronously, hashes while writing, and names the file after its format', async () => {
     const archive = openArchiveFile(temp());
     const slice = Buffer.from('first');
     archive.write(slice);
@@ -23,7 +23,7 @@ describe('openArchiveFile', () => {
     assert.deepEqual(readdirSync(temp()), ['stream.arc.s2']);
   });
 
-  it('is not hindered by an attempt before it whose thread has not ended yet', async () => {
+  it('is not blocked by an earlier attempt whose thread is still running', async () => {
     const late = openArchiveFile(temp());
     late.write(Buffer.from('late'));
     const archive = openArchiveFile(temp());
@@ -34,7 +34,7 @@ describe('openArchiveFile', () => {
     assert.deepEqual(readdirSync(temp()), ['stream.tar.s2']);
   });
 
-  it('leaves nothing after abort', () => {
+  it('leaves no file after abort', () => {
     const archive = openArchiveFile(temp());
     archive.write(Buffer.from('x'));
     archive.abort();
@@ -43,7 +43,7 @@ describe('openArchiveFile', () => {
     assert.throws(() => archive.write(Buffer.from('x')), { code: 'internal' });
   });
 
-  it('does not put a second archive beside or over the first', async () => {
+  it('does not write a second archive if one already exists', async () => {
     writeFileSync(temp('stream.arc.s2'), 'first');
     const archive = openArchiveFile(temp());
     archive.write(Buffer.from('second'));
@@ -53,7 +53,7 @@ describe('openArchiveFile', () => {
     assert.equal(readFileSync(temp('stream.arc.s2'), 'utf8'), 'first');
   });
 
-  it('names the folder that is not there', () => {
+  it('names the folder in the error if it does not exist', () => {
     assert.throws(
       () => openArchiveFile(temp('gone')),
       (error: Error & { code: string }) => error.code === 'fileAccess' && error.message.includes(temp('gone')),

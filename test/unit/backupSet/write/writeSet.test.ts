@@ -15,7 +15,7 @@ describe('createSet', () => {
   const temp = useTempDir();
   const final = () => temp('backups', 'local', finalName);
 
-  it('writes beside the final name, which appears whole with finish', async () => {
+  it('writes to a partial folder that finish renames to the final name', async () => {
     const set = await newSet(temp('backups'), ['ORDERS', 'a:b']);
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }, { name: 'x|y' }]);
     await set.writeConfiguration('a:b', { name: 'a:b' }, []);
@@ -41,7 +41,7 @@ describe('createSet', () => {
     assert.equal(readFileSync(join(final(), '.gitignore'), 'utf8'), '*\n');
   });
 
-  it('names every file in the manifest with its size and SHA-256', async () => {
+  it('lists every file in the manifest with its size and SHA-256', async () => {
     const set = await newSet(temp('backups'), ['ORDERS']);
     await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, [{ durable_name: 'NEW' }]);
     await writeData(set, 'ORDERS');
@@ -56,7 +56,7 @@ describe('createSet', () => {
   });
 
   if (process.platform !== 'win32') {
-    it('is private to the user', async () => {
+    it('makes files and folders accessible only to the user', async () => {
       const set = await newSet(temp('backups'), ['ORDERS']);
       await set.writeConfiguration('ORDERS', { name: 'ORDERS' }, []);
       await writeData(set, 'ORDERS');
@@ -69,7 +69,7 @@ describe('createSet', () => {
     });
   }
 
-  it('overwrites nothing that has its name: a set, an empty folder, a file', async () => {
+  it('does not overwrite an existing set, empty folder or file with the same name', async () => {
     mkdirSync(final(), { recursive: true });
     writeFileSync(`${final()}-2`, 'mine');
     mkdirSync(`${final()}-3`);
@@ -82,7 +82,7 @@ describe('createSet', () => {
     assert.deepEqual(readdirSync(`${final()}-3`), ['mine']);
   });
 
-  it('gives two sets of the same second two names', async () => {
+  it('gives distinct names to two sets started in the same second', async () => {
     const sets = await Promise.all([newSet(temp('backups'), ['A']), newSet(temp('backups'), ['A'])]);
     const paths = await Promise.all(
       sets.map(async (set) => {
@@ -94,7 +94,7 @@ describe('createSet', () => {
     for (const path of paths) assert.equal((await readManifest(path)).files.length, 2);
   });
 
-  it('leaves nothing after discard but what was there before', async () => {
+  it('removes only the folders that it created on discard', async () => {
     const made = await newSet(temp('new', 'backups'), ['A']);
     await writeData(made, 'A');
     await made.discard();
@@ -108,7 +108,7 @@ describe('createSet', () => {
     assert.deepEqual(readdirSync(temp('backups', 'local')), []);
   });
 
-  it('keeps no folder of a stream that was discarded, or that failed', async () => {
+  it('removes the folder of a discarded or failed stream', async () => {
     const set = await newSet(temp('backups'), ['A', 'B', 'C']);
     for (const stream of ['A', 'B', 'C']) await writeData(set, stream);
     await set.discardStream('B');
@@ -130,7 +130,7 @@ describe('createSet', () => {
   });
 
   if (canMount()) {
-    it('loses nothing where a folder cannot be removed', async () => {
+    it('finishes an intact set even if a folder cannot be removed', async () => {
       const set = await newSet(temp('backups'), ['A', 'B', 'C']);
       await set.writeConfiguration('A', { name: 'A' }, []);
       for (const stream of ['A', 'B', 'C']) await writeData(set, stream);
@@ -158,7 +158,7 @@ describe('createSet', () => {
     assert.deepEqual(readdirSync(path).sort(), ['.gitignore', 'config', 'manifest.json']);
   });
 
-  it('refuses to call a stream backed up whose files it does not know', async () => {
+  it('rejects a stream marked as backed up if its files were not added', async () => {
     const set = await newSet(temp('backups'), ['A']);
     await set.makeStreamFolder('A');
     await assert.rejects(set.finish(content(['A'])), { code: 'internal' });
@@ -167,7 +167,7 @@ describe('createSet', () => {
     assert.ok(!existsSync(temp('backups')));
   });
 
-  it('says what stands in the way', async () => {
+  it('names the path that prevents creating the set', async () => {
     writeFileSync(temp('file'), '');
     const blocked = createSet({ backupFolder: temp('file'), context: 'local', startedAt, streams: [] });
     await assert.rejects(blocked, (error: Error & { code: string }) => {

@@ -44,14 +44,14 @@ function refused(...args: [ArchiveSummary, StreamState, StreamState | undefined]
 describe('checkCompleteness', () => {
   const quiet = state(100, 1, 100);
 
-  it('takes the exact count of a quiet stream and no other', () => {
+  it('requires the exact message count for an idle stream', () => {
     assert.equal(refused(archive(100, 100), quiet, quiet), false);
     assert.equal(refused(archive(99, 100), quiet, quiet), true);
     assert.equal(refused(archive(101, 100), quiet, quiet), true);
     assert.equal(refused(archive(100, 99), quiet, quiet), true);
   });
 
-  it('lets V1 hold what was published meanwhile, and V2 not', () => {
+  it('allows messages published during the backup in a V1 archive, but not in V2', () => {
     const after = state(110, 1, 110);
     assert.equal(refused(archive(107, 107), quiet, after), false);
     assert.equal(refused(archive(111, 111), quiet, after), true);
@@ -59,24 +59,24 @@ describe('checkCompleteness', () => {
     assert.equal(refused(archive(99, 100), quiet, after), true);
   });
 
-  it('lets as many be missing as were removed meanwhile', () => {
+  it('allows as many missing messages as were removed during the backup', () => {
     const after = state(95, 16, 110);
     assert.equal(refused(archive(85, 100), quiet, after), false);
     assert.equal(refused(archive(84, 100), quiet, after), true);
   });
 
-  it('wants the announced count of a stream that was deleted or made anew meanwhile', () => {
+  it('requires the announced count if the stream was deleted or recreated during the backup', () => {
     assert.equal(refused(archive(100, 100), quiet, undefined), false);
     assert.equal(refused(archive(60, 100), quiet, undefined), true);
     assert.equal(refused(archive(60, 100), quiet, state(3, 1, 3)), true);
   });
 
-  it('takes a count without a usable index as a lower bound', () => {
+  it('accepts a higher count, but not a lower one, if the archive has no usable index', () => {
     assert.equal(refused(archive(120, 100, 'v1', false), quiet, quiet), false);
     assert.equal(refused(archive(90, 100, 'v1', false), quiet, quiet), true);
   });
 
-  it('takes an empty stream', () => {
+  it('accepts an empty stream', () => {
     assert.equal(refused(archive(0, 0), state(0, 0, 0), state(0, 0, 0)), false);
   });
 });
@@ -95,13 +95,13 @@ describe('consumersBehind', () => {
   const of = (saved: ReturnType<typeof at>[], before: ReturnType<typeof at>[]) =>
     consumersBehind('S', { consumers: saved }, before);
 
-  it('names a consumer whose deliveries the archive does not know', () => {
+  it('reports a consumer whose deliveries are missing from the archive', () => {
     const [text, ...others] = of([at('A', 20), at('B', 7)], [at('A', 30, 20), at('B', 7)]);
     assert.match(text ?? '', /^Stream S: .* consumer A at sequence 20, but 30 was delivered/);
     assert.deepEqual(others, []);
   });
 
-  it('takes one that went on meanwhile, one that is new, and one that is gone', () => {
+  it('accepts consumers that advanced, were created, or were deleted during the backup', () => {
     assert.deepEqual(of([at('A', 31), at('NEW', 0)], [at('A', 30), at('GONE', 9)]), []);
   });
 });

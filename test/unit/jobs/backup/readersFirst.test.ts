@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readersFirst } from '../../../../src/engine/jobs/backup/readersFirst';
 import type { StreamConfig } from '../../../../src/engine/model';
 
-/** When each stream began and ended. */
+/** Runs the streams and returns their start and end events in order. */
 async function run(streams: StreamConfig[]): Promise<string[]> {
   const seen: string[] = [];
   await readersFirst(
@@ -20,7 +20,7 @@ async function run(streams: StreamConfig[]): Promise<string[]> {
 const both = (name: string) => [`${name} begins`, `${name} ends`];
 
 describe('readersFirst', () => {
-  it('begins an origin when its mirrors and sourcing streams have ended', async () => {
+  it('starts an origin only after its mirrors and sourcing streams have finished', async () => {
     const streams: StreamConfig[] = [
       { name: 'ORDERS' },
       { name: 'MIRROR', mirror: { name: 'ORDERS' } },
@@ -29,13 +29,13 @@ describe('readersFirst', () => {
     assert.deepEqual(await run(streams), [...both('CHAIN'), ...both('MIRROR'), ...both('ORDERS')]);
   });
 
-  it('takes an origin first that deletes what was read', async () => {
+  it('starts an origin first if it deletes messages once they are consumed', async () => {
     const jobs = { name: 'JOBS', retention: 'workqueue' };
     const seen = await run([{ name: 'DONE', sources: [{ name: 'JOBS' }] }, jobs]);
     assert.deepEqual(seen, [...both('JOBS'), ...both('DONE')]);
   });
 
-  it('comes to an end with streams that read each other', async () => {
+  it('terminates if streams source from each other', async () => {
     const streams = [
       { name: 'A', sources: [{ name: 'B' }] },
       { name: 'B', sources: [{ name: 'A' }] },
@@ -44,7 +44,7 @@ describe('readersFirst', () => {
     assert.equal((await run(streams)).length, 6);
   });
 
-  it('tells a failure when no other is under way any more', async () => {
+  it('reports a failure only after the other streams have finished', async () => {
     const ended: string[] = [];
     const streams = [{ name: 'BAD' }, { name: 'GOOD' }];
     const all = readersFirst(

@@ -2,26 +2,26 @@ import assert from 'node:assert/strict';
 import { reportBackup, reportDrift, reportVerification, type StreamBackupResult } from '../../../../src/engine';
 import { emptyResult } from '../../../../src/engine/jobs/backup/backupStreams';
 
-describe('the report of a run', () => {
+describe('run reports', () => {
   const backupOf = (more: Partial<StreamBackupResult> = {}) => ({
     directory: '/set',
     seconds: 1,
     streams: [{ ...emptyResult('A'), outcome: 'backedUp' as const, ...more }],
   });
 
-  it('passes no backup of which something is in doubt', () => {
+  it('mark a backup as incomplete if any part is in doubt', () => {
     assert.equal(reportBackup(backupOf()).status, 'ok');
     assert.equal(reportBackup(backupOf({ compared: 'notCompared' })).status, 'incomplete');
     assert.equal(reportBackup(backupOf({ notRestorable: 'Why.' })).status, 'incomplete');
     assert.equal(reportBackup({ ...backupOf(), mayLackStreams: 'Why.' }).status, 'incomplete');
   });
 
-  it('passes no run that had nothing to work on', () => {
+  it('mark a run as failed if it had nothing to process', () => {
     assert.equal(reportBackup({ streams: [], seconds: 1 }).status, 'failed');
     assert.equal(reportDrift({ compared: [], problems: [] }).status, 'failed');
   });
 
-  it('does not call a backup damaged whose verification was cancelled', () => {
+  it('do not mark a backup as damaged if its verification was canceled', () => {
     const problems = [{ file: '.', code: 'cancelled' as const, message: '' }];
     const result = { whole: false, source: '/set', archives: [], problems, notBackedUp: [] };
     assert.equal(reportVerification(result).status, 'cancelled');
