@@ -18,6 +18,8 @@ export type {
 } from './backupSet/configuration/configurationSource';
 export { filesOfStream, type StreamFile, type StreamFileKind } from './backupSet/read/filesOfStream';
 export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
+export { outlineSet } from './backupSet/read/outlineSet';
+export { readListedStreams } from './backupSet/read/readSet';
 export { newestSetOf } from './backupSet/read/setsOfContext';
 export { KnownSummaries } from './backupSet/read/knownSummaries';
 export { inspectSource } from './backupSet/read/inspectSource';

@@ -1,12 +1,10 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { StorageType } from 'nats';
 import { commands } from 'vscode';
 import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extension/api';
-import { writeManifest } from '../../src/engine/backupSet/manifest/manifestFile';
 import { inParallel } from '../../src/engine/util/inParallel';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
@@ -19,7 +17,7 @@ import { eventually } from '../support/eventually';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
 import { neverLong } from '../support/vscode/threadLoad';
 import { natsServerVersions } from '../support/servers/tools';
-import { archiveBytes, content } from '../unit/backupSet/sampleSet';
+import { writeUnflushedSet } from '../support/disk/backupSetFixtures';
 
 /** Of the processor time of the whole process, what may be spent on that thread while a stream's bytes pass. */
 const largestShare = 0.25;
@@ -106,13 +104,13 @@ describe("VS Code's thread @full", () => {
 
   it('is free while a backup of 10,000 streams is found, opened and renewed', async () => {
     const path = join(folder, 'large');
-    await writeLargeSet(path);
+    await writeUnflushedSet(path, tenThousand);
     const { tree, sets } = await backupsTree(owned, path);
     const rows = await neverLong('opening it', async () => {
       sets.refresh();
       const set = (await tree.getChildren()).find((row) => row.path === path);
       assert.ok(set, 'the set is not listed');
-      return await tree.getChildren(set);
+      return await set.children();
     });
     assert.equal(rows.length, tenThousand.length);
     await neverLong('renewing it', () => {
@@ -130,22 +128,4 @@ async function makeStreams(url: string, names: readonly string[]): Promise<void>
 
 async function deleteStreams(url: string, names: readonly string[]): Promise<void> {
   await withClient(url, async (_, jsm) => void (await inParallel(names, 100, (name) => jsm.streams.delete(name))));
-}
-
-/** What is looked at when a set is opened. Nothing is flushed, and the archives are no more than their beginning. */
-async function writeLargeSet(set: string): Promise<void> {
-  const sha256 = (bytes: string | Buffer) => createHash('sha256').update(bytes).digest('hex');
-  const files: { path: string; size: number; sha256: string }[] = [];
-  const write = (path: string, bytes: string | Buffer) => {
-    writeFileSync(join(set, path), bytes);
-    files.push({ path, size: bytes.length, sha256: sha256(bytes) });
-  };
-  for (const name of tenThousand) {
-    mkdirSync(join(set, 'data', name), { recursive: true });
-    files.push({ path: `config/stream_${name}.json`, size: 600, sha256: sha256(name) });
-    write(`data/${name}/backup.json`, JSON.stringify({ config: { name }, state: { messages: 3 } }));
-    write(`data/${name}/stream.tar.s2`, archiveBytes);
-  }
-  const { streams, ...rest } = content(tenThousand);
-  await writeManifest(set, { ...rest, streams: streams.map((stream) => ({ ...stream, folder: stream.name })), files });
 }

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { content, newSet, writeData } from '../../unit/backupSet/sampleSet';
+import { writeManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
+import { archiveBytes, content, newSet, writeData } from '../../unit/backupSet/sampleSet';
 import { backupRequest, plainSettings, runBackup } from '../engine/engineRun';
 
 /** Backs up every stream of a server and returns the path of the set. */
@@ -30,6 +32,23 @@ export async function createSampleSet(backupFolder: string, streams: string[], f
   const set = await newSet(backupFolder, streams);
   for (const stream of streams) if (!failed.includes(stream)) await writeData(set, stream);
   return await set.finish(content(streams, Object.fromEntries(failed.map((stream) => [stream, 'failed' as const]))));
+}
+
+/** Writes a sample set without flushing any file, which is fast enough for thousands of streams or sets. */
+export async function writeUnflushedSet(set: string, names: string[]): Promise<void> {
+  const files: { path: string; size: number; sha256: string }[] = [];
+  const write = (path: string, bytes: string | Buffer) => {
+    mkdirSync(dirname(join(set, path)), { recursive: true });
+    writeFileSync(join(set, path), bytes);
+    files.push({ path, size: bytes.length, sha256: createHash('sha256').update(bytes).digest('hex') });
+  };
+  for (const name of names) {
+    write(`config/stream_${name}.json`, JSON.stringify({ name }));
+    write(`data/${name}/backup.json`, JSON.stringify({ config: { name }, state: { messages: 3 } }));
+    write(`data/${name}/stream.tar.s2`, archiveBytes);
+  }
+  const { streams, ...rest } = content(names);
+  await writeManifest(set, { ...rest, streams: streams.map((stream) => ({ ...stream, folder: stream.name })), files });
 }
 
 /**

@@ -45,6 +45,8 @@ export interface BackupSource {
   streams: SourceStream[];
   /** Of a flat folder: streams of which it has the configuration and no data. */
   configurationOnly?: string[];
+  /** True if `streams` comes from the manifest alone and no stream's files were read. */
+  isOutline?: true;
 }
 
 /** The folder of the set that a source with a manifest is, or is part of. */

@@ -20,6 +20,7 @@ import type { Settings } from '../settings';
 import { Conditions, placeOf } from './conditions';
 import { mayConcern } from '../isWithin';
 import { SetChecks } from './setChecks';
+import { SetOutlines } from './setOutlines';
 import { filesAtOnce, Verifications, type Condition } from './verifications';
 import { VerifiedBackups } from './verifiedBackups';
 
@@ -67,6 +68,7 @@ export class BackupSets implements Disposable {
   private readonly summaries = new KnownSummaries();
   /** The newest verified backup of each stream. */
   readonly verified = new VerifiedBackups(this.summaries);
+  private readonly outlines = new SetOutlines(this.summaries);
   private readonly owned = new Disposables();
   private readonly watch = this.owned.add(new FolderWatch());
   private readonly checks = this.owned.add(new SetChecks(this.watch));
@@ -208,7 +210,7 @@ export class BackupSets implements Disposable {
 
   private async inspect(path: string): Promise<OpenedBackup> {
     const { source, changes } = await this.contentOf(path);
-    if (changes === undefined) for (const { folder } of source.streams) this.watch.visit(folder);
+    if (changes === undefined && !source.isOutline) for (const { folder } of source.streams) this.watch.visit(folder);
     const conditions = new Map(
       await inParallel(source.streams, filesAtOnce, async (stream) => {
         return [placeOf(stream), await this.conditions.ofStream(source, stream)] as const;
@@ -224,6 +226,8 @@ export class BackupSets implements Disposable {
    */
   private async contentOf(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
     const last = this.checks.of(path);
+    const outline = await this.outlines.find(path);
+    if (outline !== undefined) return { source: outline, ...(last && { changes: last }) };
     const known = last && this.contents.get(last);
     if (last !== undefined && known !== undefined) return { source: known, changes: last };
     // Before it is read, so that the next look finds what is written meanwhile. Why there can be none the reading tells.

@@ -4,7 +4,9 @@ import {
   BackupError,
   filesOfStream,
   formatBytes,
+  inTurns,
   isPartial,
+  readListedStreams,
   type BackupSource,
   type ChangedFile,
   type ManifestStream,
@@ -27,7 +29,8 @@ import { icons, stateNames, treeItem } from './treeItem';
 /** The streams of a backup, those among them that could not be backed up, and what is wrong with the whole. */
 export async function streamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
   const { source, conditions, whole, changes } = await sets.open(backup.path);
-  const held = source.streams.map(
+  const held = await inTurns(
+    source.streams,
     (stream) => new StreamWithDataRow(parent, source, stream, conditions.get(placeOf(stream)), changes),
   );
   const others = (source.manifest?.streams ?? [])
@@ -99,9 +102,20 @@ class StreamWithDataRow extends Row {
     return linesOf(name, lines, damaged ? { text: reason } : undefined);
   }
 
-  protected override load(): Promise<Row[]> {
+  protected override async load(): Promise<Row[]> {
     const { name, folder } = this.content;
-    return fileRows(this, this.backup, { name, folder, place: placeOf(this.content) }, this.changes);
+    const rows = await fileRows(this, this.backup, { name, folder, place: placeOf(this.content) }, this.changes);
+    const problem = await this.findUnreportedProblem();
+    return problem === undefined ? rows : [new ErrorRow(this, problem), ...rows];
+  }
+
+  /** Checks the stream's files if they were not read when its set was opened. */
+  private async findUnreportedProblem(): Promise<BackupError | undefined> {
+    const { path, manifest, isOutline } = this.backup;
+    const entry = this.content.manifestEntry;
+    if (!isOutline || manifest === undefined || entry === undefined || this.state === 'damaged') return undefined;
+    const [stream] = await readListedStreams(path, manifest, [entry]);
+    return stream?.problem;
   }
 
   protected override failure(error: BackupError): Row {

@@ -5,8 +5,9 @@ import { Disposables } from '../../services/disposables';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Row } from '../row';
-import { createRowView, RowTree } from '../rowTree';
+import { createRowView, type RowTree } from '../rowTree';
 import { backupRows } from './backupRows';
+import { BackupsTree } from './backupsTree';
 import { FolderRow } from './folderRow';
 import { followListed } from './followListed';
 
@@ -15,7 +16,7 @@ const readAgainMs = 60_000;
 
 /** Backup sets and other backups, their streams, and the files of these. */
 export function createBackupsTree(sets: BackupSets): RowTree {
-  return new RowTree(() => rootRows(sets));
+  return new BackupsTree(() => rootRows(sets));
 }
 
 /** The Backups view. */

@@ -1,0 +1,23 @@
+import { join } from 'node:path';
+import { inTurns } from '../../util/turns';
+import { archiveNames, dataFolder } from '../layout/layout';
+import { readManifest } from '../manifest/manifestFile';
+import type { BackupSource, SourceStream } from './source';
+
+/**
+ * Lists the streams of a set from its manifest alone. No stream's files are checked, so the result is only for display:
+ * it has no configurations, states or problems.
+ *
+ * @throws BackupError what `readManifest` throws
+ */
+export async function outlineSet(path: string): Promise<BackupSource> {
+  const manifest = await readManifest(path);
+  const entries = manifest.streams.filter(({ folder }) => folder !== undefined);
+  const streams = await inTurns(entries, (manifestEntry): SourceStream => {
+    const { name, format = 'v1', archiveBytes, missingConsumers } = manifestEntry;
+    const folder = join(path, dataFolder, manifestEntry.folder ?? '');
+    const archivePath = join(folder, archiveNames[format]);
+    return { name, folder, archivePath, archiveBytes, manifestEntry, missingConsumers };
+  });
+  return { kind: 'set', path, manifest, streams, isOutline: true };
+}

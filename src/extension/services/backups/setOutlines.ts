@@ -1,0 +1,25 @@
+import { outlineSet, type BackupSource, type KnownSummaries, type SetSummary } from '../../../engine';
+
+/** Largest number of streams for which opening a set reads the files of every stream, at about 1 ms each. */
+const maxStreamsToInspect = 200;
+/** The outline of 10,000 streams takes about 15 MB of memory. */
+const maxCachedOutlines = 4;
+
+/** Provides the streams of large sets from their manifests. */
+export class SetOutlines {
+  /** Keyed by summary, which is the same object until the manifest changes. The least recently used entry is first. */
+  private readonly cache = new Map<SetSummary, BackupSource>();
+
+  constructor(private readonly summaries: KnownSummaries) {}
+
+  /** Returns undefined if the path is not a large set with a readable manifest. */
+  async find(path: string): Promise<BackupSource | undefined> {
+    const summary = await this.summaries.of(path).catch(() => undefined);
+    if (summary === undefined || summary.outcomes.backedUp <= maxStreamsToInspect) return undefined;
+    const outline = this.cache.get(summary) ?? (await outlineSet(path).catch(() => undefined));
+    this.cache.delete(summary);
+    if (outline !== undefined) this.cache.set(summary, outline);
+    for (const key of [...this.cache.keys()].slice(0, -maxCachedOutlines)) this.cache.delete(key);
+    return outline;
+  }
+}
