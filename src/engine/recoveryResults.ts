@@ -97,25 +97,57 @@ export interface HeldMessages {
   lastSeq: string;
 }
 
-/** What a stream holds, as the server said that answered for it. */
+/** The messages of a stream, with the times that identify them. */
+export interface MessageRange extends HeldMessages {
+  /** Time of the first message. Absent if it is unknown or there is none. */
+  firstTime?: string;
+  /** Time of the newest message when the snapshot began. Absent if it is unknown or there is none. */
+  lastTime?: string;
+  /** Sequence of the message at `lastTime`, if later messages arrived during the snapshot. */
+  lastTimeSeq?: string;
+}
+
+/** The contents of a stream, as reported by the server that answered for it. */
 export interface StreamExtent extends HeldMessages {
   bytes: number;
-  /** Of its first message; absent where it has none. */
+  /** Time of the first message. Absent if the stream is empty. */
   firstTime?: string;
 }
 
-/** The newest backup of a stream that was proved whole. */
-export interface VerifiedBackup extends HeldMessages {
-  /** Absolute path of the set, which a restore takes as its source. */
+/** The operation before which a safety backup was taken. */
+export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy';
+
+/** The restore point that recovers a stream: its latest good one or, while a reset is open, the last good one before that. */
+export interface VerifiedBackup extends MessageRange {
+  /** Absolute path of the set, to be used as the source of a restore. */
   directory: string;
-  /** When its snapshot began. */
+  /** Start of the snapshot. */
   takenAt: string;
-  /** Time of the newest message when it began; absent where there was none. */
-  lastTime?: string;
-  /** Sequence of that message, where the backup has later ones too: they came while it was made. */
-  lastTimeSeq?: string;
-  /** That the stream had by its configuration. */
+  /** Number of replicas in the stream's configuration. */
   replicas: number;
+  /** Present if this is a safety backup, which is reported only if it is the stream's only copy. */
+  safety?: SafetyReason;
+  /** Present if the stream has since lost the messages of this backup, and the user has not accepted that. */
+  reset?: StreamReset;
+  /** The stream's last known state, if a restore, replace or purge changed it after this backup. */
+  baseline?: MessageRange;
+}
+
+/** A loss of messages that normal operation does not explain: the stream was recreated, rewound or purged. */
+export interface StreamReset {
+  /** The evidence, as a clause, such as "it ends at sequence 0, but it had reached 500". */
+  reason: string;
+  /** When the reset was first recorded. Absent if only the live stream shows it so far. */
+  seenAt?: string;
+  /** Number of open resets of the stream. This one is the oldest. */
+  count: number;
+  /** The latest good restore point after the reset, if there is one. */
+  latest?: VerifiedBackup;
+}
+
+export interface AcceptResetResult {
+  /** Names of the streams whose resets were accepted. */
+  streams: string[];
 }
 
 /** A stream that is known by its backups alone. */

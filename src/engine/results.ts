@@ -48,12 +48,23 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
 }
 
 /** What became of one account of several. */
-export interface AccountBackup {
+export interface AccountBackup extends Pick<BackupResult, 'resets' | 'missingStreams'> {
   context: string;
   /** The set's folder; absent if nothing was kept. */
   directory?: string;
   /** Why its backup could not start. */
   error?: PlainError;
+}
+
+/** A stream that no longer holds the messages of its previous backup. */
+export interface FoundReset {
+  stream: string;
+  /** The evidence, as a clause. */
+  reason: string;
+  /** Absolute path of the set with the last good backup before the reset. */
+  directory: string;
+  /** Number of messages in that backup. */
+  messages: number;
 }
 
 export interface BackupResult {
@@ -63,6 +74,10 @@ export interface BackupResult {
   accounts?: AccountBackup[];
   /** Why the account may have a stream that is not in `streams`; absent where its listing is sure. For one account. */
   mayLackStreams?: string;
+  /** Resets that this backup is the first to see. They do not make the backup fail. Absent if there are none. */
+  resets?: FoundReset[];
+  /** Streams that have disappeared from the account since its previous backup. Absent if there are none. */
+  missingStreams?: string[];
   streams: StreamBackupResult[];
   seconds: number;
 }

@@ -7,6 +7,7 @@
  */
 import type { CancellationToken } from 'vscode';
 import type {
+  AcceptResetResult,
   BackupConfigurationResult,
   BackupError,
   BackupResult,
@@ -33,6 +34,10 @@ import type {
 } from '../engine';
 
 export type {
+  AcceptResetResult,
+  FoundReset,
+  SafetyReason,
+  StreamReset,
   AccountBackup,
   AppliedChange,
   BackupConfigurationResult,
@@ -519,6 +524,16 @@ export interface ShowMessagesOptions extends Cancellable {
 }
 
 /**
+ * Options of `jetstream.acceptReset`, which accepts that streams lost their messages. The reset is no longer reported, and
+ * a prune can remove the backups from before it. Nothing is written to the server.
+ */
+export interface AcceptResetOptions extends Cancellable {
+  context: string;
+  /** Streams without an open reset are ignored. */
+  streams: string | string[];
+}
+
+/**
  * `jetstream.cleanUpRestore`: what restores that failed left in a cluster. The name of such a stream stays taken, and it can be
  * restored only after what is there was deleted. A stream that took a message or has a consumer is never deleted.
  */
@@ -616,6 +631,8 @@ export interface JetStreamVerbs {
   verifyBackup(options: VerifyBackupOptions): Promise<VerifyResult>;
   /** Resolves with what was found, and what became of it. It takes some ten seconds, as a restore that goes on looks alike. */
   cleanUpRestore(options: CleanUpRestoreOptions): Promise<CleanUpRestoreResult>;
+  /** Resolves with the streams whose resets were accepted. */
+  acceptReset(options: AcceptResetOptions): Promise<AcceptResetResult>;
   /** Resolves with what the Recovery view shows. */
   assessRecovery(options: AssessRecoveryOptions): Promise<RecoveryReport>;
   /** Resolves with what became of each stream, once its replicas are current or do not go on. */

@@ -13,6 +13,7 @@ import { FileContexts } from './services/configuration/fileContexts';
 import { Configurations } from './services/configuration/configurations';
 import { Peers } from './services/recovery/peers';
 import { Recoveries } from './services/recovery/recoveries';
+import { Resets } from './services/recovery/resets';
 import { Runbooks } from './services/recovery/runbooks';
 import { Drift } from './services/configuration/drift';
 import { Connections } from './services/contexts/connections';
@@ -154,6 +155,7 @@ export function createServices(context: ExtensionContext): Services {
       recoveries,
       followedRecovery,
       runbooks,
+      resets: new Resets(recoveries, backupSets, requests),
       restoreCleanUps,
       peers,
       transfers,

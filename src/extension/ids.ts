@@ -63,6 +63,7 @@ export type BackupRowVerb =
 export type Effect = 'reads' | 'writes' | 'destroys' | 'local';
 
 export const commandEffects: Readonly<Record<Verb | RowVerb | OperationVerb, Effect>> = {
+  acceptReset: 'reads',
   addContext: 'local',
   allowProgram: 'reads',
   applyPlan: 'destroys',

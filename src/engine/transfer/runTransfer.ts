@@ -6,6 +6,7 @@ import { appendTail } from './tail/appendTail';
 import type { KeptConnections } from './threads/keptConnections';
 import { transferCopy } from './transferCopy';
 import { transferExtract } from './transferExtract';
+import { transferHash } from './transferHash';
 import type { TransferResult, TransferTask } from './threads/transferTasks';
 import { transferVerify } from './transferVerify';
 import { progressIntervalMs } from './threads/workerProtocol';
@@ -46,6 +47,8 @@ export async function runTransfer(
         return undefined;
       case 'messages':
         return await thread.messages.read(task, progress, signal);
+      case 'hash':
+        return await transferHash(task, progress, signal);
       case 'copy':
         await transferCopy(task, progress, signal);
         return undefined;

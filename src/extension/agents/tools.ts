@@ -1,4 +1,5 @@
 import type { CancellationToken } from 'vscode';
+import { groupBy, latestOf, type VerifiedBackup } from '../../engine';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { checkedStreams } from '../commands/options/backupOptions';
 import { flag, optionalText, optionalTexts, refuseOthers, type RawOptions } from '../commands/options/readOptions';
@@ -46,8 +47,19 @@ function backupsTool(sets: BackupSets): Tool {
     title: () => t('Listing JetStream backups'),
     answer: async (input) => {
       const context = optionalText(input, 'context');
-      const backups = (await sets.listAll()).sort((a, b) => b.time - a.time).map(describeBackup);
-      return context === undefined ? backups : backups.filter((backup) => backup.context === context);
+      const all = (await sets.listAll()).sort((a, b) => b.time - a.time).map(describeBackup);
+      const backups = context === undefined ? all : all.filter((backup) => backup.context === context);
+      const entries: [string, VerifiedBackup][] = [];
+      for (const each of new Set(backups.flatMap((backup) => backup.context ?? []))) {
+        for (const entry of await (await sets.readCatalog(each)).backups()) entries.push(entry);
+      }
+      const latest = groupBy(entries, ([, backup]) => latestOf(backup)?.directory);
+      const beforeReset = groupBy(entries, ([, { reset, directory }]) => reset && directory);
+      return backups.map((backup) => ({
+        ...backup,
+        latestGoodOf: latest.get(backup.path)?.map(([stream]) => stream),
+        lastBeforeResetOf: beforeReset.get(backup.path)?.map(([stream]) => stream),
+      }));
     },
   };
 }

@@ -21,6 +21,7 @@ import type { ContextAccess } from '../services/runs/contextAccess';
 import type { RestoreCleanUps } from '../services/recovery/restoreCleanUps';
 import type { Peers } from '../services/recovery/peers';
 import type { Recoveries } from '../services/recovery/recoveries';
+import type { Resets } from '../services/recovery/resets';
 import type { Runbooks } from '../services/recovery/runbooks';
 import type { Settings } from '../services/settings';
 import type { Runner } from '../services/runs/runner';
@@ -65,6 +66,7 @@ import { messagesCommands } from './messages/messagesCommands';
 import { showMessages } from './messages/showMessages';
 import { planCommands } from './plan/planCommands';
 import { cleanUpRestore } from './recovery/cleanUpRestore';
+import { acceptReset } from './recovery/acceptReset';
 import { assessRecovery } from './recovery/assessRecovery';
 import { openRunbook } from './recovery/openRunbook';
 import { recoveryRowCommands } from './recovery/recoveryRowCommands';
@@ -105,6 +107,7 @@ export interface CommandServices {
   promotions: Promotions;
   recoveries: Recoveries;
   runbooks: Runbooks;
+  resets: Resets;
   restoreCleanUps: RestoreCleanUps;
   peers: Peers;
   settings: Settings;
@@ -191,6 +194,7 @@ export function createCommands(services: CommandServices): {
       notifier,
     }),
     promoteMirror: promoteMirror(services.promotions, guard, promotionPrompts),
+    acceptReset: acceptReset(services.resets, contextPrompts, notifier),
     assessRecovery: assessRecovery(recoveries, contextPrompts),
     removePeer: removePeer(peers, guard, removals),
     stepDown: stepDown(peers, guard, { contexts: contextPrompts, systems, writes, notifier }),

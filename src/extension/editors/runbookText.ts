@@ -147,6 +147,8 @@ export function lensTitle({ id, targets }: RunbookCommand): string {
       return t('Extract {0}…', what);
     case 'removePeer':
       return streams.length === 0 ? t('Remove {0} from the Cluster…', server) : t('Take {0} Out of {1}…', server, what);
+    case 'acceptReset':
+      return t('Accept Reset of {0}…', what);
     case 'addContext':
       return t('Add Context…');
     case 'chooseSystemContext':

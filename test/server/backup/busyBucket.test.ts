@@ -15,7 +15,7 @@ import {
 } from 'nats';
 import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/omittedSubjects';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
-import { rateSet } from '../../../src/engine/jobs/sets/rateSet';
+import { readBackups } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { BackupResult } from '../../../src/engine/results';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -186,7 +186,8 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const duringSnapshot = () => rewrite(kv, 'new');
     const { result } = await backUpAround(request(blind), { duringSnapshot });
     assertIncomplete(result, /STREAM\.MSG\.GET\.KV_B/);
-    assert.equal((await rateSet(result.directory ?? '')).streams[0]?.verified, false);
+    assert.ok(result.directory);
+    assert.deepEqual([...(await readBackups(result.directory)).keys()], []);
   });
 
   it('takes no messages from a later stream of the same name @full', async () => {

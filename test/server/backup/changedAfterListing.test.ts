@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { createPausedSubject } from '../../../src/engine/config/names/pausedSubject';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { rateSet } from '../../../src/engine/jobs/sets/rateSet';
+import { readBackups } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backUpAround } from '../../support/engine/backUpAround';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
@@ -41,7 +41,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
       const { directory = '' } = (await backUpAround(request(), { beforeSnapshot })).result;
       const undisturbed = (await runBackup(request())).result.directory ?? '';
       assert.deepEqual(filesIn(join(directory, 'config')), filesIn(join(undisturbed, 'config')));
-      assert.deepEqual((await rateSet(directory)).streams, [{ name: 'S', holds: 'messages', verified: true }]);
+      assert.deepEqual([...(await readBackups(directory)).keys()], ['S']);
     });
   }
 

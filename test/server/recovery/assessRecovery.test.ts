@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { connect, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { findVerifiedBackups } from '../../../src/engine/jobs/recovery/verifiedBackups';
+import { readBackups } from '../../support/engine/catalogRun';
 import { withoutServers } from '../../../src/engine/jobs/recovery/withoutServers';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import type { RecoveryReport, StreamRecovery } from '../../../src/engine/recoveryResults';
@@ -80,7 +80,7 @@ for (const version of natsServerVersions.slice(1)) {
       );
     };
     const assess = async (asSystem = true): Promise<RecoveryReport> => {
-      const backups = await findVerifiedBackups([folder('backups')], 'test');
+      const backups = await readBackups(folder('backups'), 'test');
       const request = { settings: settings(), backups, ...(asSystem ? { systemSettings: systemSettings() } : {}) };
       return (await finishRun(assessRecovery(request, never))).result;
     };

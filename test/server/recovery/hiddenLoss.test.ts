@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { JetStreamManager, NatsConnection } from 'nats';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { findVerifiedBackups } from '../../../src/engine/jobs/recovery/verifiedBackups';
+import { readBackups } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
@@ -16,7 +16,7 @@ eachServer('a stream that its application made anew', (server) => {
   const make = (jsm: JetStreamManager) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
   const assess = async () => {
     const settings = plainSettings(server().url);
-    const backups = await findVerifiedBackups([folder('backups')], settings.context);
+    const backups = await readBackups(folder('backups'), settings.context);
     const { result } = await finishRun(assessRecovery({ settings, backups }, new AbortController().signal));
     const [stream] = result.streams;
     return `${stream?.verdict}: ${stream?.why}`;
@@ -36,9 +36,9 @@ eachServer('a stream that its application made anew', (server) => {
 
       await jsm.streams.delete('ORDERS');
       await make(jsm);
-      assert.match(await assess(), /^behindBackup: .*ends at sequence 0, its backup at 10/);
+      assert.match(await assess(), /^behindBackup: .*ends at sequence 0, but it had reached 10/);
       await publish(nc, 12);
-      assert.match(await assess(), /^behindBackup: .*message 1 is of .*, later than all up to 10/);
+      assert.match(await assess(), /^behindBackup: .*sequence 1 is now a different message/);
     });
   });
 });

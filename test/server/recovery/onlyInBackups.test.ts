@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { findVerifiedBackups } from '../../../src/engine/jobs/recovery/verifiedBackups';
+import { readBackups } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
@@ -20,7 +20,7 @@ describe('the assessment of a server that has lost streams', () => {
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))
       .result;
-    const backups = await findVerifiedBackups([temp('backups')], 'test');
+    const backups = await readBackups(temp('backups'), 'test');
     const lost = async () =>
       (await finishRun(assessRecovery({ settings, backups }, new AbortController().signal))).result.onlyInBackups?.map(
         ({ name, lastVerifiedBackup }) => [name, lastVerifiedBackup.directory],

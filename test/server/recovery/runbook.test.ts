@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 import { connect } from 'nats';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
 import { runbookOf, type Runbook } from '../../../src/engine/jobs/recovery/runbook/runbook';
-import { findVerifiedBackups } from '../../../src/engine/jobs/recovery/verifiedBackups';
+import { readBackups } from '../../support/engine/catalogRun';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
@@ -63,7 +63,7 @@ describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
     eventually(async () => {
       const settings = plainSettings(cluster.url);
       const systemSettings = { ...settings, context: 'system', credentials: { user: 'sys', password: 'sys' } };
-      const backups = await findVerifiedBackups([folder('backups')], 'test');
+      const backups = await readBackups(folder('backups'), 'test');
       const assessment = assessRecovery({ settings, systemSettings, backups }, new AbortController().signal);
       runbook = await runbookOf((await finishRun(assessment)).result, runbook);
       const marks = { open: '', done: '+', underWay: '…', waits: '-' };

@@ -10,6 +10,9 @@ export const configFolder = 'config';
 /** In a context's folder: configurations as they were before a change. */
 export const undoFolderName = 'undo';
 
+/** Folder next to the sets of a context that holds verification results, accepted resets and the prune lock. */
+export const catalogFolderName = '.catalog';
+
 /** What the `nats` command line calls an archive since 0.5.0. Older ones call both `stream.tar.s2`. */
 export const archiveNames: Record<ArchiveFormat, string> = { v1: 'stream.tar.s2', v2: 'stream.arc.s2' };
 

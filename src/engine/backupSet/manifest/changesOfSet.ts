@@ -12,6 +12,7 @@ import { assignStreamNames, partsOfFileName } from '../layout/names';
 import { checkFiles, type FileProblem } from './checkFiles';
 import type { Manifest } from './manifest';
 import { readManifest } from './manifestFile';
+import { groupBy } from '../../util/groupBy';
 
 const filesAtOnce = 16;
 /** Up to here a file that was written to is read, to see whether it is another one; archives are mostly larger. */
@@ -38,6 +39,8 @@ export interface SetChanges {
   added: string[];
   /** Archives that have their size, but that nobody proved since they were written: absolute paths, with the reason. */
   unproved: ReadonlyMap<string, string>;
+  /** Returns the stream that a file belongs to, given its path in the manifest. */
+  streamOf: (path: string) => string | undefined;
 }
 
 /**
@@ -62,12 +65,17 @@ export async function changesOfSet(
     only: ({ path, size }) => files.get(path)?.size !== size || (size <= smallBytes && isLater(path)),
   });
   const { problems: foreign, added } = await whatCame(set, manifest, files.keys());
-  const changed = await withStreams(manifest, found);
+  const streamOf = createStreamLookup(manifest);
+  const changed = await withStreams(streamOf, found);
   return {
     stamp,
     problems: [...changed, ...foreign],
-    byStream: byStream(changed),
+    byStream: groupBy(
+      changed.filter(({ stream }) => stream !== undefined),
+      ({ stream = '' }) => stream,
+    ),
     added,
+    streamOf,
     unproved: await unprovedArchives(set, manifest, isLater),
   };
 }
@@ -110,27 +118,24 @@ async function stampOf(files: ReadonlyMap<string, FileState>): Promise<string> {
   return hash.digest('hex');
 }
 
-async function withStreams(manifest: Manifest, found: readonly FileProblem[]): Promise<ChangedFile[]> {
+/** Returns a function that maps the path of a file in a set to its stream. It builds its index on first use. */
+export function createStreamLookup(manifest: Manifest): SetChanges['streamOf'] {
+  const names = manifest.streams.map(({ name }) => name);
+  let streams: Map<string, string> | undefined;
+  return (path) => {
+    streams ??= new Map([...assignStreamNames(names)].map(([name, part]) => [part, name]));
+    return streams.get(streamPart(path) ?? '');
+  };
+}
+
+async function withStreams(streamOf: SetChanges['streamOf'], found: readonly FileProblem[]): Promise<ChangedFile[]> {
   if (found.length === 0) return [];
   // Of 10,000 streams this takes a while: other work of this thread has its turn before.
   await setImmediate();
-  const parts = assignStreamNames(manifest.streams.map(({ name }) => name));
-  const streams = new Map([...parts].map(([name, part]) => [part, name]));
   return await inTurns(found, (each) => {
-    const stream = streams.get(streamPart(each.path) ?? '');
+    const stream = streamOf(each.path);
     return stream === undefined ? each : { ...each, stream };
   });
-}
-
-function byStream(changed: readonly ChangedFile[]): Map<string, ChangedFile[]> {
-  const found = new Map<string, ChangedFile[]>();
-  for (const each of changed) {
-    if (each.stream === undefined) continue;
-    const own = found.get(each.stream);
-    if (own === undefined) found.set(each.stream, [each]);
-    else own.push(each);
-  }
-  return found;
 }
 
 /** What stands for the stream in the path of one of its files. */

@@ -6,12 +6,14 @@ import { readChunks } from '../../disk/archiveFile';
 import { assertInside } from '../../disk/assertInside';
 import { regularFile } from '../../disk/readJson';
 import { withFileErrors } from '../../disk/fileError';
-import type { Manifest, ManifestFile } from './manifest';
+import type { ManifestFile } from './manifest';
 
 export interface CheckOptions {
   /** The files to check; without it all. Archives are better left to a worker, which verifies them as it hashes. */
   only?: (file: ManifestFile) => boolean;
   signal?: AbortSignal;
+  /** Called with the size of each chunk that was hashed. */
+  onRead?: (bytes: number) => void;
 }
 
 /** A file of a set that is not what its manifest says. */
@@ -26,11 +28,15 @@ export interface FileProblem {
  *
  * @throws BackupError `cancelled`
  */
-export async function checkFiles(set: string, manifest: Manifest, options: CheckOptions = {}): Promise<FileProblem[]> {
+export async function checkFiles(
+  set: string,
+  manifest: { files: readonly ManifestFile[] },
+  options: CheckOptions = {},
+): Promise<FileProblem[]> {
   const files = manifest.files.filter(options.only ?? (() => true));
   const problems = await inParallel(files, 8, async (file): Promise<FileProblem[]> => {
     try {
-      await checkFile(set, file, options.signal);
+      await checkFile(set, file, options);
       return [];
     } catch (error) {
       if (isCancelled(error)) throw error;
@@ -40,7 +46,11 @@ export async function checkFiles(set: string, manifest: Manifest, options: Check
   return problems.flat();
 }
 
-async function checkFile(set: string, { path, size, sha256 }: ManifestFile, signal?: AbortSignal): Promise<void> {
+async function checkFile(
+  set: string,
+  { path, size, sha256 }: ManifestFile,
+  { signal, onRead }: CheckOptions,
+): Promise<void> {
   const file = join(set, path);
   await assertInside(set, file);
   const found = await withFileErrors('read the file', file, () => regularFile(file));
@@ -49,8 +59,10 @@ async function checkFile(set: string, { path, size, sha256 }: ManifestFile, sign
     throw new BackupError(found.size < size ? 'archiveTruncated' : 'archiveMismatch', message);
   }
   const hash = createHash('sha256');
-  for await (const chunk of readChunks(file, { inPlace: true, ...(signal === undefined ? {} : { signal }) }))
+  for await (const chunk of readChunks(file, { inPlace: true, ...(signal === undefined ? {} : { signal }) })) {
     hash.update(chunk);
+    onRead?.(chunk.length);
+  }
   if (hash.digest('hex') !== sha256) {
     throw new BackupError('archiveMismatch', `${file} is not the file that was backed up: its SHA-256 differs.`);
   }

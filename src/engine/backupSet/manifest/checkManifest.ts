@@ -37,6 +37,8 @@ export async function checkManifest(value: JsonObject, path: string): Promise<Ma
     options: root.get('options').object(),
     streams: await root.get('streams').longList(streamOf),
     ...optional('mayLackStreams', root.find('mayLackStreams')?.text()),
+    // A reason that a later release adds must not make the set unreadable.
+    ...optional('safety', root.find('safety')?.text() as Manifest['safety']),
     files: await root.get('files').longList(fileOf),
   };
   await root.get('streams').distinct(manifest.streams, ({ name }) => name);
@@ -70,6 +72,8 @@ function streamOf(stream: JsonMember): ManifestStream {
     chunks: stream.get('chunks').count(),
     verified: stream.get('verified').oneOf([true, false]),
     ...optional('takenAt', stream.find('takenAt')?.time()),
+    ...optional('sample', stream.find('sample')?.object()),
+    ...optional('notRestorable', stream.find('notRestorable')?.text()),
     ...optional('announced', stream.find('announced')?.count()),
     ...optional('compared', stream.find('compared')?.oneOf<Compared>(['equal', 'differs', 'notCompared'])),
     ...optional('notComparedBecause', stream.find('notComparedBecause')?.text()),

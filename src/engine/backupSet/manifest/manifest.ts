@@ -1,5 +1,6 @@
 import type { ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerSnapshot, JsonObject } from '../../model';
+import type { SafetyReason } from '../../recoveryResults';
 import type { ComparedArchive } from '../../results';
 
 /** Tells our manifest from any other `manifest.json`. */
@@ -34,6 +35,10 @@ export interface ManifestStream extends Partial<ComparedArchive> {
   verified: boolean;
   /** When its snapshot began (RFC 3339, UTC); absent in older sets. */
   takenAt?: string;
+  /** The fields of `backup.json` that the catalog needs, so that it reads one file per set. Undefined in older sets. */
+  sample?: JsonObject;
+  /** Reason why no server restores the archive unchanged, although it is intact. */
+  notRestorable?: string;
   /** Consumers that the server left out of the snapshot (nats-server#7829). */
   missingConsumers: ConsumerSnapshot[];
 }
@@ -60,6 +65,8 @@ export interface Manifest {
   streams: ManifestStream[];
   /** Why the account may have had a stream that is not among them; absent where its listing was sure. */
   mayLackStreams?: string;
+  /** The operation before which the set was taken automatically. Undefined for an ordinary backup. */
+  safety?: SafetyReason;
   /** Every file of the set but the manifest and `.gitignore`. */
   files: ManifestFile[];
 }

@@ -21,15 +21,24 @@ const ignoreFile = '.gitignore';
  * @param source the set, or anything in it; of what is part of no set nothing is said
  * @param signal ends the wait for a disk that takes no write; what a cancel means is for `body` to say
  */
-export async function whileRead<T>(source: string, body: () => Promise<T>, signal?: AbortSignal): Promise<T> {
-  const put = putSign(source);
-  await untilAborted(put, signal, `Reading ${source}`).catch(() => undefined);
+export async function whileRead<T>(
+  source: string | readonly string[],
+  body: () => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
+  const put = Promise.all([source].flat().map(holdSet));
+  await untilAborted(put, signal, 'Reading the backup').catch(() => undefined);
   try {
     return await body();
   } finally {
-    const takenAway = put.then((takeAway) => takeAway?.());
+    const takenAway = put.then((releases) => Promise.all(releases.map((release) => release())));
     await settledWithin(takenAway, signal?.aborted === true ? afterCancelMs : endMs);
   }
+}
+
+/** Keeps the set that contains `source` from being deleted or renamed until the returned function is called. Never throws. */
+export async function holdSet(source: string): Promise<() => Promise<void>> {
+  return (await putSign(source)) ?? (() => Promise.resolve());
 }
 
 /**

@@ -8,6 +8,8 @@ export interface SetSummary {
   started: string;
   finished: string;
   serverVersion: string;
+  /** Undefined unless the set is a safety backup. */
+  safety?: Manifest['safety'];
   /** Streams asked for, by what became of them. */
   outcomes: Record<StreamOutcome, number>;
   /** Of those backed up, how many were proved whole while they were written. */
@@ -19,7 +21,7 @@ export interface SetSummary {
   archiveBytes: number;
 }
 
-export function summarize({ context, started, finished, server, streams }: Manifest): SetSummary {
+export function summarize({ context, started, finished, server, streams, safety }: Manifest): SetSummary {
   const outcomes = { backedUp: 0, configurationOnly: 0, failed: 0, cancelled: 0 };
   const summary = { verified: 0, partial: 0, messages: 0, bytes: 0, archiveBytes: 0 };
   for (const stream of streams) {
@@ -31,5 +33,5 @@ export function summarize({ context, started, finished, server, streams }: Manif
     summary.bytes += stream.bytes;
     summary.archiveBytes += stream.archiveBytes;
   }
-  return { context, started, finished, serverVersion: server.version, outcomes, ...summary };
+  return { context, started, finished, serverVersion: server.version, outcomes, ...summary, ...(safety && { safety }) };
 }

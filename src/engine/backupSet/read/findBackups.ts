@@ -5,7 +5,14 @@ import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { countConfigurations, savedFolders } from './configurationFiles';
 import { archivesInFlatFolder } from './flatFolder';
-import { isConfigurationName, isPartialFolderName, isReadSign, manifestName, undoFolderName } from '../layout/layout';
+import {
+  catalogFolderName,
+  isConfigurationName,
+  isPartialFolderName,
+  isReadSign,
+  manifestName,
+  undoFolderName,
+} from '../layout/layout';
 import { isEmptyFolder, isStreamFolder, lookBelow, lookIfThere, type Look, type FolderLook } from '../layout/lookInto';
 import { realPathOf, resolveLinks, type FolderLink } from '../layout/resolveLinks';
 import { isAbandoned } from '../../disk/owner';
@@ -38,7 +45,7 @@ export interface FindOptions {
   /** Called with each symbolic link before it is followed. Recursive file watchers do not follow links. */
   visitLink?: (link: string) => void;
   /** Of an earlier search: a manifest that is as it was is not read again. */
-  summaries?: KnownSummaries;
+  summaries?: Pick<KnownSummaries, 'of'>;
   signal?: AbortSignal;
 }
 
@@ -54,7 +61,7 @@ const foldersAtOnce = 16;
 const manifestsAtOnce = 4;
 
 /** Folders that are large and hold no backups. */
-export const passedOver: ReadonlySet<string> = new Set(['.git', 'node_modules']);
+export const passedOver: ReadonlySet<string> = new Set(['.git', 'node_modules', catalogFolderName]);
 
 /**
  * Looks for backups in a folder and below, without opening an archive. Every step waits for the disk off this thread,

@@ -1,6 +1,6 @@
 import { freeBytes } from '../../disk/freeSpace';
 import { createSet, type BackupSetWriter } from '../../backupSet/write/writeSet';
-import { BackupError, messageOf, toBackupError } from '../../errors';
+import { BackupError, isCancelled, messageOf, toBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
@@ -15,6 +15,8 @@ import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
 import type { BackupRequest } from './backupRequest';
+import { compareWithCatalog } from './compareWithCatalog';
+import { describeLosses } from './describeLosses';
 
 /**
  * Backs up streams into one new set. A stream that fails does not stop the others: it stands in the result. The set is
@@ -48,8 +50,20 @@ interface BackupRun extends SelectedStreams {
 
 async function runBackup(request: BackupRequest, emit: Emit, signal: AbortSignal): Promise<BackupResult> {
   checkStreamNames(request.streams);
-  if (!request.data) return await backUpWith(undefined, request, emit, signal);
-  return await withWorkers(request.workerFile, 'backup', (pool) => backUpWith(pool, request, emit, signal));
+  const result = request.data
+    ? await withWorkers(request.workerFile, 'backup', (pool) => backUpWith(pool, request, emit, signal))
+    : await backUpWith(undefined, request, emit, signal);
+  if (request.safety !== undefined || signal.aborted) return result;
+  // The set is complete by now, so a cancellation only skips the comparison.
+  const findings = await untilAborted(compareWithCatalog(request, result, signal), signal, 'The backup').catch(
+    (error: unknown) => {
+      const text = `Could not compare the backup with earlier ones: ${messageOf(error)}`;
+      if (!isCancelled(error)) emit({ kind: 'message', level: 'warning', text });
+      return {};
+    },
+  );
+  for (const text of describeLosses(findings)) emit({ kind: 'message', level: 'warning', text });
+  return { ...result, ...findings };
 }
 
 async function backUpWith(

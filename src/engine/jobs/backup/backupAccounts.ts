@@ -23,7 +23,13 @@ export function backupAccounts(
       try {
         const result = await follow(backup(request, signal), (event) => emit(ofAccount(context, event)));
         streams.push(...result.streams.map((stream) => ({ ...stream, context })));
-        accounts.push({ context, ...(result.directory === undefined ? {} : { directory: result.directory }) });
+        const { directory, resets, missingStreams } = result;
+        accounts.push({
+          context,
+          ...(directory && { directory }),
+          ...(resets && { resets }),
+          ...(missingStreams && { missingStreams }),
+        });
       } catch (thrown) {
         const error = ofContext(context, toPlainError(thrown));
         accounts.push({ context, error });

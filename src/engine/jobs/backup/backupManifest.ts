@@ -1,5 +1,5 @@
 import type { ManifestContent } from '../../backupSet/write/writeSet';
-import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, StreamInfo } from '../../model';
+import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results';
 import type { BackupRequest } from './backupRequest';
@@ -14,6 +14,8 @@ export interface StreamBackup {
   /** Names of the consumers that did not answer before the snapshot. */
   offlineConsumers?: string[];
   summary?: ArchiveSummary;
+  /** The stream's state at the start of the snapshot, as the catalog stores it. */
+  sample?: JsonObject;
   missingConsumers: ConsumerSnapshot[];
 }
 
@@ -31,7 +33,7 @@ export function backupManifest(
   // Another server than the connected one is known only by where it answers.
   const name = api.answersItself ? serverName : api.connection.settings.apiPrefix;
   const cluster = api.answersItself && api.clustered && clusterName !== undefined ? { cluster: clusterName } : {};
-  const { data, consumers, checkMessages, streams } = request;
+  const { data, consumers, checkMessages, streams, safety } = request;
   return {
     tool: { name: 'jetstream-backup', version: request.toolVersion },
     context: request.settings.context,
@@ -39,8 +41,10 @@ export function backupManifest(
     started: startedAt.toISOString(),
     finished: new Date().toISOString(),
     options: { data, consumers, checkMessages, ...(streams === undefined ? {} : { streams }) },
-    streams: backups.map(({ result, summary, missingConsumers }) => ({
+    ...(safety && { safety }),
+    streams: backups.map(({ result, summary, sample, missingConsumers }) => ({
       ...result,
+      ...(sample && { sample }),
       missingConsumers,
       firstSeq: String(summary?.firstSeq ?? 0n),
       lastSeq: String(summary?.lastSeq ?? 0n),

@@ -1,4 +1,5 @@
 import type { ConnectionSettings } from '../../model';
+import type { SafetyReason } from '../../recoveryResults';
 
 export interface BackupRequest {
   settings: ConnectionSettings;
@@ -25,4 +26,6 @@ export interface BackupRequest {
   /** How long the server may give no sign before the run gives it up, in ms; 20 s. Only tests have a reason to set it. */
   serverAwayMs?: number;
   toolVersion: string;
+  /** Labels the set as a safety backup that was taken for this operation. */
+  safety?: SafetyReason;
 }

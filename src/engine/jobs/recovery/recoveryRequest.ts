@@ -8,7 +8,7 @@ export interface RecoveryRequest {
    * holds. What is not known without is in the report.
    */
   systemSettings?: ConnectionSettings;
-  /** The newest verified backup of each stream, by the stream's name; `findVerifiedBackups` reads them from folders. */
+  /** The restore point that recovers each stream, by stream name, from `Catalog.backups`. */
   backups: ReadonlyMap<string, VerifiedBackup>;
   /** Restores that are known to have failed in this account, by the stream's name. */
   failures?: ReadonlyMap<string, FailedRestore>;

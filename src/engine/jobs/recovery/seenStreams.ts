@@ -80,7 +80,7 @@ export function heldBy({ state }: StreamInfo): HeldMessages {
   return { messages: state.messages, firstSeq: String(state.firstSeq), lastSeq: String(state.lastSeq) };
 }
 
-function extentOf(info: StreamInfo): StreamExtent {
+export function extentOf(info: StreamInfo): StreamExtent {
   const { messages, firstTime, bytes } = info.state;
   return { ...heldBy(info), bytes, ...(messages === 0 ? {} : { firstTime }) };
 }

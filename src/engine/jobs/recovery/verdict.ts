@@ -1,3 +1,4 @@
+import { applyLiveState } from '../../catalog/liveState';
 import { serverRules } from '../../nats/api/serverRules';
 import type {
   LeftByRestore,
@@ -7,11 +8,11 @@ import type {
   RecoveryVerdict,
   SeenStream,
   StreamRecovery,
+  VerifiedBackup,
 } from '../../recoveryResults';
 import { inTurns } from '../../util/turns';
 import { conditionsOf, isOffline, namesOf, quorumOf } from './conditions';
 import { describeLeftByRestore } from './leftByRestores';
-import { lostSinceBackup } from './lostSinceBackup';
 import { countOf } from '../../util/countOf';
 
 interface Judgement {
@@ -31,10 +32,11 @@ export async function judgeStreams(
 
 /** @param all streams of the account by name: of some of them others are copies */
 export function judgeStream(
-  stream: SeenStream,
+  seen: SeenStream,
   picture: RecoveryPicture,
   all: ReadonlyMap<string, SeenStream>,
 ): StreamRecovery {
+  const stream = withLiveState(seen);
   const conditions = conditionsOf(stream, picture);
   return {
     ...stream,
@@ -43,6 +45,14 @@ export function judgeStream(
     ...judge(stream, conditions, picture, all),
     conditions,
   };
+}
+
+/** Compares the stream with its backup, unless no replica that holds its messages can be reached. */
+function withLiveState(seen: SeenStream): SeenStream {
+  const { lastVerifiedBackup, ...stream } = seen;
+  if (stream.holds === undefined || !stream.peers.some(({ state }) => state === 'current')) return seen;
+  const backup = applyLiveState(lastVerifiedBackup, stream.holds);
+  return backup === undefined ? stream : { ...stream, lastVerifiedBackup: backup };
 }
 
 function judge(
@@ -78,14 +88,13 @@ function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: L
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
 
-/** The one loss that no server tells of: all of its replicas are well, and what they held is gone. */
-function emptied({ name, holds, lastVerifiedBackup: backup }: SeenStream): Judgement | undefined {
-  const loss = holds && backup && lostSinceBackup(holds, backup);
-  if (backup === undefined || loss === undefined) return undefined;
-  const next = 'Restore it, or back it up once more if that is meant.';
+/** Reports the one loss that no server does: every replica is healthy, but the stream was reset. */
+function emptied({ name, lastVerifiedBackup: backup }: SeenStream): Judgement | undefined {
+  if (backup?.reset === undefined) return undefined;
+  const next = `Restore the backup of ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
   return {
     verdict: 'behindBackup',
-    why: `It answers, but has lost messages: ${loss}. ${next}`,
+    why: `The stream was reset: ${backup.reset.reason}. ${next}`,
     command: { id: 'restoreStream', options: { source: backup.directory, streams: [name], existing: 'replace' } },
   };
 }
@@ -168,6 +177,13 @@ function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersio
     : { verdict: 'noFreeServer', why: `${stuck} or moved.` };
 }
 
+function caveatOf({ safety, reset }: VerifiedBackup): string {
+  if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
+  if (reset?.latest === undefined) return '';
+  const { takenAt, messages } = reset.latest;
+  return ` The stream was reset after that backup. The backup of ${takenAt} has its ${countOf(messages, 'later message')}.`;
+}
+
 /** None of its replicas can be reached. */
 function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: ReadonlyMap<string, SeenStream>): Judgement {
   const { name, peers, lastVerifiedBackup: backup, mirrors, mirrorOf, sourcedBy } = stream;
@@ -176,7 +192,7 @@ function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: Reado
   const start = `No replica of it can be reached. Start ${servers} if the data is still there`;
   if (backup !== undefined) {
     const options = { source: backup.directory, streams: [name] };
-    const why = `${start}; else restore the backup of ${backup.takenAt}, with ${countOf(backup.messages, 'message')}.`;
+    const why = `${start}; else restore the backup of ${backup.takenAt}, with ${countOf(backup.messages, 'message')}.${caveatOf(backup)}`;
     return { verdict: 'restoreFromBackup', why, command: { id: 'restoreStream', options } };
   }
   const isThere = (other: string) => {

@@ -10,6 +10,8 @@ import { removeWithin, type RemovalWithin } from './removeWithin';
 import { SafeDeletion } from './safeDeletion';
 import type { SaveRequest } from './saveFirst';
 import { withApi } from './withApi';
+import { confirmedChange, recordObservations } from '../../catalog/recordObservations';
+import type { StreamInfo } from '../../model';
 
 /** The data to delete: an entire stream, its messages, a single message, or a consumer. */
 export type Removal = { kind: 'stream' } | RemovalWithin;
@@ -50,6 +52,8 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
   const { removal, backUpFirst } = request;
   let saved: { savedIn?: string } = {};
   let deletion: SafeDeletion | undefined;
+  const recordDeletion = (original: StreamInfo | undefined) =>
+    recordObservations(request.safetyFolder, request.settings.context, confirmedChange(name, original));
   try {
     throwIfAborted(signal, `Deleting in stream ${name}`);
     if (removal.kind !== 'stream') {
@@ -63,6 +67,7 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
         const info = await api.streamInfo(name);
         if (request.server !== undefined) assertSameStream(request.server, info);
         await deleteStream(api, request, name, emit);
+        await recordDeletion(info);
       });
       return { name, outcome: 'removed' };
     }
@@ -71,6 +76,7 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
     deletion = new SafeDeletion({ ...request, server }, name, undefined, emit, signal);
     await deletion.backUpAndDelete();
     await deletion.end();
+    await recordDeletion(deletion.original);
     return { name, outcome: 'removed', ...deletion.report };
   } catch (thrown) {
     const isKnown = !(thrown instanceof DeletionUnknown);

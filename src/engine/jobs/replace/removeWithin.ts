@@ -1,4 +1,6 @@
+import { confirmedChange, recordObservations } from '../../catalog/recordObservations';
 import { BackupError, toBackupError, type ErrorCode } from '../../errors';
+import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { nextMessage } from '../../nats/api/storedMessages';
 import type { RunEvent } from '../../progress';
@@ -22,13 +24,15 @@ export type RemovalWithin =
 
 /** State of the data to delete, read before the backup. */
 interface Found {
-  lastSeq: bigint;
+  info: StreamInfo;
   /** A value that changes if the removal would delete data that the backup may not contain. */
   stamp: string;
 }
 
 /** Error codes that mean a request was sent and may have taken effect. */
 const unanswered: readonly ErrorCode[] = ['timeout', 'connectionLost', 'cancelled'];
+
+const safetyReasons = { messages: 'purge', message: 'deleteMessage', consumer: 'deleteConsumer' } as const;
 
 /**
  * Deletes messages or a consumer from a stream. If a backup is created first, deletes only data that existed before the
@@ -47,12 +51,12 @@ export async function removeWithin(
   const { removal, backUpFirst } = request;
   const before = backUpFirst ? await withApi(request, signal, (api) => find(api, stream, removal)) : undefined;
   if (backUpFirst) {
-    const directory = await save(request, stream, emit, signal);
+    const directory = await save(request, stream, safetyReasons[removal.kind], emit, signal);
     saved(directory);
     await assertWayBack(request, directory, stream, emit, signal);
   }
   return await withApi(request, signal, async (api) => {
-    const { stamp } = await find(api, stream, removal);
+    const { stamp, info } = await find(api, stream, removal);
     if (before !== undefined && stamp !== before.stamp) {
       const text =
         `Stream ${stream} changed while it was saved, so the backup may lack what would be deleted. ` +
@@ -60,10 +64,14 @@ export async function removeWithin(
       throw new BackupError('changedMeanwhile', text);
     }
     throwIfAborted(signal, `Deleting in stream ${stream}`);
-    return await remove(api, stream, removal, before?.lastSeq).catch((thrown: unknown) => {
+    const removed = await remove(api, stream, removal, before?.info.state.lastSeq).catch((thrown: unknown) => {
       const error = toBackupError(thrown);
       throw unanswered.includes(error.code) ? new DeletionUnknown(error.code, error.message, { cause: error }) : error;
     });
+    const after = removal.kind === 'consumer' ? undefined : await api.streamInfo(stream).catch(() => undefined);
+    if (after !== undefined)
+      await recordObservations(request.safetyFolder, request.settings.context, confirmedChange(stream, info, after));
+    return removed;
   });
 }
 
@@ -73,8 +81,9 @@ export async function removeWithin(
  * @throws BackupError if the stream, consumer or message does not exist.
  */
 async function find(api: JetStreamApi, stream: string, removal: RemovalWithin): Promise<Found> {
-  const { created, config, state } = await api.streamInfo(stream);
-  const found = (...parts: unknown[]) => ({ lastSeq: state.lastSeq, stamp: stringifyJson([created, ...parts]) });
+  const info = await api.streamInfo(stream);
+  const { created, config, state } = info;
+  const found = (...parts: unknown[]) => ({ info, stamp: stringifyJson([created, ...parts]) });
   if (removal.kind === 'messages') return found();
   if (removal.kind === 'consumer') {
     const consumer = await api.findConsumer(stream, removal.consumer);

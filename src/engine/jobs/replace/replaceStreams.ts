@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { whileRead } from '../../backupSet/manifest/readSigns';
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
@@ -15,6 +16,9 @@ import { SafeDeletion } from './safeDeletion';
 import type { SaveRequest } from './saveFirst';
 import { putBack } from './wayBack';
 import { withApi } from './withApi';
+import type { Observation } from '../../catalog/historyLog';
+import { confirmedChange, recordObservations } from '../../catalog/recordObservations';
+import { encodeSample } from '../../catalog/streamSample';
 
 export type ReplaceRequest = RestoreRequest & Omit<SaveRequest, 'server'>;
 
@@ -35,7 +39,14 @@ export function replaceStreams(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
   // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
-  return runEvents((emit) => whileRead(plan.source, () => carryOut(request, plan, emit, signal), signal));
+  return runEvents((emit) => whileRead(sourcesOf(plan), () => carryOut(request, plan, emit, signal), signal));
+}
+
+/** Returns the backups that a plan reads. A plan can combine streams of several sets. */
+function sourcesOf({ source, streams }: RestorePlan): string[] {
+  const uploads = streams.flatMap(({ upload }) => (upload?.source.manifestEntry === undefined ? [] : upload.source));
+  const others = uploads.map(({ folder }) => dirname(dirname(folder))).filter((set) => !isInside(set, source));
+  return [source, ...new Set(others)];
 }
 
 async function carryOut(
@@ -58,6 +69,7 @@ async function carryOut(
     streams.push(result);
     if (result.replaced?.now !== 'asItWas') server = withoutStream(server, first.name);
   }
+  await recordObservations(request.safetyFolder, request.settings.context, observeRestored(plan, streams));
   return { streams, seconds: (performance.now() - begin) / 1000 };
 }
 
@@ -106,6 +118,7 @@ async function replaceOne(
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
     await deletion.end();
+    await recordObservations(request.safetyFolder, request.settings.context, confirmedChange(name, deletion.original));
     return { ...result, replaced: replaced('replaced') };
   }
   const { savedIn } = deletion.report;
@@ -157,6 +170,16 @@ async function restored(
 function changedAfterDelete({ difference }: ServerMismatch): BackupError {
   const text = `The stream was deleted but not restored, because the context now leads to a different server: ${difference}.`;
   return new BackupError('changedMeanwhile', text);
+}
+
+/** Returns the state of each restored stream. It lets the catalog close a reset, and detect a new one before the next backup. */
+function observeRestored({ streams }: RestorePlan, results: readonly StreamRestoreResult[]): Observation[] {
+  const restored = new Set(results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs));
+  const time = Date.now();
+  return streams.flatMap(({ name: stream, upload }) => {
+    if (upload === undefined || !restored.has(stream)) return [];
+    return [{ stream, time, sample: encodeSample(upload.config, upload.source.state), isConfirmed: false }];
+  });
 }
 
 function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {

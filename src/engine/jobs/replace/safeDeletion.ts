@@ -1,6 +1,7 @@
 import { removeSet } from '../../backupSet/write/removeSet';
 import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import { BackupError, toBackupError, toPlainError } from '../../errors';
+import type { StreamInfo } from '../../model';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, ReplacementStep } from '../../results';
 import { throwIfAborted } from '../../util/abort';
@@ -28,6 +29,8 @@ export class SafeDeletion {
   readonly steps: ReplacementStep[] = [];
   /** The fields that the deletion contributes to the operation's result. */
   readonly report: Pick<ReplacedStream, 'savedIn' | 'warnings' | 'unfinished'> = {};
+  /** The stream as it was last read. Undefined for a lost stream. */
+  original: StreamInfo | undefined;
   private operation: RecordedOperation | undefined;
 
   /** @param replacement The backup that is restored afterward, if any. */
@@ -50,11 +53,12 @@ export class SafeDeletion {
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
       if (isPaused(before.info.config)) throw pausedStreamError(stream);
       const savedIn = await this.step('backUp', async () => {
-        const set = await save(request, stream, emit, signal);
+        const set = await save(request, stream, this.replacement === undefined ? 'delete' : 'replace', emit, signal);
         this.report.savedIn = set;
         await assertWayBack(request, set, stream, emit, signal);
         return set;
       });
+      this.original = before.info;
       if (await this.step('delete', () => this.deleteBackedUp(before, savedIn))) return;
       // Remove the outdated backup, because a busy stream would otherwise leave several behind.
       await removeSet(savedIn).catch(() => undefined);

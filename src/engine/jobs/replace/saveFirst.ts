@@ -2,6 +2,7 @@ import { isPartial } from '../../backupSet/manifest/isPartial';
 import { removeSet } from '../../backupSet/write/removeSet';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
+import type { SafetyReason } from '../../recoveryResults';
 import { backup } from '../backup/backup';
 import type { RestoreRequest } from '../restore/restorePlan';
 import { follow } from '../run/follow';
@@ -22,10 +23,16 @@ type Emit = (event: RunEvent<never>) => void;
  *
  * @throws BackupError if the backup is incomplete or its completeness cannot be confirmed.
  */
-export async function save(request: SaveRequest, stream: string, emit: Emit, signal: AbortSignal): Promise<string> {
+export async function save(
+  request: SaveRequest,
+  stream: string,
+  safety: SafetyReason,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<string> {
   const { settings, safetyFolder: backupFolder, parallel, workerFile, toolVersion } = request;
   const whole = { data: true, consumers: true, checkMessages: false, keepPartial: false };
-  const wanted = { settings, streams: [stream], backupFolder, parallel, workerFile, toolVersion, ...whole };
+  const wanted = { settings, streams: [stream], backupFolder, parallel, workerFile, toolVersion, safety, ...whole };
   const { directory, streams } = await follow(backup(wanted, signal), emit);
   const [saved] = streams;
   if (directory !== undefined && saved?.error !== undefined && isPartial(saved)) {

@@ -2,11 +2,17 @@ import type { BackupResult, StreamBackupResult } from '../../results';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
 import { describeComparison } from '../backup/describeComparison';
+import { describeLosses } from '../backup/describeLosses';
 import type { RunReport } from './report';
 
 /** Judges the backup of one account. It is `ok` only if a set was kept, with all that was asked of every stream. */
-export function reportBackup({ directory, streams, mayLackStreams, seconds }: BackupResult): RunReport {
-  const details = [...streams.flatMap(detailsOf), ...(mayLackStreams === undefined ? [] : [mayLackStreams])];
+export function reportBackup(result: BackupResult): RunReport {
+  const { directory, streams, mayLackStreams, seconds } = result;
+  const details = [
+    ...describeLosses(result),
+    ...streams.flatMap(detailsOf),
+    ...(mayLackStreams === undefined ? [] : [mayLackStreams]),
+  ];
   const complete = streams.filter(isComplete);
   const kept =
     directory === undefined

@@ -179,6 +179,10 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
     ...withoutData(source.configurationOnly ?? []),
   ];
   const context = source.manifest?.context;
+  if (request.streams === undefined && source.streams.length === 0) {
+    const text = `${request.source} has no messages to restore. Restore its configuration, or choose another backup.`;
+    throw source.problem ?? new BackupError('notABackup', text);
+  }
   if (request.streams === undefined) return { chosen: inOrder(source.streams), absent: [], warnings, context };
   const asked = new Set(request.streams);
   const found = source.streams.filter((stream) => asked.has(stream.name));

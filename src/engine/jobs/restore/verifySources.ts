@@ -9,6 +9,8 @@ import { verifyTaskOf } from '../verify/archiveFigures';
 import { checkAgainstDeclared, checkAgainstFileName } from '../verify/compareArchive';
 import { inVerifyLanes } from '../verify/verifyLanes';
 import { readable, type PlanEvent, type ReadableSource, type RestoreRequest } from './restorePlan';
+import { VerificationLog } from '../../catalog/verificationLog';
+import { recordDamage } from '../verify/recordVerification';
 
 /** A source stream with its verification result, or the error that prevents restoring it. */
 export type Verified = { source: ReadableSource; found: VerifyTaskResult } | { name: string; error: BackupError };
@@ -31,6 +33,7 @@ export async function verifySources(
     'verify',
     chosen.map((source) => [source.name, source.archiveBytes]),
   );
+  const verifications = new VerificationLog();
   const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
   return await inVerifyLanes(chosen, request.parallel, async (source, isSmall): Promise<Verified> => {
     const sent = withOverrides(source.config ?? { name: source.name }, request.overrides);
@@ -39,7 +42,9 @@ export async function verifySources(
       return checked(source, await pool.run(task, (progress) => report(meter.report(progress)), signal));
     } catch (error) {
       if (isCancelled(error)) throw error;
-      return { name: source.name, error: toBackupError(error) };
+      const problem = toBackupError(error);
+      await recordDamage(source, problem, verifications);
+      return { name: source.name, error: problem };
     } finally {
       report(meter.end(source.name));
     }

@@ -7,10 +7,10 @@ import type { Manifest } from '../../backupSet/manifest/manifest';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
 import { assertNotRead } from '../../backupSet/manifest/readSigns';
 import { summarize, type SetSummary } from '../../backupSet/manifest/summarize';
+import type { Catalog } from '../../catalog/catalog';
+import { CatalogReader } from '../../catalog/catalogReader';
 import { BackupError, toBackupError } from '../../errors';
-import { throwIfAborted } from '../../util/abort';
 import { findOperationNeeding } from '../replace/record/findOperations';
-import { rateSet, type Proved } from './rateSet';
 
 /** What would be gone with a set. */
 export interface SetAtStake {
@@ -22,6 +22,8 @@ export interface SetAtStake {
   bytes: number;
   /** Streams of which it has the last verified backup, among all sets that are known. */
   lastOf: string[];
+  /** Streams for which it is the last good backup before an open reset. */
+  beforeResetOf: string[];
 }
 
 /**
@@ -58,49 +60,43 @@ export async function assertFreeSet(directory: string): Promise<Manifest | undef
 }
 
 /**
- * Tells what would be gone with some sets.
+ * Describes what deleting some sets would lose.
  *
- * @param directories absolute paths of sets
- * @param others all sets that are known, with their contexts; those that would go may be among them
- * @throws BackupError what {@link assertFreeSet} throws; `cancelled`
+ * @param directories Absolute paths of the sets.
+ * @param folders The folders that are searched for other backups of their streams.
+ * @throws BackupError as {@link assertFreeSet}
  */
 export async function lookAtSets(
   directories: readonly string[],
-  others: readonly { path: string; context: string }[],
-  proved?: Proved,
-  signal?: AbortSignal,
+  folders: readonly string[],
+  reader = new CatalogReader(),
 ): Promise<SetAtStake[]> {
-  const going = new Set(directories.map((each) => resolve(each)));
-  const sets: SetAtStake[] = [];
-  /** By context and stream, the newest of the sets that go which has a verified backup of it. */
-  const last = new Map<string, Map<string, { set: SetAtStake; started: number }>>();
-  for (const directory of going) {
-    throwIfAborted(signal, 'Looking at the backups');
+  const sets = new Map<string, SetAtStake>();
+  for (const directory of directories.map((each) => resolve(each))) {
     const manifest = await assertFreeSet(directory);
     const bytes = (manifest?.files ?? []).reduce((sum, { size }) => sum + size, 0);
-    const set: SetAtStake = { directory, bytes, lastOf: [], ...(manifest && { summary: summarize(manifest) }) };
-    sets.push(set);
-    if (manifest === undefined) continue;
-    const ofContext = last.get(manifest.context) ?? new Map<string, { set: SetAtStake; started: number }>();
-    last.set(manifest.context, ofContext);
-    const started = Date.parse(manifest.started);
-    for (const name of await verifiedIn(directory, proved)) {
-      if ((ofContext.get(name)?.started ?? -Infinity) < started) ofContext.set(name, { set, started });
-    }
+    sets.set(directory, {
+      directory,
+      bytes,
+      lastOf: [],
+      beforeResetOf: [],
+      ...(manifest && { summary: summarize(manifest) }),
+    });
   }
-  for (const { path, context } of others) {
-    const wanted = last.get(context);
-    if (wanted === undefined || wanted.size === 0 || going.has(path)) continue;
-    throwIfAborted(signal, 'Looking at the backups');
-    for (const name of await verifiedIn(path, proved)) wanted.delete(name);
+  for (const [context, all] of await reader.find([...folders, ...sets.keys()])) {
+    const remaining = [...all].filter((directory) => !sets.has(directory));
+    if (remaining.length === all.size) continue;
+    addLosses(sets, await reader.readSets(all, context), await reader.readSets(remaining, context));
   }
-  for (const ofContext of last.values()) for (const [name, { set }] of ofContext) set.lastOf.push(name);
-  return sets;
+  return [...sets.values()];
 }
 
-/** Streams with messages; none of a set that cannot be read. */
-async function verifiedIn(directory: string, proved?: Proved): Promise<string[]> {
-  const rated = await rateSet(directory, proved).catch(() => undefined);
-  const verified = (rated?.streams ?? []).filter((stream) => stream.verified && stream.holds === 'messages');
-  return verified.map(({ name }) => name);
+function addLosses(sets: ReadonlyMap<string, SetAtStake>, before: Catalog, after: Catalog): void {
+  for (const [stream, { latest, onlyCopy, resets }] of before.histories) {
+    const left = after.histories.get(stream);
+    const hasCopy = (left?.latest ?? left?.onlyCopy ?? left?.resets.find((reset) => reset.before)) !== undefined;
+    const last = latest ?? onlyCopy;
+    if (last !== undefined && !hasCopy) sets.get(last.set.directory)?.lastOf.push(stream);
+    for (const { before: point } of resets) sets.get(point?.set.directory ?? '')?.beforeResetOf.push(stream);
+  }
 }

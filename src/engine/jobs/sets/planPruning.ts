@@ -1,87 +1,96 @@
+import { lstat } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { findBackups } from '../../backupSet/read/findBackups';
-import type { KnownSummaries } from '../../backupSet/read/knownSummaries';
-import { toBackupError } from '../../errors';
+import type { Catalog } from '../../catalog/catalog';
+import { CatalogReader } from '../../catalog/catalogReader';
+import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
+import { applyRetention, type Decision } from '../../catalog/retention';
+import type { RetentionRule } from '../../catalog/retentionSlots';
+import { messageOf } from '../../errors';
 import type { PrunedSet } from '../../results';
-import { throwIfAborted } from '../../util/abort';
-import { findOperationNeeding } from '../replace/record/findOperations';
-import { rateSet, type Proved } from './rateSet';
-import { newestFirst, Retention, type RetentionRule } from './retention';
+import { createOperationLookup } from '../replace/record/findOperations';
 
 export interface PruneRequest {
-  /** Absolute. Each is looked at by itself, so that copies in another one take no place here. */
+  /** Absolute paths. Each folder is pruned separately, so a copy in another one takes no retention slot. */
   folders: readonly string[];
-  /** Only sets of this context; those of each by themselves when absent. */
+  /** Default: every context, each one separately. */
   context?: string;
   rule: RetentionRule;
-  proved?: Proved;
-  summaries?: KnownSummaries;
-  /** Milliseconds since 1970; the clock's unless told. */
+  /** A reader whose cache can be reused. */
+  reader?: CatalogReader;
+  /** The current time in milliseconds since 1970. Default: the system clock. */
   now?: number;
 }
 
-interface Found {
-  directory: string;
-  context: string;
-  started: number;
+export interface PrunePlan {
+  /** By folder and context, newest first. */
+  sets: PrunedSet[];
+  /** One for each folder and context. */
+  catalogs: Catalog[];
+  /** The restore points that are kept on the assumption that they are good. */
+  relied: RestorePoint[];
 }
 
 /**
- * Says of each set in some folders whether it stays by a rule, and why. Nothing is removed. What is no set of ours, is being
- * written or cannot be read is not even mentioned.
+ * Decides for each set whether a retention rule keeps it, and why. Removes nothing. Unfinished sets, sets with an unreadable
+ * manifest and backups of other tools are not listed.
  *
- * @returns by folder and context, the newest first
  * @throws BackupError `cancelled`
  */
 export async function planPruning(request: PruneRequest, signal?: AbortSignal): Promise<PrunedSet[]> {
-  const now = request.now ?? Date.now();
-  const planned = new Map<string, PrunedSet>();
+  return (await planCatalogs(request, await readCatalogs(request, signal))).sets;
+}
+
+/** Reads the catalog of each folder and context of a request, checking the files of every set. */
+export async function readCatalogs(request: PruneRequest, signal?: AbortSignal): Promise<Catalog[]> {
+  const { reader = new CatalogReader(), now } = request;
+  const catalogs: Catalog[] = [];
   for (const folder of new Set(request.folders.map((each) => resolve(each)))) {
-    const found = await setsIn(folder, request, signal);
-    for (const context of new Set(found.map((each) => each.context))) {
-      const sets = found.filter((each) => each.context === context);
-      const retention = new Retention(request.rule, now);
-      for (const set of sets.toSorted(newestFirst)) {
-        throwIfAborted(signal, 'Looking through the backups');
-        const judged = await judge(set, retention, request.proved);
-        // One folder may be in another one: what stays by either of them stays.
-        if (planned.get(set.directory)?.action !== 'keep') planned.set(set.directory, judged);
-      }
+    for (const [context, directories] of await reader.find([folder], signal)) {
+      if (request.context !== undefined && context !== request.context) continue;
+      catalogs.push(await reader.readSets(directories, context, { signal, now, checksAllSets: true }));
     }
   }
-  return [...planned.values()];
+  return catalogs;
 }
 
-async function setsIn(folder: string, request: PruneRequest, signal?: AbortSignal): Promise<Found[]> {
-  const { summaries, context: wanted } = request;
-  const sets: Found[] = [];
-  const options = { ...(summaries === undefined ? {} : { summaries }), ...(signal === undefined ? {} : { signal }) };
-  for await (const found of findBackups(folder, options)) {
-    if (found.kind !== 'set') continue;
-    const { context, started } = found.summary;
-    if (wanted === undefined || context === wanted) {
-      sets.push({ directory: found.path, context, started: Date.parse(started) });
+export async function planCatalogs({ rule }: PruneRequest, catalogs: Catalog[]): Promise<PrunePlan> {
+  const findOperation = createOperationLookup();
+  const sets = new Map<string, PrunedSet>();
+  let relied: RestorePoint[] = [];
+  for (const catalog of catalogs) {
+    const plan = await applyRetention(catalog, rule);
+    relied = [...relied, ...plan.relied];
+    for (const [set, decision] of [...plan.decisions].sort(([a], [b]) => b.started - a.started)) {
+      // One folder can be inside another. A set is kept if either of them needs it.
+      if (sets.get(set.directory)?.action === 'keep') continue;
+      const final = decision.isKept ? decision : ((await findObstacle(set, findOperation)) ?? decision);
+      sets.set(set.directory, toPrunedSet(set, final));
     }
   }
-  return sets;
+  return { sets: [...sets.values()], catalogs, relied };
 }
 
-async function judge(
-  { directory, context, started }: Found,
-  retention: Retention,
-  proved?: Proved,
-): Promise<PrunedSet> {
-  const set = { directory, context, started: new Date(started).toISOString() };
+/** Returns a decision to keep a set that cannot be removed at present. */
+async function findObstacle(
+  { directory }: CatalogSet,
+  findOperation: ReturnType<typeof createOperationLookup>,
+): Promise<Decision | undefined> {
   try {
-    const { manifest, ...rated } = await rateSet(directory, proved);
-    const { stays, why } = retention.judge(rated);
-    const bytes = manifest.files.reduce((sum, { size }) => sum + size, 0);
-    const operation = stays ? undefined : await findOperationNeeding(directory);
-    if (operation !== undefined) {
-      return { ...set, bytes, action: 'keep', why: `An unfinished operation on stream ${operation.stream} needs it.` };
-    }
-    return { ...set, bytes, action: stays ? 'keep' : 'remove', why };
+    if ((await lstat(directory)).isSymbolicLink()) return { isKept: true, why: 'It is a symbolic link to a backup.' };
+    const operation = await findOperation(directory);
+    return operation && { isKept: true, why: `An unfinished operation on stream ${operation.stream} needs it.` };
   } catch (error) {
-    return { ...set, bytes: 0, action: 'keep', why: `It cannot be looked through. ${toBackupError(error).message}` };
+    return { isKept: true, why: messageOf(error) };
   }
+}
+
+function toPrunedSet({ directory, context, started, bytes }: CatalogSet, { isKept, why }: Decision): PrunedSet {
+  return {
+    directory,
+    context,
+    started: new Date(started).toISOString(),
+    bytes,
+    action: isKept ? 'keep' : 'remove',
+    why,
+  };
 }

@@ -14,6 +14,8 @@ import { runEvents } from '../run/runEvents';
 import { verifyArchives } from './verifyArchives';
 import type { VerifyRequest } from './verifyRequest';
 import { countOf } from '../../util/countOf';
+import { VerificationLog } from '../../catalog/verificationLog';
+import { recordVerification } from './recordVerification';
 
 type Emit = (event: RunEvent<VerifyResult>) => void;
 
@@ -49,7 +51,9 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   const gaps = source.kind === 'set' ? gapsOf(source) : [];
   for (const text of gaps) emit({ kind: 'message', level: 'warning', text });
   const whole = all.length === 0;
-  return { whole, source: source.path, archives, problems, notBackedUp, ...(gaps.length > 0 && { gaps }) };
+  const result = { whole, source: source.path, archives, problems, notBackedUp, ...(gaps.length > 0 && { gaps }) };
+  await recordVerification(source, result, request.verifications ?? new VerificationLog());
+  return result;
 }
 
 async function manifestProblems(source: BackupSource): Promise<VerifyProblem[]> {

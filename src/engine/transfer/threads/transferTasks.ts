@@ -1,3 +1,4 @@
+import type { ManifestFile } from '../../backupSet/manifest/manifest';
 import type {
   ArchiveFormat,
   ArchiveSummary,
@@ -201,7 +202,21 @@ export interface MessagesTaskResult {
   bytesRead: number;
 }
 
-export type TransferTask = BackupTask | TailTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
+/** Hashes files of a backup set and compares them with its manifest. */
+export interface HashTask {
+  kind: 'hash';
+  /** Display name of the set. */
+  stream: string;
+  /** Absolute path of the set. */
+  set: string;
+  files: readonly ManifestFile[];
+}
+
+/** The files that differ or cannot be read, by their path in the manifest. */
+export type HashTaskResult = { path: string; error: PlainError }[];
+
+export type TransferTask =
+  HashTask | BackupTask | TailTask | VerifyTask | RestoreTask | ExtractTask | CopyTask | MessagesTask;
 
 /** The result type of each task type. */
 export type TransferResult<T extends TransferTask> = T extends BackupTask
@@ -214,4 +229,6 @@ export type TransferResult<T extends TransferTask> = T extends BackupTask
         ? MessagesTaskResult
         : T extends TailTask
           ? TailTaskResult
-          : undefined;
+          : T extends HashTask
+            ? HashTaskResult
+            : undefined;

@@ -251,6 +251,7 @@ const words = {
   restore: 'restore of stream',
   extract: 'extraction of stream',
   copy: 'copy of',
+  hash: 'check of',
   messages: 'reading of stream',
 } as const;
 

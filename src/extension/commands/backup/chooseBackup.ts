@@ -6,30 +6,49 @@ import { nameOfConfigurationFolder } from '../../ui/describeAccount';
 import { showOpenDialog } from '../../ui/questions/dialogs';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
+import { safetyLabel } from '../../ui/safetyLabel';
 
 /** What a backup is chosen for: only its configuration, the data, or as the set that it is. */
 export type Wanted = 'configuration' | 'data' | 'set';
 
-/**
- * Lets choose one of the backups that the view shows, or any folder; undefined where the person gave up.
- *
- * @param context its backups stand first
- * @param without a path that is chosen already: the backup that it is, or is in, is not offered again
- */
+/** The catalog's advice for a picker of backups. */
+export interface Recommendation {
+  /** Remarks by the directory of a set. */
+  notes: ReadonlyMap<string, string>;
+  /** Directory of the default choice. */
+  preselected?: string;
+  /** The reason why there is no default. It becomes the first item, which selects nothing. */
+  warning?: string;
+}
+
+interface ChooseBackupOptions {
+  /** The context whose backups are listed first. */
+  context?: string | undefined;
+  /** A path that was already chosen. The backup that contains it is not offered again. */
+  without?: string | undefined;
+  recommendation?: Recommendation;
+}
+
+/** Lets the user choose one of the backups in the view, or any folder. Returns undefined if the user cancels. */
 export async function chooseBackup(
   sets: BackupSets,
   question: string,
   of: Wanted,
-  context?: string,
-  without?: string,
+  { context, without, recommendation }: ChooseBackupOptions = {},
 ): Promise<string | undefined> {
   const isOther = (backup: ListedBackup) => Number(backup.kind !== 'set' || backup.summary.context !== context);
   const listed = (await sets.listAll()).filter(({ path }) => without === undefined || !holds(path, without));
   const backups = context === undefined ? listed : listed.toSorted((a, b) => isOther(a) - isOther(b));
-  const choices = backups.flatMap((backup) => choiceOf(backup, of));
+  const choices = backups.flatMap((backup) => choiceOf(backup, of, recommendation?.notes.get(backup.path)));
   if (choices.length === 0) return await chooseFolder(question, t('Choose'));
-  const other: Choice<string> = { label: t('Choose a Folder…'), value: '' };
-  const chosen = await pickOne(t('JetStream Backups'), question, [...choices, other]);
+  const { warning, preselected } = recommendation ?? {};
+  const all: Choice<string | null>[] = [
+    ...(warning === undefined ? [] : [{ label: warning, value: null }]),
+    ...choices,
+    { label: t('Choose a Folder…'), value: '' },
+  ];
+  let chosen: string | null | undefined = null;
+  while (chosen === null) chosen = await pickOne(t('JetStream Backups'), question, all, preselected);
   return chosen === '' ? await chooseFolder(question, t('Choose')) : chosen;
 }
 
@@ -38,10 +57,10 @@ export function holds(backup: string, path: string): boolean {
   return path === backup || path.startsWith(backup + sep);
 }
 
-function choiceOf(backup: ListedBackup, of: Wanted): Choice<string>[] {
+function choiceOf(backup: ListedBackup, of: Wanted, note = ''): Choice<string>[] {
   switch (backup.kind) {
     case 'set': {
-      const { context, outcomes } = backup.summary;
+      const { context, outcomes, partial, safety } = backup.summary;
       const description = phrase(
         isSetFolderName(basename(backup.path)) ? '' : basename(backup.path),
         context,
@@ -49,6 +68,9 @@ function choiceOf(backup: ListedBackup, of: Wanted): Choice<string>[] {
         outcomes.backedUp === 0 ? t('configuration only') : formatBytes(backup.summary.bytes),
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',
+        outcomes.failed + outcomes.cancelled + partial > 0 ? t('incomplete') : '',
+        safetyLabel(safety),
+        note,
       );
       return [{ label: describeTime(backup.time), description, detail: backup.path, value: backup.path }];
     }

@@ -1,5 +1,6 @@
 import {
   describeComparison,
+  describeLosses,
   formatBytes,
   isPartial,
   type BackupResult,
@@ -9,8 +10,10 @@ import { countOf, joinNames, joinWithAnd, nameOrCount, streamsOf } from '../../u
 import { t } from '../../ui/l10n';
 
 /** Whether there is nothing to tell of it but what was kept. */
-export function isFlawless({ accounts = [], streams, mayLackStreams }: BackupResult): boolean {
+export function isFlawless(result: BackupResult): boolean {
+  const { accounts = [], streams, mayLackStreams } = result;
   return (
+    lossesOf(result).length === 0 &&
     mayLackStreams === undefined &&
     accounts.every(({ error }) => error === undefined) &&
     streams.every((stream) => stream.outcome !== 'cancelled' && troubleOf(stream).length === 0)
@@ -28,6 +31,7 @@ export function summarizeBackup(result: BackupResult, asRead: (path: string) => 
   const folders = [directory, ...(accounts ?? []).map((account) => account.directory)].flatMap((path) => path ?? []);
   const parts = [
     folders.length === 0 ? '' : whyIncomplete(result),
+    ...lossesOf(result),
     backedUp(result),
     configured.length > 0 ? t('Saved the configuration of {0}.', countOf(configured.length, 'stream')) : '',
     keptNothing(result),
@@ -43,6 +47,14 @@ export function summarizeBackup(result: BackupResult, asRead: (path: string) => 
       }),
   ];
   return parts.filter((part) => part !== '').join(' ');
+}
+
+function lossesOf(result: BackupResult): string[] {
+  const ofAccounts = (result.accounts ?? []).flatMap((account) => {
+    const losses = describeLosses(account);
+    return losses.length === 0 ? [] : [t('In {0}:', account.context), ...losses];
+  });
+  return [...describeLosses(result), ...ofAccounts];
 }
 
 function whyIncomplete({ streams, accounts = [] }: BackupResult): string {

@@ -70,7 +70,7 @@ export class ComparisonPrompts {
         first === undefined
           ? t('Compare which backup?')
           : t('Compare {0} with which backup?', await nameOfSource(first.source));
-      const source = await chooseBackup(this.sets, question, 'configuration', undefined, first?.source);
+      const source = await chooseBackup(this.sets, question, 'configuration', { without: first?.source });
       if (source === undefined) return;
       sides.push({ ...first, source });
     }

@@ -101,7 +101,7 @@ export class RemovalPrompts {
     const buttons = saved.length === 0 ? [remove] : [first, remove];
     const question = t('Remove {0} from the cluster? {1}', peer, describeAtStake(plan));
     const answer = await showModal('warning', question, removalDetail(plan, Date.now()), ...buttons);
-    if (answer === first) await this.restores.restoreInto(context, saved);
+    if (answer === first) await this.restores.restoreProposed(context, saved);
     if (answer !== remove || !(await typed(plan))) return;
     const permits: WritePermit[] = [];
     for (const each of written) {

@@ -1,6 +1,6 @@
 import type { ServerRemovalPlan } from '../../../engine';
 import { t } from '../../ui/l10n';
-import type { RestoreSource } from '../restore/chooseSources';
+import type { RestoreSource } from '../restore/restoreSource';
 
 /**
  * The streams of a context that a verified backup can bring back before a server is removed, by their backups. One that other

@@ -6,17 +6,9 @@ import { t } from '../../ui/l10n';
 import { chooseBackup } from '../backup/chooseBackup';
 import type { Selection } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
-
-/** Streams that are restored from one backup. */
-export interface RestoreSource {
-  /** Absolute path. */
-  source: string;
-  /** What people call it. */
-  name: string;
-  streams: string[];
-  /** It is removed when the restore has ended: nothing may need it later. */
-  passing?: true;
-}
+import { withWaiting } from '../../ui/progress';
+import { chooseAroundResets, recommendSets } from './chooseRestorePoint';
+import type { RestoreSource } from './restoreSource';
 
 /** The questions, by what the streams are chosen for. */
 const questions = {
@@ -43,14 +35,33 @@ type Purpose = keyof typeof questions;
  *   `notABackup` where it has configuration only; `streamNotFound` where it has not the streams of a context that are selected
  */
 export async function chooseRestoreSources(
-  { sources, contexts }: Selection,
+  selection: Selection,
   sets: BackupSets,
   purpose: Purpose = 'restore',
+): Promise<RestoreSource[] | undefined> {
+  const chosen = await chooseSources(selection, sets, purpose);
+  const [into] = selection.contexts;
+  // Only Recovery and the runbook select a context together with a backup.
+  const isProposed = selection.sources.length > 0 && into !== undefined;
+  return chosen !== undefined && isProposed ? await chooseAroundResets(sets, into.context, chosen) : chosen;
+}
+
+async function chooseSources(
+  { sources, contexts }: Selection,
+  sets: BackupSets,
+  purpose: Purpose,
 ): Promise<RestoreSource[] | undefined> {
   const [first, ...others] = sources;
   const [into] = contexts;
   const question = questions[purpose].whichBackup(into?.streams ? joinWithAnd(into.streams) : t('streams'));
-  const source = first?.source ?? (await chooseBackup(sets, question, 'data', into?.context));
+  const pick = async () => {
+    const recommendation = await withWaiting(
+      t('Reading the backups'),
+      recommendSets(sets, into?.context, into?.streams),
+    );
+    return await chooseBackup(sets, question, 'data', { context: into?.context, recommendation });
+  };
+  const source = first?.source ?? (await pick());
   if (source === undefined) return undefined;
   if (others.length > 0) return withoutDoubles(await Promise.all(sources.map(readSelected)));
   const name = await nameOfSource(source);

@@ -5,7 +5,7 @@ import { countOf, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { RestoreSource } from './chooseSources';
+import type { RestoreSource } from './restoreSource';
 
 /**
  * They are left as they are, their configuration is brought to the backup's, or the backup's streams replace them. A single

@@ -8,7 +8,8 @@ import { checkedStreams, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
-import { chooseExtractSources, type RestoreSource } from './chooseSources';
+import { chooseExtractSources } from './chooseSources';
+import type { RestoreSource } from './restoreSource';
 import { extractInTurn } from './extractInTurn';
 
 /** Writes streams of a backup as files for the data directory of a stopped server. */

@@ -5,7 +5,7 @@ import { inTurn } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import type { RestoreSource } from './chooseSources';
+import type { RestoreSource } from './restoreSource';
 
 /** Says that it is done: of `ORDERS`, and of `3 streams`. */
 interface DoneText {

@@ -12,7 +12,8 @@ import type { Command } from '../options/command';
 import { optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { absolutePath, readConfig } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
-import { chooseExtractSources, type RestoreSource } from './chooseSources';
+import { chooseExtractSources } from './chooseSources';
+import type { RestoreSource } from './restoreSource';
 import { extractInTurn } from './extractInTurn';
 
 const known = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];

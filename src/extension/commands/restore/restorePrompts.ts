@@ -25,11 +25,13 @@ import type { WritePrompts } from '../contexts/writePrompts';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import type { ExistingChoice, ExistingStreams } from './existingStreams';
 import { restoreQuestion, type RestorePart } from './question';
-import { chooseRestoreSources, type RestoreSource } from './chooseSources';
+import { chooseRestoreSources } from './chooseSources';
+import type { RestoreSource } from './restoreSource';
 import { summarizeRestore } from './summarizeRestore';
 import { unchanged, type RestoreChange, type RestoreChanges } from './restoreChanges';
 import { onlyContext, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
+import { chooseAroundResets } from './chooseRestorePoint';
 
 /** What a person is asked before a restore, shows the plan, and tells the result. */
 export class RestorePrompts {
@@ -56,6 +58,12 @@ export class RestorePrompts {
     const context = await this.contexts.contextToUse(selected, title, t('Into which context?'), likely);
     if (context === undefined) return;
     await this.restoreInto(context, sources);
+  }
+
+  /** Restores the backups that Recovery proposes, after asking which side of an open reset the user wants. */
+  async restoreProposed(context: string, proposed: RestoreSource[]): Promise<void> {
+    const sources = await chooseAroundResets(this.sets, context, proposed);
+    if (sources !== undefined) await this.restoreInto(context, sources);
   }
 
   /**

@@ -60,26 +60,30 @@ async function removedPartials({ sources, paths }: Selection, sets: BackupSets):
 }
 
 /**
- * Deletes sets that a person has agreed to lose; where there is no trash they type that they mean it.
+ * Deletes sets that the user agreed to lose. If there is no trash, the user must type a confirmation.
  *
- * @returns what is gone
- * @throws BackupError what kept one from being deleted, once all had their turn
+ * @throws BackupError the first failure, after every set was attempted
  */
-export async function removeAsked(keeper: SetKeeper, directories: readonly string[]): Promise<RemovedSet[]> {
+async function removeAsked(keeper: SetKeeper, directories: readonly string[]): Promise<void> {
   const { sets } = await keeper.remove(directories, false);
   const staying = sets.filter(({ error }) => error?.code === 'confirmationRequired').map(({ directory }) => directory);
   const others = sets.filter(({ directory }) => !staying.includes(directory));
   const again = staying.length > 0 && (await agreedForGood(staying)) ? await keeper.remove(staying, true) : undefined;
-  const all = [...others, ...(again?.sets ?? [])];
-  const errors = all.flatMap(({ error }) => error ?? []);
+  throwFailures([...others, ...(again?.sets ?? [])]);
+}
+
+/** Throws the first error of these sets, with the number of further ones. */
+export function throwFailures(sets: readonly Pick<RemovedSet, 'error'>[]): void {
+  const errors = sets.flatMap(({ error }) => error ?? []);
   const [first] = errors;
-  if (first === undefined) return all;
+  if (first === undefined) return;
   const more =
     errors.length > 1 ? ` ${t('And {0} could not be deleted.', countOf(errors.length - 1, 'more backup'))}` : '';
   throw fromPlainError({ ...first, message: `${first.message}${more}` });
 }
 
-async function agreedForGood(directories: readonly string[]): Promise<boolean> {
+/** Asks the user to confirm a permanent deletion by typing a word. */
+export async function agreedForGood(directories: readonly string[]): Promise<boolean> {
   const question =
     directories.length === 1
       ? t('Delete this backup for good?')
@@ -96,15 +100,27 @@ async function agreedForGood(directories: readonly string[]): Promise<boolean> {
 export function describeStake(sets: readonly SetAtStake[], now: number): string {
   const lines = sets.slice(0, mostSets).map((set) => describeSet(set, now));
   const more = sets.length > mostSets ? [t('And {0} more.', sets.length - mostSets)] : [];
-  const streams = [...new Set(sets.flatMap(({ lastOf }) => lastOf))].sort().map(visible);
-  const rest = streams.length > mostStreams ? [countOf(streams.length - mostStreams, 'more stream')] : [];
-  const named = joinNames([...streams.slice(0, mostStreams), ...rest]);
-  const warning =
+  const [last, beforeReset] = [listStreams(sets, 'lastOf'), listStreams(sets, 'beforeResetOf')];
+  const lastWarning =
     sets.length === 1
-      ? t('This is the last verified backup of {0}.', named)
-      : t('Among them is the last verified backup of {0}.', named);
-  const last = streams.length === 0 ? [] : ['', warning];
-  return [...lines, ...more, ...last].join('\n');
+      ? t('This is the last verified backup of {0}.', last)
+      : t('Among them is the last verified backup of {0}.', last);
+  const resetWarning = t(
+    'You are deleting the last backup of {0} from before an open reset. No later backup has its messages.',
+    beforeReset,
+  );
+  return [
+    ...lines,
+    ...more,
+    ...(last === '' ? [] : ['', lastWarning]),
+    ...(beforeReset === '' ? [] : ['', resetWarning]),
+  ].join('\n');
+}
+
+function listStreams(sets: readonly SetAtStake[], list: 'lastOf' | 'beforeResetOf'): string {
+  const streams = [...new Set(sets.flatMap((set) => set[list]))].sort().map(visible);
+  const rest = streams.length > mostStreams ? [countOf(streams.length - mostStreams, 'more stream')] : [];
+  return joinNames([...streams.slice(0, mostStreams), ...rest]);
 }
 
 function describeSet({ directory, summary, bytes }: SetAtStake, now: number): string {

@@ -23,8 +23,9 @@ import {
 import { absolutePath } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { isNamed } from './chosenSets';
-import { removeAsked } from './deleteBackup';
+import { agreedForGood, throwFailures } from './deleteBackup';
 import { askRule } from './retentionRule';
+import { withWayBack } from '../../ui/questions/wayBack';
 
 const numbers = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 const bounds = { min: 1, max: 9999 };
@@ -44,7 +45,8 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       };
       const confirmed = flag(raw, 'dryRun', false) ? [] : (optionalTexts(raw, 'confirm') ?? []);
       const isConfirmed = (directory: string) => isNamed(confirmed, directory);
-      return await keeper.prune(asked, isConfirmed, flag(raw, 'forGood', false), readToken(options));
+      const forGood = flag(raw, 'forGood', false);
+      return await keeper.prune(asked, isConfirmed, () => forGood, readToken(options));
     },
     prompt: async (selection) => {
       const where = await placeOf(selection, sets);
@@ -67,12 +69,24 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       const directories = going.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
-      // A backup that was to stay may be gone or damaged by now.
-      const now = (await keeper.plan({ ...where, rule })).filter(({ action }) => action === 'remove');
-      const still = new Set(now.map(({ directory }) => directory));
-      const wanted = chosen.filter((directory) => still.has(directory));
-      const gone = (await removeAsked(keeper, wanted)).length;
-      if (gone > 0) notifier.info(t('Deleted {0}. {1} stay.', countOf(gone, 'backup'), planned.length - gone));
+      let agreed: Promise<boolean | undefined> | undefined;
+      const mayDelete = async () => (await (agreed ??= withWayBack(() => agreedForGood(chosen)))) === true;
+      const { sets: pruned } = await keeper.prune(
+        { ...where, rule },
+        (directory) => chosen.includes(directory),
+        mayDelete,
+      );
+      const gone = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
+      const spared = pruned.filter(({ action, directory }) => action === 'keep' && chosen.includes(directory)).length;
+      const summary = t('Deleted {0}. {1} stay.', countOf(gone, 'backup'), pruned.length - gone);
+      if (spared > 0) {
+        const text = t(
+          'Kept {0} that you selected, because a newer backup is damaged or no longer exists.',
+          countOf(spared, 'backup'),
+        );
+        notifier.warn(`${text} ${summary}`, notifier.showLog());
+      } else if (gone > 0) notifier.info(summary);
+      throwFailures(pruned.filter(({ error }) => error?.code !== 'confirmationRequired'));
     },
   };
 }

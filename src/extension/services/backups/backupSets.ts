@@ -2,12 +2,14 @@ import { stat } from 'node:fs/promises';
 import { basename, isAbsolute, resolve, sep } from 'node:path';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
+  CatalogReader,
   findBackups,
   inParallel,
   inspectSource,
   KnownSummaries,
   OneAtATime,
   type BackupSource,
+  type Catalog,
   type FoundBackup,
   type SetChanges,
   type SourceStream,
@@ -22,7 +24,6 @@ import { mayConcern } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
 import { filesAtOnce, Verifications, type Condition } from './verifications';
-import { VerifiedBackups } from './verifiedBackups';
 
 /** A folder in which backups are looked for. */
 export interface BackupFolder {
@@ -66,13 +67,12 @@ export class BackupSets implements Disposable {
   readonly onDidAskToShow: Event<string> = this.shows.event;
   readonly verifications = new Verifications();
   private readonly summaries = new KnownSummaries();
-  /** The newest verified backup of each stream. */
-  readonly verified = new VerifiedBackups(this.summaries);
   private readonly outlines = new SetOutlines(this.summaries);
+  readonly catalog = new CatalogReader(this.summaries);
   private readonly owned = new Disposables();
   private readonly watch = this.owned.add(new FolderWatch());
   private readonly checks = this.owned.add(new SetChecks(this.watch));
-  private readonly conditions = new Conditions(this.verifications, this.checks);
+  private readonly conditions = new Conditions(this.verifications, this.checks, this.catalog);
   /** What showed when a backup was looked into. It is said until it is looked into again, also of a row that is closed. */
   private readonly troubles = new Map<string, string>();
   /** Those of them that may be mended now. */
@@ -161,6 +161,15 @@ export class BackupSets implements Disposable {
     return lists.flat();
   }
 
+  /** Reads the catalog of a context from all {@link folders}, as they are on disk now. @throws BackupError `cancelled` */
+  async readCatalog(context: string, signal?: AbortSignal): Promise<Catalog> {
+    return await this.catalog.read(
+      this.folders().map(({ path }) => path),
+      context,
+      { signal },
+    );
+  }
+
   /** Has a folder in the view from now on. @returns its path; part of a set stands for the set */
   async openFolder(path: string): Promise<string> {
     const whole = await inspectSource(path).then(
@@ -196,6 +205,7 @@ export class BackupSets implements Disposable {
   /** Reads the disk again. */
   refresh(): void {
     this.lists = new Map();
+    this.conditions.forget();
     this.watch.forgetVisits();
     this.checks.keepOnly(this.folders().map(({ path }) => path));
     this.emitter.fire();

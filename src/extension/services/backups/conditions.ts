@@ -1,7 +1,17 @@
 import { basename, dirname } from 'node:path';
-import { setFolderOf, type BackupSource, type ChangedFile, type FoundBackup, type SourceStream } from '../../../engine';
+import {
+  assessSet,
+  setFolderOf,
+  type BackupSource,
+  type CatalogReader,
+  type FoundBackup,
+  type SetChanges,
+  type SetHealth,
+  type SourceStream,
+} from '../../../engine';
+import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { SetChecks } from './setChecks';
+import { noChanges, type SetChecks } from './setChecks';
 import type { Condition, Verifications } from './verifications';
 
 const verifiedAtBackup: Condition = {
@@ -11,70 +21,84 @@ const verifiedAtBackup: Condition = {
 
 const notVerified: Condition = { state: 'notVerified', reason: t('Not verified since this window opened.') };
 
-/**
- * Says what is known of backups and of the streams in them. Both are told from the same: what was found by verifying, and what
- * changed on the disk since. So a set is damaged if a stream of it is, and verified if all are.
- */
+/** Maximum number of problems in a tooltip. */
+const maxReasons = 3;
+
+/** Describes the condition of backups and their streams. For sets, it puts the catalog's assessment into words. */
 export class Conditions {
+  private readonly healths = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
+
+  /** @param verifications The results for backups that are not sets. */
   constructor(
     private readonly verifications: Verifications,
     private readonly checks: SetChecks,
+    private readonly catalog: CatalogReader,
   ) {}
+
+  /** Discards cached assessments, so that stored verifications are read again. */
+  forget(): void {
+    this.healths.clear();
+  }
 
   async ofWhole(found: FoundBackup): Promise<Condition> {
     if (found.kind === 'damaged') return { state: 'damaged', reason: found.problem.message };
-    const remembered = await this.verifications.find(found.path);
-    if (found.kind !== 'set') return remembered ?? notVerified;
-    const { problems = [], unproved } = this.checks.of(found.path) ?? {};
-    if (problems.length > 0) return damagedBy(problems);
-    const archives = await this.verifications.below(found.path);
-    const bad = [...archives.values()].filter(({ state }) => state === 'damaged');
-    if (bad.length > 0) return damaged(bad.map(({ reason }) => reason));
-    if (remembered !== undefined) return remembered;
+    if (found.kind !== 'set') return (await this.verifications.find(found.path)) ?? notVerified;
+    const { damage, unverified, verifiedAt } = await this.healthOf(found.path);
+    if (damage.size > 0) return damaged([...damage.values()].flat());
+    const [open] = unverified;
+    if (open !== undefined) return { state: 'notVerified', reason: `${placeIn(open[0])}: ${open[1]}` };
     const { verified, outcomes } = found.summary;
-    if (outcomes.backedUp === 0 || (unproved === undefined && verified < outcomes.backedUp)) return notVerified;
-    const open = [...(unproved ?? [])].find(([path]) => archives.get(path)?.state !== 'verified');
-    return open === undefined ? verifiedAtBackup : { state: 'notVerified', reason: `${placeIn(open[0])}: ${open[1]}` };
+    if (verifiedAt.size > 0 && verifiedAt.size >= outcomes.backedUp) {
+      return verifiedCondition([...verifiedAt.values()].reduce((a, b) => Math.min(a, b)));
+    }
+    return outcomes.backedUp === 0 || verified < outcomes.backedUp ? notVerified : verifiedAtBackup;
   }
 
   async ofStream(source: BackupSource, stream: SourceStream): Promise<Condition> {
     if (stream.problem !== undefined) return { state: 'damaged', reason: stream.problem.message };
-    const { byStream, unproved } = this.checks.of(setFolderOf(source)) ?? {};
-    const own = byStream?.get(stream.name);
-    if (own !== undefined) return damagedBy(own);
-    const found = await this.verifications.find(placeOf(stream));
-    if (found !== undefined) return found;
-    const reason = unproved?.get(placeOf(stream));
+    const place = placeOf(stream);
+    if (source.manifest === undefined) return (await this.verifications.find(place)) ?? notVerified;
+    const { damage, unverified, verifiedAt } = await this.healthOf(setFolderOf(source));
+    const [problems, time, reason] = [damage.get(stream.name), verifiedAt.get(place), unverified.get(place)];
+    if (problems !== undefined) return damaged(problems);
+    if (time !== undefined) return verifiedCondition(time);
     if (reason !== undefined) return { state: 'notVerified', reason };
     return stream.manifestEntry?.verified === true ? verifiedAtBackup : notVerified;
   }
 
-  /** What is wrong with a backup beyond its streams, if anything. */
-  async outside({ path, problem }: BackupSource): Promise<string | undefined> {
+  /** Returns the first problem of a backup that belongs to none of its streams. */
+  async outside({ kind, path, problem }: BackupSource): Promise<string | undefined> {
     if (problem !== undefined) return problem.message;
-    const { problems = [] } = this.checks.of(path) ?? {};
-    const outside = problems.find(({ stream }) => stream === undefined);
-    if (outside !== undefined) return outside.problem.message;
-    return problems.length > 0 ? undefined : await this.verifications.outsideOf(path);
+    if (kind === 'set') return (await this.healthOf(path)).damage.get(undefined)?.[0];
+    return (await this.verifications.find(path))?.outside;
+  }
+
+  private healthOf(set: string): Promise<SetHealth> {
+    const changes = this.checks.of(set) ?? noChanges;
+    const cached = this.healths.get(set);
+    if (cached?.changes === changes) return cached.health;
+    const health = this.catalog.verifications.read(set).then((results) => assessSet(set, changes, results));
+    this.healths.set(set, { changes, health });
+    return health;
   }
 }
 
-/** What tells a stream's data from all others: several archives may be in one folder. */
+/** Returns the path that identifies a stream's data. One folder can hold several archives. */
 export function placeOf({ archivePath, folder }: SourceStream): string {
   return archivePath ?? folder;
 }
 
-function damagedBy(problems: readonly ChangedFile[]): Condition {
-  return damaged(problems.map(({ problem }) => problem.message));
+/** @param time Milliseconds since 1970. */
+export function verifiedCondition(time: number): Condition {
+  return { state: 'verified', reason: t('Verified to the last record, {0}.', describeTime(time)) };
 }
 
-/** A tooltip has room for the first few. */
 function damaged(reasons: readonly string[]): Condition {
-  const more = reasons.length > 3 ? [t('And {0} more.', reasons.length - 3)] : [];
-  return { state: 'damaged', reason: [...reasons.slice(0, 3), ...more].join('\n') };
+  const more = reasons.length > maxReasons ? [t('And {0} more.', reasons.length - maxReasons)] : [];
+  return { state: 'damaged', reason: [...reasons.slice(0, maxReasons), ...more].join('\n') };
 }
 
-/** The stream's folder and the file. */
+/** Returns the last two segments of an archive's path: the stream's folder and the file. */
 function placeIn(archive: string): string {
   return `${basename(dirname(archive))}/${basename(archive)}`;
 }

@@ -1,5 +1,5 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { isCancelled, OneAtATime, type VerifiedBackup } from '../../../engine';
+import { isCancelled, latestOf, OneAtATime, type VerifiedBackup } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { Disposables } from '../disposables';
@@ -119,16 +119,13 @@ export class LastBackups implements Disposable {
   }
 
   private async read(context: string, followed: Followed): Promise<void> {
-    const backups = await this.sets.verified.read(context, await this.setsOf(context), this.end.signal);
+    const listed = (await this.sets.listAll()).filter((each) => each.kind === 'set');
+    this.sets.catalog.keepOnly(new Set(listed.map(({ path }) => path)));
+    const directories = listed.filter(({ summary }) => summary.context === context).map(({ path }) => path);
+    const catalog = await this.sets.catalog.readSets(directories, context, { signal: this.end.signal });
+    const backups = await catalog.backups();
     if (this.contexts.get(context) !== followed) return;
     this.emitter.fire({ context, streams: this.judge(followed, backups) });
-  }
-
-  /** Absolute paths, the newest first. */
-  private async setsOf(context: string): Promise<Set<string>> {
-    const lists = await Promise.all(this.sets.folders().map(({ path }) => this.sets.list(path)));
-    const found = lists.flat().filter((each) => each.kind === 'set' && each.summary.context === context);
-    return new Set(found.sort((a, b) => b.time - a.time).map(({ path }) => path));
   }
 
   private judgeAll(): void {
@@ -141,10 +138,12 @@ export class LastBackups implements Disposable {
     if (backups === undefined) return [];
     const { backups: before, overdue: wasOverdue, listed } = followed;
     const names = listed?.names ?? [];
-    const overdue = new Set(names.filter((name) => !listed?.notBackedUp.has(name) && this.isTooOld(backups.get(name))));
+    const overdue = new Set(
+      names.filter((name) => !listed?.notBackedUp.has(name) && this.isTooOld(latestOf(backups.get(name)))),
+    );
     Object.assign(followed, { backups, overdue });
     const isOther = (name: string) =>
-      before?.get(name)?.takenAt !== backups.get(name)?.takenAt || wasOverdue.has(name) !== overdue.has(name);
+      keyOf(before?.get(name)) !== keyOf(backups.get(name)) || wasOverdue.has(name) !== overdue.has(name);
     return names.filter(isOther);
   }
 
@@ -152,6 +151,11 @@ export class LastBackups implements Disposable {
     if (this.reminderDays === 0) return false;
     return backup === undefined || Date.now() - Date.parse(backup.takenAt) > this.reminderDays * dayMs;
   }
+}
+
+/** Returns a key that changes whenever the row of the stream may have to. */
+function keyOf(backup: VerifiedBackup | undefined): string {
+  return [backup?.takenAt, latestOf(backup)?.takenAt, backup?.reset?.count, backup?.baseline?.lastSeq].join();
 }
 
 function newlyFollowed(): Followed {

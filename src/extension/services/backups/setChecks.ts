@@ -10,6 +10,16 @@ const share = 1 / 50;
 /** So many changed paths are taken for a change of everything. */
 const mostPaths = 200;
 
+/** Stands in for a set that has not been checked yet. */
+export const noChanges: SetChanges = {
+  stamp: '',
+  problems: [],
+  byStream: new Map(),
+  added: [],
+  unproved: new Map(),
+  streamOf: () => undefined,
+};
+
 interface Looked {
   changes: SetChanges;
   /** When the look began, as `performance.now()` tells it: what changed later it may have missed. */
@@ -124,7 +134,7 @@ export class SetChecks implements Disposable {
 
 /** It is not the stamp of any set: the next look reads all again. */
 function unreadable(path: string, problem: BackupError): SetChanges {
-  return { stamp: '', problems: [{ path, problem }], byStream: new Map(), added: [], unproved: new Map() };
+  return { ...noChanges, problems: [{ path, problem }] };
 }
 
 /** Where a file was written to, the rows of the set's streams may be other ones too. */

@@ -7,11 +7,11 @@ import {
   lookAtSets,
   messageOf,
   planPruning,
+  pruneSets,
   renamedSet,
   toPlainError,
   type CopyBackupResult,
   type DeleteBackupResult,
-  type Proved,
   type PruneBackupsResult,
   type PrunedSet,
   type PruneRequest,
@@ -37,11 +37,11 @@ export class SetKeeper {
 
   /** What would be gone with some sets. @throws BackupError where one is no set, or in use */
   async lookAt(directories: readonly string[]): Promise<SetAtStake[]> {
-    const listed = (await this.sets.listAll()).toSorted((a, b) => b.time - a.time);
-    const others = listed.flatMap((backup) =>
-      backup.kind === 'set' ? [{ path: backup.path, context: backup.summary.context }] : [],
+    return await lookAtSets(
+      directories,
+      this.sets.folders().map(({ path }) => path),
+      this.sets.catalog,
     );
-    return await lookAtSets(directories, others, await this.proved());
   }
 
   /**
@@ -54,7 +54,7 @@ export class SetKeeper {
     for (const directory of new Set(directories)) {
       try {
         await assertFreeSet(directory);
-        sets.push({ directory, outcome: await removeFolder(directory, forGood) });
+        sets.push({ directory, outcome: await removeFolder(directory, () => forGood) });
         await this.sets.closeFolder(directory);
       } catch (error) {
         sets.push({ directory, outcome: 'failed', error: toPlainError(error) });
@@ -74,7 +74,7 @@ export class SetKeeper {
       const text = t('Could not rename {0}: {1}', directory, messageOf(error));
       throw new BackupError('fileAccess', text, { cause: error });
     }
-    this.sets.verifications.move(directory, path);
+    await this.sets.catalog.verifications.move(directory, path);
     await this.sets.renameFolder(directory, path);
     this.sets.refresh();
     return { directory: path };
@@ -90,45 +90,43 @@ export class SetKeeper {
 
   /** Says what would go and what stays; nothing is removed. @throws BackupError `cancelled` */
   async plan(asked: PruneAsked, token?: CancellationToken): Promise<PrunedSet[]> {
-    return await planPruning({ ...asked, proved: await this.proved() }, signalOf(token));
+    return await planPruning({ ...asked, reader: this.sets.catalog }, signalOf(token));
   }
 
   /**
-   * Removes what the rule lets go now, of that only what was confirmed.
+   * Removes the confirmed sets that the rule does not keep, to the trash if there is one.
    *
-   * @param forGood as for {@link remove}
+   * @param mayDelete Called for a set that no trash accepts. Returns whether to delete it permanently.
    */
   async prune(
     asked: PruneAsked,
     isConfirmed: (directory: string) => boolean,
-    forGood: boolean,
+    mayDelete: () => boolean | Promise<boolean>,
     token?: CancellationToken,
   ): Promise<PruneBackupsResult> {
-    const planned = await this.plan(asked, token);
-    const going = planned.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
-    const removed = await this.remove(
-      going.map(({ directory }) => directory),
-      forGood,
-    );
-    const outcomes = new Map(removed.sets.map(({ directory, ...outcome }) => [directory, outcome]));
-    return { sets: planned.map((set) => ({ ...set, ...outcomes.get(set.directory) })) };
-  }
-
-  /** What was found by verifying archives since this window opened. */
-  private async proved(): Promise<Proved> {
-    const found = await Promise.all(this.sets.folders().map(({ path }) => this.sets.verifications.below(path)));
-    return new Map(
-      found.flatMap((each) => [...each].map(([path, { state }]) => [path, state === 'verified'] as const)),
-    );
+    const remove = async (directory: string) => {
+      const outcome = await removeFolder(directory, mayDelete);
+      await this.sets.closeFolder(directory);
+      return outcome;
+    };
+    const request = { ...asked, isConfirmed, remove, reader: this.sets.catalog, workerFile: this.workerFile };
+    try {
+      return await this.runner.run(t('Pruning backups'), (signal) => pruneSets(request, signal), token);
+    } finally {
+      this.sets.refresh();
+    }
   }
 }
 
-async function removeFolder(directory: string, forGood: boolean): Promise<'trashed' | 'deleted'> {
+async function removeFolder(
+  directory: string,
+  mayDelete: () => boolean | Promise<boolean>,
+): Promise<'trashed' | 'deleted'> {
   try {
     await workspace.fs.delete(Uri.file(directory), { recursive: true, useTrash: true });
     return 'trashed';
   } catch (cause) {
-    if (!forGood) {
+    if (!(await mayDelete())) {
       const text = t(
         'There is no trash that takes {0}. It is left as it is: it can only be deleted for good.',
         directory,

@@ -1,6 +1,4 @@
-import { sep } from 'node:path';
 import { fileStamp, inParallel } from '../../../engine';
-import { isWithin } from '../isWithin';
 
 /** Of so many the disk is asked together whether they are the same: a backup may have tens of thousands. */
 export const filesAtOnce = 16;
@@ -21,8 +19,8 @@ interface Remembered {
 }
 
 /**
- * What was found by verifying since this window opened. It holds for the files that were read: as soon as one of them is
- * another file, or was written to, nothing is known any more.
+ * Verification results of backups that are not sets, such as those of the NATS CLI. The catalog stores those of sets. A
+ * result lasts until the window closes or one of its files changes.
  */
 export class Verifications {
   private readonly remembered = new Map<string, Remembered>();
@@ -43,32 +41,6 @@ export class Verifications {
     // Meanwhile another verification may have ended.
     if (this.remembered.get(what) === found) this.remembered.delete(what);
     return undefined;
-  }
-
-  /** A folder has another name now, and the same files. */
-  move(from: string, to: string): void {
-    const moved = (path: string) => (isWithin(path, from) ? to + path.slice(from.length) : path);
-    for (const [what, { condition, stamps }] of [...this.remembered]) {
-      if (!isWithin(what, from)) continue;
-      this.remembered.delete(what);
-      const files = new Map([...stamps].map(([file, stamp]) => [moved(file), stamp]));
-      this.remembered.set(moved(what), { condition, stamps: files });
-    }
-  }
-
-  /** What was found of archives in a folder and below, by their paths. */
-  async below(folder: string): Promise<Map<string, Condition>> {
-    const paths = [...this.remembered.keys()].filter((what) => what.startsWith(folder + sep));
-    const found = await inParallel(paths, filesAtOnce, async (what) => {
-      const condition = await this.find(what);
-      return condition === undefined ? [] : [[what, condition] as const];
-    });
-    return new Map(found.flat());
-  }
-
-  /** What was found wrong with a backup beyond its streams' own files. */
-  async outsideOf(backup: string): Promise<string | undefined> {
-    return (await this.find(backup))?.outside;
   }
 }
 

@@ -1,11 +1,19 @@
 import { basename, dirname, join } from 'node:path';
 import type { CancellationToken } from 'vscode';
-import { verifyBackup, visible, type VerifiedArchive, type VerifyProblem, type VerifyResult } from '../../../engine';
-import { describeTime } from '../../ui/format';
+import {
+  knownSource,
+  verifyBackup,
+  visible,
+  type VerifiedArchive,
+  type VerifyProblem,
+  type VerifyResult,
+} from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { BackupSets } from './backupSets';
 import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
+import { verifiedCondition } from './conditions';
+import type { Condition } from './verifications';
 
 /** Proves backups whole, and lets the Backups view know what was found. */
 export class BackupVerifier {
@@ -21,17 +29,23 @@ export class BackupVerifier {
    * @throws BackupError when there is nothing to verify
    */
   async verify(source: string, token?: CancellationToken): Promise<VerifyResult> {
-    const request = { source, parallel: this.settings.maxParallelTransfers(), workerFile: this.workerFile };
+    const { verifications } = this.sets.catalog;
+    const request = {
+      source,
+      verifications,
+      parallel: this.settings.maxParallelTransfers(),
+      workerFile: this.workerFile,
+    };
     const title = t('Verifying backup {0}', basename(source));
     const result = await this.runner.run(title, (signal) => verifyBackup(request, signal), token);
-    await this.remember(result);
+    if ((await knownSource(source)).set === undefined) await this.remember(result);
+    this.sets.refresh();
     return result;
   }
 
   private async remember(result: VerifyResult): Promise<void> {
     await Promise.all(result.archives.map((archive) => this.rememberArchive(result.source, archive)));
     await this.rememberWhole(result);
-    this.sets.refresh();
   }
 
   private async rememberArchive(source: string, { path, problems }: VerifiedArchive): Promise<void> {
@@ -56,7 +70,7 @@ export function faults(problems: readonly VerifyProblem[]): VerifyProblem[] {
   return problems.filter(({ code }) => code !== 'cancelled');
 }
 
-function conditionOf(found: readonly VerifyProblem[]): { state: 'verified' | 'damaged'; reason: string } {
+function conditionOf(found: readonly VerifyProblem[]): Condition {
   if (found.length > 0) return { state: 'damaged', reason: found.map(({ message }) => visible(message)).join('\n') };
-  return { state: 'verified', reason: t('Verified to the last record, {0}.', describeTime(Date.now())) };
+  return verifiedCondition(Date.now());
 }

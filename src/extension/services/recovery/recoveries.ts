@@ -72,8 +72,7 @@ export class Recoveries implements Disposable {
 
   /** The newest verified backup of each stream of a context, in the workspace and in opened folders. No server is asked. */
   async verifiedBackups(context: string, token?: CancellationToken): Promise<ReadonlyMap<string, VerifiedBackup>> {
-    const folders = this.sets.folders().map(({ path }) => path);
-    return await this.sets.verified.find(context, folders, signalOf(token));
+    return await (await this.sets.readCatalog(context, signalOf(token))).backups();
   }
 
   /**
@@ -151,10 +150,10 @@ export class Recoveries implements Disposable {
 function inShort({ streams, servers, quorumOfMeta, onlyInBackups = [] }: RecoveryReport): string {
   return JSON.stringify([
     quorumOfMeta?.held,
-    onlyInBackups.map(({ name }) => name),
+    onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt, reset } }) => [name, takenAt, reset?.count]),
     servers.map(({ name, online }) => [name, online]),
     streams.map(({ name, verdict, current, leader, lastVerifiedBackup: backup }) => {
-      return [name, verdict, current, leader, backup?.takenAt, backupAge(backup?.takenAt)];
+      return [name, verdict, current, leader, backup?.takenAt, backup?.reset?.count, backupAge(backup?.takenAt)];
     }),
   ]);
 }

@@ -76,7 +76,7 @@ export class Copies {
     const saved = await this.transfers.backup(
       {
         ...{ context, streams, backupFolder: this.places.safetyFolder() },
-        ...{ data: true, consumers: true, checkMessages: false, keepPartial: false },
+        ...{ data: true, consumers: true, checkMessages: false, keepPartial: false, safety: 'copy' },
       },
       t('Reading {0} of {1}', what, context),
       token,

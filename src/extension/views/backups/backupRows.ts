@@ -12,6 +12,7 @@ import { agesOf, describeFigures, describeSet, describeStreams, nameOfSet } from
 import { icons, stateNames, treeItem, type RowItem } from './treeItem';
 import { PartialRow } from './partialRow';
 import { streamRows } from './backupStreamRows';
+import { safetyLabel } from '../../ui/safetyLabel';
 
 /** The rows of what a folder holds. A folder that is itself a backup is one row, as if it were found there. */
 export async function backupRows(sets: BackupSets, folder: BackupFolder, parent?: Row): Promise<Row[]> {
@@ -97,7 +98,12 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
     const label = nameOfSet(this.backup);
     const of = label === summary.context ? '' : summary.context;
-    return { label, description: phrase(this.age, of, describeStreams(summary), size, more), icon, state };
+    return {
+      label,
+      description: phrase(this.age, of, safetyLabel(summary.safety), describeStreams(summary), size, more),
+      icon,
+      state,
+    };
   }
 
   protected lines(): readonly Line[] {

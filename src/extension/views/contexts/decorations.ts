@@ -6,12 +6,13 @@ const scheme = 'jetstream-row';
 
 /** What a row is marked with. */
 export interface Mark {
-  kind: ReplicaTroubleKind | DriftMarkKind;
+  kind: ReplicaTroubleKind | DriftMarkKind | 'reset';
   /** In one sentence, for a tooltip. */
   text: string;
 }
 
 const badges: Readonly<Record<Mark['kind'], { badge: string; color: string }>> = {
+  reset: { badge: '!', color: 'list.errorForeground' },
   lostQuorum: { badge: '!!', color: 'list.errorForeground' },
   noLeader: { badge: '!', color: 'list.errorForeground' },
   offlineReplica: { badge: '!', color: 'list.warningForeground' },

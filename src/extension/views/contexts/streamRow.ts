@@ -1,11 +1,15 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
+  applyLiveState,
+  extentOf,
+  latestOf,
   mayBeLeftByRestore,
   troubleOfStream,
   unansweredStream,
   type BackupError,
   type JetStreamApi,
   type StreamInfo,
+  type VerifiedBackup,
 } from '../../../engine';
 import { backupAge } from '../../ui/backupAge';
 import { describeStream, kindOf, streamKindNames, type StreamKind } from '../../ui/describeAccount';
@@ -20,7 +24,7 @@ import { changeLines, markOf, noteOf } from './driftMarks';
 import { FileOnlyRow } from './filesRow';
 import { isClustered } from './isClustered';
 import type { RowServices } from './rowServices';
-import { backupLines, overdueNote, streamTooltip } from './tooltips';
+import { backupLines, overdueNote, resetMark, streamTooltip } from './tooltips';
 
 const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
   keyValue: new ThemeIcon('key'),
@@ -56,9 +60,11 @@ export class StreamRow extends Row {
     const backup = this.backupAge;
     const description = info === undefined ? t('no answer') : describeStream(info);
     // A narrow view cuts what stands last.
-    item.description = this.isOverdue ? phrase(backup, description) : phrase(description, backup);
+    const isReset = this.backup?.reset !== undefined;
+    const parts = this.isOverdue ? [backup, description] : [description, backup];
+    item.description = phrase(isReset ? t('reset') : '', ...parts);
     item.iconPath = info === undefined ? kindIcons.plain : iconOf(info);
-    item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info);
+    item.contextValue = info === undefined ? 'stream unanswered' : contextValueOf(info, isReset);
     if (mark !== undefined) item.resourceUri = markUri(mark, item.id);
     return item;
   }
@@ -69,15 +75,15 @@ export class StreamRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    const { info, stream, drift, context } = this;
+    const { info, stream, drift } = this;
     const { lastBackups } = this.services;
-    const backup = backupLines(lastBackups.of(context, stream));
+    const backup = backupLines(latestOf(this.backup));
     const overdue = this.isOverdue ? overdueNote(lastBackups.days) : undefined;
     return info === undefined
       ? linesOf(stream, backup, unansweredStream, overdue)
       : streamTooltip(info, {
           changes: changeLines(drift),
-          notes: [troubleOfStream(info), overdue, noteOf(drift)],
+          notes: [resetMark(this.backup), troubleOfStream(info), overdue, noteOf(drift)],
           backup,
         });
   }
@@ -126,7 +132,7 @@ export class StreamRow extends Row {
   private get mark(): Mark | undefined {
     const trouble = this.info === undefined ? unansweredStream : troubleOfStream(this.info);
     // What is broken matters more than what differs.
-    return trouble ?? markOf(this.drift);
+    return resetMark(this.backup) ?? trouble ?? markOf(this.drift);
   }
 
   private get drift() {
@@ -137,8 +143,15 @@ export class StreamRow extends Row {
     return this.services.lastBackups.isOverdue(this.context, this.stream);
   }
 
+  private get backup(): VerifiedBackup | undefined {
+    const backup = this.services.lastBackups.of(this.context, this.stream);
+    // Without a leader, a lagging replica may have answered.
+    const isUncertain = this.info?.cluster !== undefined && this.info.cluster.leader === undefined;
+    return this.info === undefined || isUncertain ? backup : applyLiveState(backup, extentOf(this.info));
+  }
+
   private get backupAge(): string {
-    return backupAge(this.services.lastBackups.of(this.context, this.stream)?.takenAt, this.isOverdue);
+    return backupAge(latestOf(this.backup)?.takenAt, this.isOverdue);
   }
 
   protected override async load(): Promise<readonly Row[]> {
@@ -181,9 +194,9 @@ function partial({ state }: StreamInfo): string {
 }
 
 /** What the conditions of the manifest's menus ask for. */
-function contextValueOf(info: StreamInfo): string {
+function contextValueOf(info: StreamInfo, isReset: boolean): string {
   const { storage = 'file', mirror } = info.config;
-  return `stream ${storage}${mayBeLeftByRestore(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;
+  return `stream ${storage}${isReset ? ' reset' : ''}${mayBeLeftByRestore(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;
 }
 
 function iconOf({ config }: StreamInfo): ThemeIcon {

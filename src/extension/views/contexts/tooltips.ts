@@ -12,6 +12,7 @@ import { bytesOfLimit, describeConsumer } from '../../ui/describeAccount';
 import { countOf, describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { linesOf, type Line, type Note } from '../linesOf';
+import type { Mark } from './decorations';
 
 /** What is to be said above what a row is. */
 export interface Remarks {
@@ -30,6 +31,19 @@ export function backupLines(backup: VerifiedBackup | undefined): Line[] {
     [t('Last verified backup'), when],
     [t('In'), directory],
   ];
+}
+
+/** Returns the mark of a stream that has an open reset. */
+export function resetMark(backup: VerifiedBackup | undefined): Mark | undefined {
+  if (backup?.reset === undefined) return undefined;
+  const [time, messages] = [describeTime(Date.parse(backup.takenAt)), countOf(backup.messages, 'message')];
+  const text = t(
+    'The stream was reset: {0}. Restore the backup of {1} with {2}, or accept the reset.',
+    backup.reset.reason,
+    time,
+    messages,
+  );
+  return { kind: 'reset', text };
 }
 
 /** @param days after which the user wants to be reminded */

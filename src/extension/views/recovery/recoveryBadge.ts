@@ -16,7 +16,11 @@ export function recoveryBadge(
 ): ViewBadge | undefined {
   const { report, supposed = [], context: assessed = '' } = shown ?? {};
   const streams = supposed.length > 0 ? [] : (report?.streams ?? []);
-  const waiting = streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself');
+  const saved = supposed.length > 0 ? [] : (report?.onlyInBackups ?? []);
+  const waiting = [
+    ...streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself'),
+    ...saved.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined),
+  ];
   const counted = new Set(waiting.map(({ name }) => name));
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },

@@ -1,6 +1,7 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
   groupDigits,
+  latestOf,
   type RecoveryCondition,
   type RecoveryConditions,
   type RecoveryPeer,
@@ -44,11 +45,16 @@ class AccountRow extends Row {
   override item(): TreeItem {
     const { supposed, error } = this.shown;
     const { onlyInBackups = [] } = this.report;
-    const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
+    const lost = onlyInBackups.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined).length;
+    const item = new TreeItem(
+      this.context,
+      lost > 0 ? TreeItemCollapsibleState.Expanded : TreeItemCollapsibleState.Collapsed,
+    );
     const condition = supposed.length === 0 ? '' : t('if {0} were lost', joinWithAnd(supposed));
     item.description = phrase(
       error === undefined ? '' : t('not up to date'),
       condition,
+      lost === 0 ? '' : t('{0} lost', countOf(lost, 'stream')),
       countVerdicts(this.report.streams) || t('no streams'),
       onlyInBackups.length === 0 ? '' : t('{0} only in backups', groupDigits(onlyInBackups.length)),
     );
@@ -138,10 +144,17 @@ class StreamRow extends Row {
     item.description = phrase(
       verdictText[verdict],
       copies,
-      backupAge(lastVerifiedBackup?.takenAt) || t('no verified backup'),
+      backupAge((latestOf(lastVerifiedBackup) ?? lastVerifiedBackup)?.takenAt) || t('no verified backup'),
     );
     item.iconPath = verdictIcons[verdict];
-    item.contextValue = `recovery stream ${command?.id ?? ''}`.trim() + (verdict === 'leftByRestore' ? ' left' : '');
+    item.contextValue = [
+      'recovery stream',
+      command?.id,
+      lastVerifiedBackup?.reset && 'reset',
+      verdict === 'leftByRestore' && 'left',
+    ]
+      .filter(Boolean)
+      .join(' ');
     return item;
   }
 

@@ -1,10 +1,12 @@
 import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import type { SavedStream } from '../../../engine';
 import { backupAge } from '../../ui/backupAge';
-import { countOf } from '../../ui/format';
+import { countOf, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { linesOf } from '../linesOf';
 import { Row } from '../row';
+import { safetyLabel } from '../../ui/safetyLabel';
+import { verdictIcons } from './verdictIcons';
 
 /** So many do not push the streams that are there out of sight. */
 const mostAtOnce = 5;
@@ -50,14 +52,16 @@ class SavedStreamRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(this.stream);
-    item.description = backupAge(this.saved.lastVerifiedBackup.takenAt);
-    item.iconPath = new ThemeIcon('archive');
-    item.contextValue = 'savedStream';
+    const { takenAt, reset, safety } = this.saved.lastVerifiedBackup;
+    const onlyCopy = safety === undefined ? '' : t('only copy: {0}', safetyLabel(safety));
+    item.description = phrase(reset === undefined ? '' : t('reset'), backupAge(takenAt), onlyCopy);
+    item.iconPath = reset === undefined ? new ThemeIcon('archive') : verdictIcons.behindBackup;
+    item.contextValue = reset === undefined ? 'savedStream' : 'savedStream reset';
     return item;
   }
 
   override tooltip(): MarkdownString {
-    const { messages, directory } = this.saved.lastVerifiedBackup;
+    const { messages, directory, reset } = this.saved.lastVerifiedBackup;
     const text = t(
       '{0} does not have it. If it was deleted on purpose, there is nothing to do; else Restore Streams brings it back.',
       this.context,
@@ -66,6 +70,9 @@ class SavedStreamRow extends Row {
       [t('Holds'), countOf(messages, 'message')],
       [t('In'), directory],
     ] as const;
-    return linesOf(this.stream, lines, { text, icon: 'info' });
+    if (reset === undefined) return linesOf(this.stream, lines, { text, icon: 'info' });
+    return linesOf(this.stream, lines, {
+      text: t('The stream was reset: {0}. Restore it, or accept the reset.', reset.reason),
+    });
   }
 }

@@ -105,7 +105,7 @@ describe('a stream that lost what its backup holds', () => {
   it('is told by its sequences, whatever else is well', () => {
     const emptied = verdictOf({ messages: 0, firstSeq: '0', lastSeq: '0' });
     assert.equal(inShort(emptied), 'behindBackup restoreStream');
-    assert.match(emptied.why, /ends at sequence 0, its backup at 10/);
+    assert.match(emptied.why, /ends at sequence 0, but it had reached 10/);
     assert.equal(verdictOf({ lastSeq: '9' }).verdict, 'behindBackup');
     assert.equal(verdictOf({ lastSeq: '9' }, { lastSeq: '10', messages: 0 }).verdict, 'healthy');
   });

@@ -41,6 +41,7 @@ export interface RunbookTarget {
 /** A command that acts on a step, by its id without `jetstream.`. */
 export interface RunbookCommand {
   id:
+    | 'acceptReset'
     | 'addContext'
     | 'backupStream'
     | 'chooseSystemContext'

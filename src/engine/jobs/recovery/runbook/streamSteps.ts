@@ -57,13 +57,13 @@ export const replaceEmptied: StepRule = {
   concerns: withVerdict('behindBackup'),
   settled: whenWell,
   describe: (names, sight) => ({
-    text: `Replace ${named(names)} by ${forNumber(names, 'its backup', 'their backups')}.`,
+    text: `Restore ${named(names)} from before the reset, or accept the reset.`,
     why:
-      `${forNumber(names, 'It answers, and has', 'They answer, and have')} lost what the backup holds. ` +
-      'What was published since then is saved before. If the loss is meant, back up once more instead.',
-    commands: restoreOf(names, sight),
+      `${forNumber(names, 'The stream is', 'The streams are')} available but no longer ${forNumber(names, 'holds', 'hold')} the messages that were backed up. ` +
+      'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.',
+    commands: [...restoreOf(names, sight), { id: 'acceptReset', targets: names.map((stream) => ({ stream })) }],
   }),
-  describeDone: (names) => `${named(names)} ${forNumber(names, 'has', 'have')} what the backup holds, or a newer one.`,
+  describeDone: (names) => `${named(names)} ${forNumber(names, 'has', 'have')} no open reset.`,
 };
 
 /** With a backup it is restored in the place of what is there; without one that is only in the way. */

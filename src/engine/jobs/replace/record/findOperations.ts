@@ -70,10 +70,24 @@ async function readOperation(folder: string): Promise<UnfinishedOperation> {
  *
  * @throws BackupError if a record of that location cannot be read, because it may refer to the set
  */
-export async function findOperationNeeding(set: string): Promise<UnfinishedOperation | undefined> {
-  const { operations, problems } = await findOperations(dirname(dirname(set)));
+export async function findOperationNeeding(
+  set: string,
+  find = findOperations,
+): Promise<UnfinishedOperation | undefined> {
+  const { operations, problems } = await find(dirname(dirname(set)));
   if (problems[0] !== undefined) throw problems[0];
   return operations.find(({ original, replacement }) =>
     [original?.savedIn, replacement?.source].some((path) => path !== undefined && isInside(set, path)),
   );
+}
+
+/** Returns a version of {@link findOperationNeeding} that reads the records of each location only once. */
+export function createOperationLookup(): (set: string) => Promise<UnfinishedOperation | undefined> {
+  const locations = new Map<string, FoundOperations>();
+  return (set) =>
+    findOperationNeeding(set, async (location) => {
+      const found = locations.get(location) ?? (await findOperations(location));
+      locations.set(location, found);
+      return found;
+    });
 }

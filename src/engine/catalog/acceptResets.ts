@@ -1,0 +1,46 @@
+import { dirname } from 'node:path';
+import type { MessageRange } from '../recoveryResults';
+import { groupBy } from '../util/groupBy';
+import type { Catalog } from './catalog';
+import { appendToHistory, type Acceptance } from './historyLog';
+import type { Reset } from './streamHistory';
+import { encodeSample } from './streamSample';
+
+/**
+ * Accepts the open resets of streams, so that they are no longer reported and the retention rule applies across them.
+ *
+ * @param streams The live state of each stream by name, if it is known. It accepts a loss that no backup has seen yet.
+ * @throws BackupError `fileAccess` or `diskFull` if a location cannot be written to
+ */
+export async function acceptResets(
+  catalog: Catalog,
+  streams: ReadonlyMap<string, MessageRange | undefined>,
+): Promise<void> {
+  const { context } = catalog.input;
+  const resets = [...streams.keys()].flatMap((stream) => catalog.histories.get(stream)?.resets ?? []);
+  await recordAcceptances(context, resets);
+  const observed = [...streams].flatMap(([stream, live]) => {
+    const latest = catalog.histories.get(stream)?.latest;
+    if (latest === undefined || live === undefined) return [];
+    const { messages, firstSeq, lastSeq, firstTime = '' } = live;
+    const state = { messages, first_seq: BigInt(firstSeq), last_seq: BigInt(lastSeq), first_ts: firstTime };
+    const observation = { stream, time: Date.now(), sample: encodeSample({}, state), isConfirmed: true };
+    return [{ folder: dirname(latest.set.directory), observation }];
+  });
+  for (const [folder, entries] of groupBy(observed, (each) => each.folder)) {
+    await appendToHistory(folder, context, { observations: entries.map(({ observation }) => observation) });
+  }
+}
+
+/** Stores each acceptance next to the restore points that it concerns, because each location is pruned separately. */
+export async function recordAcceptances(context: string, resets: readonly Reset[]): Promise<void> {
+  const byFolder = new Map<string, Acceptance[]>();
+  for (const { lost } of resets) {
+    const [first, last] = [lost[0], lost.at(-1)];
+    if (first === undefined || last === undefined) continue;
+    const acceptance = { stream: first.stream, from: first.time, through: last.time };
+    for (const folder of new Set(lost.map(({ set }) => dirname(set.directory))))
+      groupBy([acceptance], () => folder, byFolder);
+  }
+  for (const [folder, acceptances] of byFolder) await appendToHistory(folder, context, { acceptances });
+}

@@ -1,0 +1,110 @@
+import type { StreamReset, VerifiedBackup } from '../recoveryResults';
+import { groupBy } from '../util/groupBy';
+import { inTurns, Turns } from '../util/turns';
+import type { HistoryLog } from './historyLog';
+import { toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
+import { buildHistory, type StreamHistory } from './streamHistory';
+
+/** A date up to this far ahead is not in the future, because machines that share a location have different clocks. */
+const clockSkewMs = 60_000;
+
+/** Everything that the catalog's answers are derived from. */
+export interface CatalogInput {
+  context: string;
+  sets: readonly CatalogSet[];
+  log: HistoryLog;
+  /** Restore points that are known to be damaged. */
+  damaged: ReadonlySet<RestorePoint>;
+  /** Milliseconds since 1970. */
+  now: number;
+}
+
+/** Decides which restore points of one context are good, which is the latest, and where a stream was reset. */
+export class Catalog {
+  /** By stream name. */
+  readonly histories = new Map<string, StreamHistory>();
+
+  private constructor(readonly input: CatalogInput) {}
+
+  static async build(input: CatalogInput): Promise<Catalog> {
+    const catalog = new Catalog(input);
+    const { sets, log, now } = input;
+    const turns = new Turns();
+    const points = new Map<string, RestorePoint[]>();
+    for (const set of sets.filter((each) => !catalog.isFuture(each))) {
+      await turns.next();
+      groupBy(set.points, ({ stream }) => stream, points);
+    }
+    const past = log.observations.filter(({ time }) => time <= now + clockSkewMs);
+    const observations = groupBy(past, ({ stream }) => stream);
+    const acceptances = groupBy(log.acceptances, ({ stream }) => stream);
+    await inTurns(points, ([stream, ofStream]) => {
+      const events = { observations: observations.get(stream) ?? [], acceptances: acceptances.get(stream) ?? [] };
+      catalog.histories.set(
+        stream,
+        buildHistory(stream, ofStream, events, (point) => catalog.isGood(point)),
+      );
+    });
+    return catalog;
+  }
+
+  /** Returns the catalog as it would be after deleting the sets in these directories. */
+  async without(directories: ReadonlySet<string>): Promise<Catalog> {
+    return await Catalog.build({
+      ...this.input,
+      sets: this.input.sets.filter((set) => !directories.has(set.directory)),
+    });
+  }
+
+  isFuture({ started, finished }: CatalogSet): boolean {
+    return !(Math.max(started, finished) <= this.input.now + clockSkewMs);
+  }
+
+  isGood(point: RestorePoint): boolean {
+    return point.wasVerified && !this.input.damaged.has(point) && !this.isFuture(point.set);
+  }
+
+  /** Returns the latest good backup of the whole account. One with messages also counts as one of the configuration. */
+  lastAccountBackup(content: 'messages' | 'configuration'): CatalogSet | undefined {
+    return this.input.sets
+      .filter(({ account }) => account === 'messages' || account === content)
+      .toSorted((a, b) => b.started - a.started)
+      .find((set) => !this.isFuture(set) && set.points.every((point) => this.isGood(point)));
+  }
+
+  /** Returns the restore point that recovers each stream, by stream name. */
+  async backups(): Promise<Map<string, VerifiedBackup>> {
+    const backups = new Map<string, VerifiedBackup>();
+    await inTurns(this.histories, ([stream, history]) => {
+      const backup = selectBackup(history);
+      if (backup !== undefined) backups.set(stream, backup);
+    });
+    return backups;
+  }
+
+  /** Returns the sets that {@link backups} and {@link lastAccountBackup} refer to. */
+  referencedSets(): Set<CatalogSet> {
+    const sets = new Set([this.lastAccountBackup('messages'), this.lastAccountBackup('configuration')]);
+    for (const { latest, onlyCopy, resets } of this.histories.values()) {
+      sets.add(latest?.set).add(onlyCopy?.set);
+      for (const { before } of resets) sets.add(before?.set);
+    }
+    return new Set([...sets].filter((set) => set !== undefined));
+  }
+}
+
+function selectBackup({ latest, onlyCopy, resets, baseline }: StreamHistory): VerifiedBackup | undefined {
+  const open = resets.filter(({ before }) => before !== undefined);
+  const [first] = open;
+  if (first?.before !== undefined) {
+    const reset: StreamReset = {
+      ...{ seenAt: new Date(first.seenAt).toISOString(), reason: first.reason, count: open.length },
+      ...(latest && { latest: toVerifiedBackup(latest) }),
+    };
+    return { ...toVerifiedBackup(first.before), reset };
+  }
+  if (latest === undefined) return onlyCopy && toVerifiedBackup(onlyCopy);
+  if (baseline === undefined) return toVerifiedBackup(latest);
+  const { bytes, subjects, config, ...range } = baseline;
+  return { ...toVerifiedBackup(latest), baseline: range };
+}

@@ -1,0 +1,127 @@
+import { dirname, join } from 'node:path';
+import { manifestName } from '../backupSet/layout/layout';
+import { contextFolderName } from '../backupSet/layout/names';
+import { changesOfSet, type SetChanges } from '../backupSet/manifest/changesOfSet';
+import { readManifest } from '../backupSet/manifest/manifestFile';
+import { findBackups } from '../backupSet/read/findBackups';
+import type { KnownSummaries } from '../backupSet/read/knownSummaries';
+import { fileStamp } from '../disk/fileStamp';
+import { throwIfAborted } from '../util/abort';
+import { Catalog } from './catalog';
+import { readHistory, type HistoryLog } from './historyLog';
+import { readCatalogSet } from './readCatalogSet';
+import type { CatalogSet, RestorePoint } from './restorePoint';
+import { assessSet } from './setHealth';
+import { VerificationLog } from './verificationLog';
+import { summarize, type SetSummary } from '../backupSet/manifest/summarize';
+
+export interface CatalogOptions {
+  signal?: AbortSignal | undefined;
+  /** Whether to check the files of every set. Default: only of the sets that the catalog's answers refer to. */
+  checksAllSets?: boolean;
+  /** The current time in milliseconds since 1970. Default: the system clock. */
+  now?: number | undefined;
+}
+
+interface CachedSet {
+  /** Identity of the manifest file when it was read. */
+  stamp: string;
+  content: Promise<{ set: CatalogSet; summary: SetSummary }>;
+  changes?: SetChanges;
+}
+
+/** Reads the catalog of a context from one location, without caching. @throws BackupError `cancelled` */
+export async function readCatalog(location: string, context: string, options?: CatalogOptions): Promise<Catalog> {
+  return await new CatalogReader().read([join(location, contextFolderName(context))], context, options);
+}
+
+/** Reads catalogs from disk. It reads no archive, and reads a manifest again only if the file has changed. */
+export class CatalogReader {
+  private readonly cache = new Map<string, CachedSet>();
+
+  readonly verifications = new VerificationLog();
+
+  /** @param summaries A cache that a listing of the same folders has already filled. */
+  constructor(private readonly summaries?: KnownSummaries) {}
+
+  /** Reads one catalog of a context from the sets in and below `folders`. @throws BackupError `cancelled` */
+  async read(folders: readonly string[], context: string, options: CatalogOptions = {}): Promise<Catalog> {
+    return await this.readSets((await this.find(folders, options.signal)).get(context) ?? [], context, options);
+  }
+
+  /** Returns the directories of the sets in and below `folders`, by context. @throws BackupError `cancelled` */
+  async find(folders: readonly string[], signal?: AbortSignal): Promise<Map<string, Set<string>>> {
+    const contexts = new Map<string, Set<string>>();
+    const summaries = this.summaries ?? { of: async (set: string) => (await this.readSet(set)).summary };
+    for (const folder of folders) {
+      for await (const found of findBackups(folder, { summaries, ...(signal && { signal }) })) {
+        if (found.kind !== 'set') continue;
+        const { context } = found.summary;
+        contexts.set(context, (contexts.get(context) ?? new Set<string>()).add(found.path));
+      }
+    }
+    return contexts;
+  }
+
+  /** Reads the catalog of a context from the sets in these directories. @throws BackupError `cancelled` */
+  async readSets(directories: Iterable<string>, context: string, options: CatalogOptions = {}): Promise<Catalog> {
+    const { signal, checksAllSets = false, now = Date.now() } = options;
+    const sets: CatalogSet[] = [];
+    for (const directory of directories) {
+      throwIfAborted(signal, 'The search for backups');
+      // The set may have been deleted since it was found.
+      const { set } = (await this.readSet(directory).catch(() => undefined)) ?? {};
+      if (set?.context === context) sets.push(set);
+    }
+    const damaged = new Set<RestorePoint>();
+    const input = { context, sets, log: await readLogs(sets, context), damaged, now };
+    const unchecked = new Set(sets);
+    // Checking a set can reveal damage, which makes the catalog refer to an older set that must be checked in turn.
+    for (;;) {
+      const catalog = await Catalog.build(input);
+      const known = damaged.size;
+      for (const set of checksAllSets ? sets : catalog.referencedSets()) {
+        throwIfAborted(signal, 'The search for backups');
+        if (unchecked.delete(set)) for (const point of await this.findDamaged(set)) damaged.add(point);
+      }
+      if (damaged.size === known) return catalog;
+    }
+  }
+
+  /** Releases the cached data of all sets except those in these directories. */
+  keepOnly(directories: ReadonlySet<string>): void {
+    for (const directory of this.cache.keys()) if (!directories.has(directory)) this.cache.delete(directory);
+  }
+
+  private async readSet(directory: string): CachedSet['content'] {
+    const stamp = await fileStamp(join(directory, manifestName));
+    const cached = this.cache.get(directory);
+    if (cached?.stamp === stamp) return await cached.content;
+    const content = readManifest(directory).then(async (manifest) => {
+      return { set: await readCatalogSet(directory, manifest), summary: summarize(manifest) };
+    });
+    this.cache.set(directory, { stamp, content });
+    content.catch(() => this.cache.delete(directory));
+    return await content;
+  }
+
+  private async findDamaged({ directory, points }: CatalogSet): Promise<RestorePoint[]> {
+    const cached = this.cache.get(directory);
+    const changes = await changesOfSet(directory, cached?.changes).catch(() => undefined);
+    if (changes === undefined) return points;
+    if (cached !== undefined) cached.changes = changes;
+    const { damage } = assessSet(directory, changes, await this.verifications.read(directory, 'failures'));
+    // The samples of an older set come from files that may be repaired.
+    if (damage.size > 0 && cached !== undefined) cached.stamp = '';
+    return points.filter(({ stream }) => damage.has(stream));
+  }
+}
+
+async function readLogs(sets: readonly CatalogSet[], context: string): Promise<HistoryLog> {
+  const folders = new Set(sets.map(({ directory }) => dirname(directory)));
+  const logs = await Promise.all([...folders].map((folder) => readHistory(folder, context)));
+  return {
+    observations: logs.flatMap(({ observations }) => observations),
+    acceptances: logs.flatMap(({ acceptances }) => acceptances),
+  };
+}

@@ -1,0 +1,90 @@
+import { numberOf, textOf } from '../nats/api/replies';
+import type { MessageRange } from '../recoveryResults';
+import { countOf } from '../util/countOf';
+import { isKnownTime, type StreamSample } from './streamSample';
+
+/** A stream has lost nearly all its messages if at most this share of them is left. */
+const maxSurvivingShare = 0.1;
+
+/** Allowance for the difference between the clocks of the server and of the machine that took the backup. */
+const clockSkewMs = 60_000;
+
+/**
+ * Returns the evidence that `newer` does not continue `older`, as a clause, or undefined if it does.
+ *
+ * @param time When `newer` was sampled, in milliseconds since 1970.
+ */
+export function findReset(stream: string, older: StreamSample, newer: StreamSample, time: number): string | undefined {
+  const rewind = findRewind(older, newer);
+  if (rewind !== undefined || older.messages === 0) return rewind;
+  // Consumers empty work queues and interest streams, and a crash can bring their acknowledged messages back.
+  if ((textOf(newer.config['retention']) || 'limits') !== 'limits') return undefined;
+  if (newer.messages > 0 && BigInt(newer.firstSeq) < BigInt(older.firstSeq)) {
+    return `it starts at sequence ${newer.firstSeq}, but it started at ${older.firstSeq}`;
+  }
+  if (!hasLostNearlyAll(older, newer) || isExplainedByLimits(stream, older, newer, time)) return undefined;
+  const left = countSurvivors(older, newer);
+  const had = countOf(older.messages, 'message');
+  return `it has ${left === 0 ? 'none' : `at most ${left}`} of the ${had} that it had, and no limit explains that`;
+}
+
+/**
+ * Returns the evidence that a stream has reissued or lost sequences that `older` holds, as a clause. The creation time is
+ * no evidence: a restore changes it, and a stream that comes up empty on another server keeps it.
+ */
+export function findRewind(older: MessageRange, newer: MessageRange): string | undefined {
+  if (older.messages === 0) return undefined;
+  if (BigInt(newer.lastSeq) < BigInt(older.lastSeq)) {
+    return `it ends at sequence ${newer.lastSeq}, but it had reached ${older.lastSeq}`;
+  }
+  const { firstSeq, firstTime } = newer;
+  if (!isKnownTime(firstTime)) return undefined;
+  const { lastTime, lastTimeSeq = older.lastSeq } = older;
+  const isAfterLast = lastTime !== undefined && BigInt(firstSeq) <= BigInt(lastTimeSeq) && isLater(firstTime, lastTime);
+  const isOtherFirst = firstSeq === older.firstSeq && older.firstTime !== undefined && older.firstTime !== firstTime;
+  return isAfterLast || isOtherFirst ? `sequence ${firstSeq} is now a different message` : undefined;
+}
+
+/** Whether `newer` demonstrably holds the messages of `older`. The mere absence of a reset does not show that. */
+export function isRestored(older: MessageRange, newer: MessageRange): boolean {
+  const { firstTime } = newer;
+  const hasOldMessage = isKnownTime(firstTime) && older.lastTime !== undefined && !isLater(firstTime, older.lastTime);
+  return hasOldMessage && findRewind(older, newer) === undefined && !hasLostNearlyAll(older, newer);
+}
+
+function hasLostNearlyAll(older: MessageRange, newer: MessageRange): boolean {
+  return countSurvivors(older, newer) <= older.messages * maxSurvivingShare;
+}
+
+/** Returns an upper bound for the number of messages of `older` that `newer` still holds. */
+function countSurvivors(older: MessageRange, newer: MessageRange): number {
+  return Math.max(0, Math.min(newer.messages, Number(BigInt(older.lastSeq) - BigInt(newer.firstSeq) + 1n)));
+}
+
+function isExplainedByLimits(stream: string, older: StreamSample, newer: StreamSample, time: number): boolean {
+  const { config } = newer;
+  const isAtLimit = (field: string, value: number) =>
+    numberOf(config[field]) > 0 && 2 * value >= numberOf(config[field]);
+  if (config['allow_msg_ttl'] === true || haveExpired(older, newer, time)) return true;
+  if (newer.messages === 0) return false;
+  if (isAtLimit('max_msgs', newer.messages) || isAtLimit('max_bytes', newer.bytes)) return true;
+  // A rollup can replace a whole stream. Buckets roll up only one subject at a time.
+  const allowsRollups = config['allow_rollup_hdrs'] === true;
+  if (allowsRollups && !/^(KV|OBJ)_/.test(stream)) return true;
+  if (!allowsRollups && numberOf(config['max_msgs_per_subject']) <= 0) return false;
+  // Overwriting replaces the messages of a subject, but keeps the subject.
+  const count = older.subjects > 0 && newer.subjects > 0 ? 'subjects' : 'messages';
+  return newer[count] > older[count] * maxSurvivingShare;
+}
+
+function haveExpired(older: StreamSample, newer: StreamSample, time: number): boolean {
+  const maxAgeMs = numberOf(newer.config['max_age']) / 1e6;
+  if (maxAgeMs <= 0) return false;
+  const oldestLost = countSurvivors(older, newer) === 0 ? older.lastTime : older.firstTime;
+  return oldestLost === undefined || Date.parse(oldestLost) + maxAgeMs <= time + clockSkewMs;
+}
+
+/** Compares two times as servers write them: in UTC, with up to nine decimals and no trailing zeros. */
+function isLater(a: string, b: string): boolean {
+  return a.replace('Z', '') > b.replace('Z', '');
+}

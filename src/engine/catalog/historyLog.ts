@@ -1,0 +1,89 @@
+import { randomBytes } from 'node:crypto';
+import { readdir, rm, stat } from 'node:fs/promises';
+import { ifExists, readJsonObject } from '../disk/readJson';
+import type { JsonObject } from '../model';
+import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
+import { catalogPath, writeCatalogFile } from './catalogFolder';
+
+/** The state of a stream between two backups, as an operation saw or left it. */
+export interface Observation {
+  stream: string;
+  /** Milliseconds since 1970. */
+  time: number;
+  /** From `encodeSample`. Undefined if the stream did not exist. */
+  sample?: JsonObject;
+  /** Whether the user confirmed the change that led to this state, so that it is not a reset. */
+  isConfirmed: boolean;
+}
+
+/** The acceptance of a reset, identified by the period in which the lost restore points were taken. */
+export interface Acceptance {
+  stream: string;
+  /** Milliseconds since 1970. */
+  from: number;
+  /** Milliseconds since 1970, inclusive. */
+  through: number;
+}
+
+/** What happened to the streams of a context apart from backups. Without it, more resets are reported, never fewer sets kept. */
+export interface HistoryLog {
+  observations: Observation[];
+  acceptances: Acceptance[];
+}
+
+const folderName = 'history';
+const maxFileBytes = 64 * 1024 * 1024;
+
+/**
+ * Adds a file to the log of a context's folder. Does nothing if that folder does not exist, since there is no history then.
+ *
+ * @throws BackupError `fileAccess` or `diskFull`
+ */
+export async function appendToHistory(contextFolder: string, context: string, log: Partial<HistoryLog>): Promise<void> {
+  const { observations = [], acceptances = [] } = log;
+  if (observations.length + acceptances.length === 0 || (await ifExists(stat(contextFolder))) === undefined) return;
+  // Names in microseconds keep the order of observations that were made in the same millisecond.
+  const name = `${Math.round((performance.timeOrigin + performance.now()) * 1000)}-${randomBytes(4).toString('hex')}.json`;
+  await writeCatalogFile(contextFolder, [folderName, name], { context, observations, acceptances });
+}
+
+/** Reads the log of a context's folder, skipping files that cannot be read. */
+export async function readHistory(contextFolder: string, context: string): Promise<HistoryLog> {
+  const files = await readFiles(contextFolder, context);
+  return {
+    observations: files.flatMap(({ observations }) => observations),
+    acceptances: files.flatMap(({ acceptances }) => acceptances),
+  };
+}
+
+/** Deletes the files that concern only the time before `oldest`, in milliseconds since 1970. Never throws. */
+export async function trimHistory(contextFolder: string, context: string, oldest: number): Promise<void> {
+  for (const { path, observations, acceptances } of await readFiles(contextFolder, context)) {
+    const isNeeded =
+      observations.some(({ time }) => time >= oldest) || acceptances.some(({ through }) => through >= oldest);
+    if (!isNeeded) await rm(path, { force: true }).catch(() => undefined);
+  }
+}
+
+async function readFiles(contextFolder: string, context: string): Promise<(HistoryLog & { path: string })[]> {
+  const names = await readdir(catalogPath(contextFolder, folderName)).catch(() => []);
+  const files = [];
+  for (const name of names.filter((each) => each.endsWith('.json')).sort()) {
+    const path = catalogPath(contextFolder, folderName, name);
+    const json = await readJsonObject(path, maxFileBytes).catch(() => undefined);
+    if (json?.['context'] !== context) continue;
+    const entries = (list: string) => listOf(json[list]).map(objectOf);
+    const observations = entries('observations').map(toObservation);
+    files.push({ path, observations, acceptances: entries('acceptances').map(toAcceptance) });
+  }
+  return files;
+}
+
+function toObservation({ stream, time, sample, isConfirmed }: JsonObject): Observation {
+  const observation = { stream: textOf(stream), time: numberOf(time), isConfirmed: isConfirmed === true };
+  return sample === undefined ? observation : { ...observation, sample: objectOf(sample) };
+}
+
+function toAcceptance({ stream, from, through }: JsonObject): Acceptance {
+  return { stream: textOf(stream), from: numberOf(from), through: numberOf(through) };
+}

@@ -1,0 +1,64 @@
+import { join } from 'node:path';
+import { dataFolder } from '../backupSet/layout/layout';
+import { isPartial } from '../backupSet/manifest/isPartial';
+import type { Manifest, ManifestStream } from '../backupSet/manifest/manifest';
+import { readBackupJson } from '../backupSet/read/backupJson';
+import type { JsonObject } from '../model';
+import { inParallel } from '../util/inParallel';
+import { inTurns } from '../util/turns';
+import type { CatalogSet, RestorePoint } from './restorePoint';
+import { decodeSample, encodeSample } from './streamSample';
+
+const maxConcurrentReads = 16;
+
+/** The archive and `backup.json`. */
+const filesPerStream = 2;
+
+/** Lists the restore points of a set. Reads no archive, and `backup.json` only if the manifest has no samples. */
+export async function readCatalogSet(directory: string, manifest: Manifest): Promise<CatalogSet> {
+  const { context, started, finished, safety, files, options } = manifest;
+  const set: CatalogSet = {
+    ...{ directory, context, safety, started: Date.parse(started), finished: Date.parse(finished) },
+    bytes: files.reduce((sum, { size }) => sum + size, 0),
+    account: accountContentOf(manifest),
+    points: [],
+  };
+  const fileCounts = new Map<string, number>();
+  await inTurns(files, ({ path }) => {
+    const folder = path.slice(0, path.lastIndexOf('/'));
+    fileCounts.set(folder, (fileCounts.get(folder) ?? 0) + 1);
+  });
+  const saved = manifest.streams.filter(({ outcome }) => outcome === 'backedUp' || outcome === 'configurationOnly');
+  set.points = await inParallel(saved, maxConcurrentReads, async (entry): Promise<RestorePoint> => {
+    const { name: stream, takenAt = started, folder } = entry;
+    const isListed = fileCounts.get(`${dataFolder}/${folder}`) === filesPerStream;
+    return {
+      ...{ set, stream, takenAt, time: Date.parse(takenAt) },
+      sample: folder === undefined ? undefined : decodeSample(await readSample(directory, entry), entry),
+      consumers: options['consumers'] === false ? undefined : entry.consumers + entry.missingConsumers.length,
+      isComplete: !isPartial(entry) && entry.notRestorable === undefined,
+      wasVerified: folder === undefined || (entry.verified && isListed),
+    };
+  });
+  return set;
+}
+
+async function readSample(directory: string, { sample, folder = '' }: ManifestStream): Promise<JsonObject> {
+  if (sample !== undefined) return sample;
+  // If the file is damaged, the sequences in the manifest remain. The check of the set's files reports the damage.
+  return await readBackupJson(join(directory, dataFolder, folder)).then(
+    ({ config, state }) => encodeSample(config, state),
+    () => ({}),
+  );
+}
+
+function accountContentOf({ options, streams, mayLackStreams }: Manifest): CatalogSet['account'] {
+  const isAccount = options['streams'] === undefined && options['consumers'] !== false && mayLackStreams === undefined;
+  if (!isAccount || !streams.every(isAsCompleteAsPossible)) return undefined;
+  return options['data'] === true ? 'messages' : 'configuration';
+}
+
+/** Another attempt would not help if the server or the connection does not support a complete backup of the stream. */
+function isAsCompleteAsPossible({ outcome, error }: ManifestStream): boolean {
+  return outcome !== 'failed' && outcome !== 'cancelled' && (error === undefined || error.code === 'notSupported');
+}

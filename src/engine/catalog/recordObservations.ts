@@ -1,0 +1,29 @@
+import { join } from 'node:path';
+import { contextFolderName } from '../backupSet/layout/names';
+import type { StreamInfo } from '../model';
+import { appendToHistory, type Observation } from './historyLog';
+import { encodeLiveSample } from './streamSample';
+
+/**
+ * Returns the observations of a change that the user confirmed. The state before it is included, so that the confirmation
+ * does not also accept an earlier loss.
+ *
+ * @param before Undefined if no server answered for the stream.
+ * @param after Undefined if the stream was deleted.
+ */
+export function confirmedChange(stream: string, before: StreamInfo | undefined, after?: StreamInfo): Observation[] {
+  const time = Date.now();
+  return [
+    ...(before === undefined ? [] : [{ stream, time, sample: encodeLiveSample(before), isConfirmed: false }]),
+    { stream, time, ...(after && { sample: encodeLiveSample(after) }), isConfirmed: true },
+  ];
+}
+
+/** Stores observations in a location. Never throws, because the operation has already happened. */
+export async function recordObservations(
+  location: string,
+  context: string,
+  observations: Observation[],
+): Promise<void> {
+  await appendToHistory(join(location, contextFolderName(context)), context, { observations }).catch(() => undefined);
+}

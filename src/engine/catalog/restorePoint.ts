@@ -1,0 +1,59 @@
+import type { SafetyReason, VerifiedBackup } from '../recoveryResults';
+import { numberOf } from '../nats/api/replies';
+import type { StreamSample } from './streamSample';
+
+/** A backup set, as its manifest describes it. */
+export interface CatalogSet {
+  /** Absolute path. */
+  directory: string;
+  context: string;
+  /** Start of the backup, in milliseconds since 1970. */
+  started: number;
+  /** End of the backup, in milliseconds since 1970. */
+  finished: number;
+  /** Total size of its files. */
+  bytes: number;
+  /** Undefined unless the set was taken automatically before a destructive operation. */
+  safety: SafetyReason | undefined;
+  /** Undefined unless the set has every stream of its account with consumers, as completely as the server allows. */
+  account: 'messages' | 'configuration' | undefined;
+  points: RestorePoint[];
+}
+
+/** One stream in one backup set. */
+export interface RestorePoint {
+  set: CatalogSet;
+  stream: string;
+  /** Start of the snapshot (RFC 3339, UTC). */
+  takenAt: string;
+  /** {@link takenAt} in milliseconds since 1970. */
+  time: number;
+  /** Undefined if only the configuration was saved. */
+  sample: StreamSample | undefined;
+  /** Number of consumers in the archive. Undefined if the backup left consumers out. */
+  consumers: number | undefined;
+  /** False if it lacks subjects or consumers that were requested, or if no server accepts its archive unchanged. */
+  isComplete: boolean;
+  /** Whether the archive was verified while it was written. */
+  wasVerified: boolean;
+}
+
+/** A restore point that has messages. */
+export type DataPoint = RestorePoint & { sample: StreamSample };
+
+export function isDataPoint(point: RestorePoint): point is DataPoint {
+  return point.sample !== undefined;
+}
+
+/** Converts a restore point to the form that Recovery reports. */
+export function toVerifiedBackup({ set, takenAt, sample }: DataPoint): VerifiedBackup {
+  const { messages, firstSeq, lastSeq, firstTime, lastTime, lastTimeSeq, config } = sample;
+  return {
+    ...{ directory: set.directory, takenAt, messages, firstSeq, lastSeq },
+    replicas: numberOf(config['num_replicas']) || 1,
+    ...(firstTime !== undefined && { firstTime }),
+    ...(lastTime !== undefined && { lastTime }),
+    ...(lastTimeSeq !== undefined && { lastTimeSeq }),
+    ...(set.safety !== undefined && { safety: set.safety }),
+  };
+}

@@ -1,0 +1,103 @@
+import { basename } from 'node:path';
+import { isSetFolderName } from '../backupSet/layout/layout';
+import { countOf } from '../util/countOf';
+import { joinNames } from '../util/joinNames';
+import { inTurns } from '../util/turns';
+import type { Catalog } from './catalog';
+import type { CatalogSet, RestorePoint } from './restorePoint';
+import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
+import type { StreamHistory } from './streamHistory';
+
+const minSafetyAgeMs = 30 * 24 * 60 * 60 * 1000;
+
+type Reason = SlotReason | 'beforeReset' | 'afterReset' | 'unverified' | 'onlyCopy' | 'recentSafety' | 'neededSafety';
+
+/** The explanation for keeping a set. If several apply, the first is reported. */
+const explanations: Readonly<Record<Reason, (streams: string, rule: RetentionRule) => string>> = {
+  beforeReset: (streams) => `The last good backup of ${streams} before a reset that is still open.`,
+  newest: (streams) => `The newest verified backup of ${streams}.`,
+  onlyCopy: (streams) => `A safety backup that is the only copy of ${streams}.`,
+  unverified: (streams) => `The newest backup of ${streams}. It is damaged or unverified, so it replaces no other.`,
+  keepLast: (streams, rule) => `One of the last ${rule.keepLast} backups of ${streams}.`,
+  daily: (streams) => `The last backup of ${streams} on its day.`,
+  weekly: (streams) => `The last backup of ${streams} in its week.`,
+  monthly: (streams) => `The last backup of ${streams} in its month.`,
+  afterReset: (streams) => `The backup of ${streams} that revealed a reset that is still open.`,
+  recentSafety: (streams) => `A safety backup of ${streams} that is less than 30 days old.`,
+  neededSafety: (streams) => `A safety backup of ${streams} that no later good backup replaces.`,
+};
+
+export interface Decision {
+  isKept: boolean;
+  /** One sentence. */
+  why: string;
+}
+
+export interface RetentionPlan {
+  decisions: Map<CatalogSet, Decision>;
+  /** The restore points that are kept on the assumption that they are good. */
+  relied: Set<RestorePoint>;
+}
+
+/**
+ * Applies a retention rule to each stream separately. A set is removed only if none of its restore points is needed.
+ *
+ * @param catalog Must have been read with `checksAllSets`.
+ */
+export async function applyRetention(catalog: Catalog, rule: RetentionRule): Promise<RetentionPlan> {
+  const reasons = new Map<RestorePoint, Reason>();
+  await inTurns(catalog.histories.values(), (history) => {
+    const keep = (point: RestorePoint | undefined, reason: Reason | undefined) => {
+      if (point !== undefined && reason !== undefined) reasons.set(point, reason);
+    };
+    for (const group of groupsOf(history)) {
+      const slots = new RetentionSlots(rule);
+      for (const point of group.toReversed()) {
+        keep(point, catalog.isGood(point) ? slots.take(point) : slots.isCovered(point) ? undefined : 'unverified');
+      }
+    }
+    for (const point of history.points)
+      if (point.set.safety !== undefined) keep(point, judgeSafety(point, history, catalog));
+    for (const { after } of history.resets) if (after !== undefined && !reasons.has(after)) keep(after, 'afterReset');
+    keep(history.latest, 'newest');
+    for (const { before } of history.resets) keep(before, 'beforeReset');
+  });
+  const decisions = await inTurns(catalog.input.sets, (set) => [set, decide(set, reasons, catalog, rule)] as const);
+  return {
+    decisions: new Map(decisions),
+    relied: new Set([...reasons.keys()].filter((point) => catalog.isGood(point))),
+  };
+}
+
+/** Returns the groups of restore points that compete for the same slots. Nothing supersedes a point across an open reset. */
+function groupsOf({ points, resets }: StreamHistory): RestorePoint[][] {
+  const lost = new Set<RestorePoint>(resets.flatMap((reset) => reset.lost));
+  const others = points.filter((point) => point.set.safety === undefined && !lost.has(point));
+  return [others, ...resets.map((reset) => reset.lost)];
+}
+
+function judgeSafety(point: RestorePoint, history: StreamHistory, catalog: Catalog): Reason | undefined {
+  const { latest, onlyCopy, resets } = history;
+  if (point === onlyCopy) return 'onlyCopy';
+  if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';
+  // It may have messages that were published after the last backup and lost in the reset.
+  const mayBeLost = resets.some(({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt);
+  return mayBeLost || latest === undefined || latest.time <= point.time ? 'neededSafety' : undefined;
+}
+
+function decide(
+  set: CatalogSet,
+  reasons: ReadonlyMap<RestorePoint, Reason>,
+  catalog: Catalog,
+  rule: RetentionRule,
+): Decision {
+  if (catalog.isFuture(set))
+    return { isKept: true, why: 'Its date is in the future, so it is kept and replaces no other.' };
+  for (const reason of Object.keys(explanations) as Reason[]) {
+    const names = set.points.filter((point) => reasons.get(point) === reason).map(({ stream }) => stream);
+    const streams = names.length <= 3 ? joinNames(names) : countOf(names.length, 'stream');
+    if (names.length > 0) return { isKept: true, why: explanations[reason](streams, rule) };
+  }
+  if (!isSetFolderName(basename(set.directory))) return { isKept: true, why: 'It was renamed, so it is kept.' };
+  return { isKept: false, why: 'Newer verified backups replace everything in it.' };
+}

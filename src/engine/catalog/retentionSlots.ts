@@ -1,0 +1,80 @@
+import type { RestorePoint } from './restorePoint';
+
+/** How many backups of each stream to keep: the most recent ones, and the last one of each recent period that has one. */
+export interface RetentionRule {
+  keepLast?: number;
+  daily?: number;
+  /** Weeks start on Monday. */
+  weekly?: number;
+  monthly?: number;
+}
+
+const dayMs = 24 * 60 * 60 * 1000;
+
+/** Maps a time to its period. Periods are in UTC, so that all machines that prune a location agree. */
+const periods = {
+  monthly: (time: number) => new Date(time).getUTCFullYear() * 12 + new Date(time).getUTCMonth(),
+  // 1970 began on a Thursday.
+  weekly: (time: number) => Math.floor((time / dayMs + 3) / 7),
+  daily: (time: number) => Math.floor(time / dayMs),
+} as const;
+
+type Period = keyof typeof periods;
+
+export type SlotReason = 'newest' | 'keepLast' | Period;
+
+/** The slots that the restore points of one kind of content have taken. */
+interface Taken {
+  /** The reason for keeping each point, by its start time. Copies of a set have the same one and count once. */
+  reasons: Map<number, SlotReason | undefined>;
+  periods: Record<Period, Set<number>>;
+}
+
+/**
+ * Assigns the slots of a retention rule to the good restore points of one stream, newest first. Each kind of content has
+ * its own slots. A point also takes those of lesser kinds, but never those of a kind that has something it lacks.
+ */
+export class RetentionSlots {
+  private readonly byContent = new Map<number, Taken>();
+
+  constructor(private readonly rule: RetentionRule) {}
+
+  /** Returns the reason to keep the next older good point, or undefined if the rule has no slot for it. */
+  take(point: RestorePoint): SlotReason | undefined {
+    const content = contentOf(point);
+    for (let lesser = 0; lesser < content; lesser += 1) {
+      if ((lesser & content) === lesser) this.takeFor(lesser, point.set.started);
+    }
+    return this.takeFor(content, point.set.started);
+  }
+
+  /** Whether a newer good point has all the kinds of content that this one has. */
+  isCovered(point: RestorePoint): boolean {
+    return this.byContent.has(contentOf(point));
+  }
+
+  private takeFor(content: number, started: number): SlotReason | undefined {
+    const taken: Taken = this.byContent.get(content) ?? {
+      reasons: new Map(),
+      periods: { daily: new Set(), weekly: new Set(), monthly: new Set() },
+    };
+    this.byContent.set(content, taken);
+    if (taken.reasons.has(started)) return taken.reasons.get(started);
+    let reason: SlotReason | undefined;
+    for (const name of Object.keys(periods) as Period[]) {
+      const [used, period] = [taken.periods[name], periods[name](started)];
+      if (used.has(period) || used.size >= (this.rule[name] ?? 0)) continue;
+      used.add(period);
+      reason = name;
+    }
+    if (taken.reasons.size < (this.rule.keepLast ?? 0)) reason = 'keepLast';
+    if (taken.reasons.size === 0) reason = 'newest';
+    taken.reasons.set(started, reason);
+    return reason;
+  }
+}
+
+/** Returns the kinds of content of a point as a bit set: messages, consumers and completeness. */
+function contentOf({ sample, consumers, isComplete }: RestorePoint): number {
+  return (sample === undefined ? 0 : 1) | (consumers === undefined ? 0 : 2) | (isComplete ? 4 : 0);
+}

@@ -1,0 +1,38 @@
+import { join } from 'node:path';
+import type { SetChanges } from '../backupSet/manifest/changesOfSet';
+import type { Verification } from './verificationLog';
+
+/** What is known about the files of a set, from their sizes and times and from stored verifications. */
+export interface SetHealth {
+  /** Descriptions of the damage, by stream. Damage that belongs to no stream is under `undefined`. */
+  damage: ReadonlyMap<string | undefined, readonly string[]>;
+  /** Time at which a file last passed verification, in milliseconds since 1970, by absolute path. */
+  verifiedAt: ReadonlyMap<string, number>;
+  /** Archives that are presumably intact but were not verified in their present form, by absolute path, with the reason. */
+  unverified: ReadonlyMap<string, string>;
+}
+
+/** Combines the two sources of knowledge about a set's files. */
+export function assessSet(set: string, changes: SetChanges, verifications: readonly Verification[]): SetHealth {
+  const damage = new Map<string | undefined, string[]>();
+  const addDamage = (stream: string | undefined, text: string) => {
+    const texts = damage.get(stream) ?? [];
+    damage.set(stream, texts);
+    texts.push(text);
+  };
+  for (const { stream, problem } of changes.problems) addDamage(stream, problem.message);
+  const reported = new Set(changes.problems.map(({ path }) => path));
+  const verifiedAt = new Map<string, number>();
+  const unverified = new Map(changes.unproved);
+  for (const { file, problem, time, isOutdated } of verifications) {
+    const path = join(set, file);
+    if (problem !== undefined) {
+      // A small file that was rewritten has just been hashed. A large one stays damaged until it passes verification.
+      if (!reported.has(file) && (!isOutdated || unverified.has(path))) addDamage(changes.streamOf(file), problem);
+    } else if (!isOutdated) {
+      verifiedAt.set(path, time);
+      unverified.delete(path);
+    }
+  }
+  return { damage, verifiedAt, unverified };
+}

@@ -1,0 +1,69 @@
+import type { JsonObject, JsonValue, StreamInfo } from '../model';
+import { numberOf, textOf } from '../nats/api/replies';
+import type { HeldMessages, MessageRange } from '../recoveryResults';
+
+/** The state of a stream at one moment, reduced to what is needed to detect a reset. */
+export interface StreamSample extends MessageRange {
+  bytes: number;
+  /** Number of distinct subjects. 0 if it is unknown. */
+  subjects: number;
+  /** The {@link configFields} of its configuration. */
+  config: JsonObject;
+}
+
+const stateFields = ['messages', 'bytes', 'first_seq', 'first_ts', 'last_seq', 'last_ts', 'num_subjects'];
+const configFields = [
+  ...['retention', 'num_replicas', 'max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'],
+  ...['allow_rollup_hdrs', 'allow_msg_ttl'],
+];
+
+/** Returns the stored form of a sample: the relevant fields under the server's names, without zero values. */
+export function encodeSample(config: JsonObject, state: JsonObject): JsonObject {
+  const pick = (from: JsonObject, fields: readonly string[]) =>
+    fields.flatMap((field) => (from[field] && from[field] !== -1 ? [[field, from[field]] as const] : []));
+  return Object.fromEntries([...pick(state, stateFields), ...pick(config, configFields)]);
+}
+
+/** Returns the stored form of a sample of a live stream. */
+export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
+  const { messages, bytes, firstSeq, firstTime, lastSeq, lastTime } = state;
+  const range = { first_seq: firstSeq, first_ts: firstTime, last_seq: lastSeq, last_ts: lastTime };
+  return encodeSample(config, { messages, bytes, ...range });
+}
+
+/**
+ * Decodes the stored form of a sample.
+ *
+ * @param archived The contents of the archive, if the sample belongs to a backup. The server announces the state before it
+ *   reads the stream, so the archive can start and end later.
+ */
+export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
+  const [timedFirst, timedLast] = [sequenceOf(stored['first_seq']), sequenceOf(stored['last_seq'])];
+  const firstSeq = max(timedFirst, BigInt(archived?.firstSeq ?? 0));
+  const lastSeq = max(timedLast, BigInt(archived?.lastSeq ?? 0));
+  const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === timedFirst;
+  const [firstTime, lastTime] = [textOf(stored['first_ts']), textOf(stored['last_ts'])];
+  return {
+    messages: archived?.messages ?? numberOf(stored['messages']),
+    bytes: archived?.bytes ?? numberOf(stored['bytes']),
+    firstSeq: String(firstSeq),
+    lastSeq: String(lastSeq),
+    ...(hasFirstTime && isKnownTime(firstTime) && { firstTime }),
+    ...(isKnownTime(lastTime) && { lastTime, ...(timedLast < lastSeq && { lastTimeSeq: String(timedLast) }) }),
+    subjects: numberOf(stored['num_subjects']),
+    config: stored,
+  };
+}
+
+/** Whether a time is real. Servers report an unknown one as the year 1 or 1970. */
+export function isKnownTime(time: string | undefined): time is string {
+  return time !== undefined && time > '1971';
+}
+
+function sequenceOf(value: JsonValue | undefined): bigint {
+  return typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value as bigint | number) : 0n;
+}
+
+function max(a: bigint, b: bigint): bigint {
+  return a > b ? a : b;
+}

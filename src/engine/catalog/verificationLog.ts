@@ -1,0 +1,108 @@
+import { readdir, rename, rm, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { ifExists, readJsonObject } from '../disk/readJson';
+import type { ErrorCode } from '../errors';
+import type { JsonObject } from '../model';
+import { listOf, numberOf, objectOf, textOf } from '../nats/api/replies';
+import { inParallel } from '../util/inParallel';
+import { catalogPath, writeCatalogFile } from './catalogFolder';
+
+/** The outcome of reading one file of a set. */
+export interface FileResult {
+  /** Relative to the set, with forward slashes. */
+  file: string;
+  /** Undefined if the file is intact. */
+  problem?: string;
+}
+
+export interface Verification extends FileResult {
+  /** Time of the verification, in milliseconds since 1970. */
+  time: number;
+  /** Modification time of the file then, in milliseconds since 1970. */
+  modified: number;
+  /** Whether the file has been written to since. */
+  isOutdated: boolean;
+}
+
+type Stored = Omit<Verification, 'isOutdated'>;
+
+const folderName = 'verifications';
+const maxFileBytes = 64 * 1024 * 1024;
+const maxConcurrentStats = 16;
+
+/** Whether an error means that a file is damaged, rather than that this process could not read it. */
+export function isDamage(code: ErrorCode): boolean {
+  return code === 'archiveDamaged' || code === 'archiveTruncated' || code === 'archiveMismatch';
+}
+
+/** Stores the results of verifications next to the sets. Results for a read-only location last as long as this object. */
+export class VerificationLog {
+  private readonly unsaved = new Map<string, Stored[]>();
+  private lastWrite = Promise.resolve();
+
+  /** Returns the latest result for each file of a set that was read after the backup. */
+  async read(set: string, only: 'failures' | 'all' = 'all'): Promise<Verification[]> {
+    const stored = (await this.load(set)).filter(({ problem }) => only === 'all' || problem !== undefined);
+    return await inParallel(stored, maxConcurrentStats, async (each) => {
+      return { ...each, isOutdated: (await modifiedTime(set, each.file)) !== each.modified };
+    });
+  }
+
+  /** Adds results, replacing earlier ones for the same files. @param isComplete Whether they replace all earlier ones. */
+  async record(set: string, results: readonly FileResult[], isComplete = false): Promise<void> {
+    if (results.length === 0) return;
+    // Each write starts from the previous one, so concurrent calls must not overlap.
+    await (this.lastWrite = this.lastWrite.then(() => this.write(set, results, isComplete)));
+  }
+
+  private async write(set: string, results: readonly FileResult[], isComplete: boolean): Promise<void> {
+    const time = Date.now();
+    const added = await inParallel(results, maxConcurrentStats, async (result) => {
+      return { ...result, time, modified: await modifiedTime(set, result.file) };
+    });
+    const earlier = isComplete ? [] : await this.load(set);
+    const files = [...new Map([...earlier, ...added].map((each) => [each.file, each])).values()];
+    this.unsaved.set(set, files);
+    await writeCatalogFile(dirname(set), [folderName, `${basename(set)}.json`], { files }).then(
+      () => this.unsaved.delete(set),
+      () => undefined,
+    );
+  }
+
+  /** Moves the results of a set that was renamed. */
+  async move(from: string, to: string): Promise<void> {
+    await rename(pathOf(from), pathOf(to)).catch(() => undefined);
+  }
+
+  /** Deletes the results of the sets that no longer exist in a context's folder. */
+  async trim(contextFolder: string): Promise<void> {
+    for (const name of await readdir(catalogPath(contextFolder, folderName)).catch(() => [])) {
+      const set = join(contextFolder, basename(name, '.json'));
+      const isDeleted = (await ifExists(stat(set)).catch(() => true)) === undefined;
+      if (isDeleted) await rm(pathOf(set), { force: true }).catch(() => undefined);
+    }
+  }
+
+  private async load(set: string): Promise<Stored[]> {
+    const unsaved = this.unsaved.get(set);
+    if (unsaved !== undefined) return unsaved;
+    const json = await readJsonObject(pathOf(set), maxFileBytes).catch(() => undefined);
+    return listOf(json?.['files']).map(objectOf).map(toStored);
+  }
+}
+
+function pathOf(set: string): string {
+  return catalogPath(dirname(set), folderName, `${basename(set)}.json`);
+}
+
+async function modifiedTime(set: string, file: string): Promise<number> {
+  return await stat(join(set, file)).then(
+    ({ mtimeMs }) => Math.floor(mtimeMs),
+    () => 0,
+  );
+}
+
+function toStored({ file, problem, time, modified }: JsonObject): Stored {
+  const stored = { file: textOf(file), time: numberOf(time), modified: numberOf(modified) };
+  return problem === undefined ? stored : { ...stored, problem: textOf(problem) };
+}

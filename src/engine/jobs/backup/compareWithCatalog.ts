@@ -1,0 +1,56 @@
+import type { Catalog } from '../../catalog/catalog';
+import { readCatalog } from '../../catalog/catalogReader';
+import { recordObservations } from '../../catalog/recordObservations';
+import type { BackupResult, FoundReset } from '../../results';
+import type { BackupRequest } from './backupRequest';
+
+type Findings = Pick<BackupResult, 'resets' | 'missingStreams'>;
+
+/**
+ * Compares a finished backup with the earlier ones in its location. Returns the resets that it is the first to see, and
+ * the streams that have disappeared from the account since the previous backup of it.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function compareWithCatalog(
+  request: BackupRequest,
+  result: BackupResult,
+  signal: AbortSignal,
+): Promise<Findings> {
+  const { backupFolder, settings } = request;
+  let catalog = await readCatalog(backupFolder, settings.context, { signal });
+  const isAccountListed = request.streams === undefined && result.mayLackStreams === undefined;
+  const missingStreams = isAccountListed ? await findMissing(catalog, result) : [];
+  const time = Date.now();
+  if (missingStreams.length > 0 && result.streams.every(({ name }) => !hasEarlierPoint(catalog, name, result))) {
+    // Losing every stream is a reset. An empty account leaves no set that could show it.
+    const observations = missingStreams.map((stream) => ({ stream, time, isConfirmed: false }));
+    await recordObservations(backupFolder, settings.context, observations);
+    catalog = await readCatalog(backupFolder, settings.context, { signal });
+  }
+  const resets = [...catalog.histories].flatMap(([stream, history]) =>
+    history.resets.flatMap(({ before, after, seenAt, reason }): FoundReset[] => {
+      const isNew = after === undefined ? seenAt === time : after.set.directory === result.directory;
+      if (!isNew || before === undefined) return [];
+      return [{ stream, reason, directory: before.set.directory, messages: before.sample.messages }];
+    }),
+  );
+  return { ...(resets.length > 0 && { resets }), ...(missingStreams.length > 0 && { missingStreams }) };
+}
+
+/** Returns the streams that were backed up since the previous account backup and were not deleted with this product. */
+async function findMissing(catalog: Catalog, { directory, streams }: BackupResult): Promise<string[]> {
+  const present = new Set(streams.map(({ name }) => name));
+  const earlier = directory === undefined ? catalog : await catalog.without(new Set([directory]));
+  const since = earlier.lastAccountBackup('configuration')?.started ?? 0;
+  const missing = [...earlier.histories].filter(([stream, { points, baseline }]) => {
+    const isKnownDeleted = baseline?.lastSeq === '0' && baseline.messages === 0;
+    const last = points.findLast(({ set }) => set.safety === undefined);
+    return !present.has(stream) && !isKnownDeleted && last !== undefined && last.set.started >= since;
+  });
+  return missing.map(([stream]) => stream).sort();
+}
+
+function hasEarlierPoint({ histories }: Catalog, stream: string, { directory }: BackupResult): boolean {
+  return histories.get(stream)?.points.some(({ set }) => set.directory !== directory) === true;
+}

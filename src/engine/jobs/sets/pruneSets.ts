@@ -1,0 +1,138 @@
+import { dirname } from 'node:path';
+import { holdSet } from '../../backupSet/manifest/readSigns';
+import { recordAcceptances } from '../../catalog/acceptResets';
+import { Catalog } from '../../catalog/catalog';
+import { catalogPath, createCatalogFolder } from '../../catalog/catalogFolder';
+import { CatalogReader } from '../../catalog/catalogReader';
+import { trimHistory } from '../../catalog/historyLog';
+import type { RestorePoint } from '../../catalog/restorePoint';
+import { takeTurn } from '../../disk/turn';
+import { toPlainError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { PruneBackupsResult, PrunedSet, RemovedSet } from '../../results';
+import { throwIfAborted } from '../../util/abort';
+import { groupBy } from '../../util/groupBy';
+import { runEvents } from '../run/runEvents';
+import { deleteSet } from './deleteSet';
+import { assertFreeSet } from './lookAtSets';
+import { planCatalogs, readCatalogs, type PrunePlan, type PruneRequest } from './planPruning';
+import { rehashPoints } from './rehashPoints';
+
+export interface PruneSetsRequest extends PruneRequest {
+  workerFile: string;
+  /** Whether the user agreed to the removal of a set. Default: true for every set. */
+  isConfirmed?: (directory: string) => boolean;
+  /** Removes one set, for example by moving it to the trash. Default: deletes it permanently. */
+  remove?: (directory: string) => Promise<'trashed' | 'deleted'>;
+}
+
+type Emit = (event: RunEvent<PruneBackupsResult>) => void;
+type Release = () => Promise<void>;
+
+/**
+ * Removes the sets that a retention rule does not keep. It first hashes the restore points that replace them, and keeps
+ * more sets if one turns out to be damaged. Prunes of the same folder run one after the other, in any process.
+ *
+ * @throws BackupError `cancelled` or `fileAccess` before anything is removed
+ */
+export function pruneSets(
+  request: PruneSetsRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<PruneBackupsResult>, void> {
+  return runEvents(async (emit) => {
+    const releases: Release[] = [];
+    try {
+      return { sets: await prune({ reader: new CatalogReader(), ...request }, releases, emit, signal) };
+    } finally {
+      for (const release of releases.reverse()) await release();
+    }
+  });
+}
+
+type Request = PruneSetsRequest & { reader: CatalogReader };
+
+async function prune(request: Request, releases: Release[], emit: Emit, signal: AbortSignal): Promise<PrunedSet[]> {
+  const preview = await planCatalogs(request, await readCatalogs(request, signal));
+  const { isConfirmed = () => true } = request;
+  const candidates = preview.sets.filter(({ action, directory }) => action === 'remove' && isConfirmed(directory));
+  const folders = [...new Set(candidates.map(({ directory }) => dirname(directory)))].sort();
+  if (folders.length === 0) return preview.sets;
+  for (const folder of folders) {
+    await createCatalogFolder(folder);
+    const onWait = () => emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
+    releases.push(await takeTurn(catalogPath(folder, 'prune.lock'), signal, onWait));
+  }
+  const isRemoved = ({ action, directory }: PrunedSet) =>
+    action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
+  const plan = await planVerified(request, isRemoved, releases, emit, signal);
+  throwIfAborted(signal, 'The prune');
+  const sets: PrunedSet[] = [];
+  for (const set of plan.sets)
+    sets.push(isRemoved(set) && !signal.aborted ? { ...set, ...(await remove(request, set)) } : set);
+  const removed = new Set(sets.filter(({ outcome = 'failed' }) => outcome !== 'failed').map((set) => set.directory));
+  for (const catalog of plan.catalogs) await tidyUp(catalog, removed, request.reader);
+  return sets;
+}
+
+/** Plans and hashes until the plan relies only on restore points that were just hashed. Their sets stay locked. */
+async function planVerified(
+  request: Request,
+  isRemoved: (set: PrunedSet) => boolean,
+  releases: Release[],
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<PrunePlan> {
+  const hashed = new Set<RestorePoint>();
+  let catalogs = await readCatalogs(request, signal);
+  for (;;) {
+    const plan = await planCatalogs(request, catalogs);
+    const unhashed = findJustifying(plan, isRemoved).filter((point) => !hashed.has(point));
+    const bySet = groupBy(unhashed, ({ set }) => set.directory);
+    for (const directory of bySet.keys()) releases.push(await holdSet(directory));
+    const failed = await rehashPoints(bySet, request, emit, signal);
+    if (failed.length === 0) return plan;
+    for (const point of unhashed) hashed.add(point);
+    const withFailed = ({ input }: Catalog) =>
+      Catalog.build({ ...input, damaged: new Set([...input.damaged, ...failed]) });
+    catalogs = await Promise.all(catalogs.map(withFailed));
+  }
+}
+
+/** Returns the kept restore points of the streams that would lose one. */
+function findJustifying({ sets, catalogs, relied }: PrunePlan, isRemoved: (set: PrunedSet) => boolean): RestorePoint[] {
+  const directories = new Set(sets.filter(isRemoved).map(({ directory }) => directory));
+  const removed = catalogs.flatMap(({ input }) => input.sets).filter(({ directory }) => directories.has(directory));
+  const keyOf = ({ set, stream }: RestorePoint) => `${set.context}\n${stream}`;
+  const oldestRemoved = new Map<string, number>();
+  for (const point of removed.flatMap(({ points }) => points)) {
+    oldestRemoved.set(keyOf(point), Math.min(point.time, oldestRemoved.get(keyOf(point)) ?? Infinity));
+  }
+  return relied.filter((point) => point.time >= (oldestRemoved.get(keyOf(point)) ?? Infinity));
+}
+
+async function remove(request: Request, { directory }: PrunedSet): Promise<Omit<RemovedSet, 'directory'>> {
+  try {
+    await assertFreeSet(directory);
+    return { outcome: await (request.remove?.(directory) ?? deleteSet(directory).then(() => 'deleted' as const)) };
+  } catch (error) {
+    return { outcome: 'failed', error: toPlainError(error) };
+  }
+}
+
+/**
+ * Updates the catalog's files after a prune. Two restore points can look like a reset once the steps between them are
+ * removed, so such apparent resets are accepted.
+ */
+async function tidyUp(catalog: Catalog, removed: ReadonlySet<string>, { verifications }: CatalogReader): Promise<void> {
+  const { context, sets } = catalog.input;
+  const folders = new Set(sets.filter((set) => removed.has(set.directory)).map((set) => dirname(set.directory)));
+  if (folders.size === 0) return;
+  const after = await catalog.without(removed);
+  const open = new Set([...catalog.histories.values()].flatMap(({ resets }) => resets.flatMap(({ lost }) => lost)));
+  const apparent = [...after.histories.values()].flatMap(({ resets }) =>
+    resets.filter(({ lost }) => !lost.some((point) => open.has(point))),
+  );
+  await recordAcceptances(context, apparent).catch(() => undefined);
+  const oldest = after.input.sets.reduce((time, { started }) => Math.min(time, started), Infinity);
+  for (const folder of folders) await Promise.all([trimHistory(folder, context, oldest), verifications.trim(folder)]);
+}

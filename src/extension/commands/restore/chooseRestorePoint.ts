@@ -1,0 +1,116 @@
+import { groupBy, latestOf, type VerifiedBackup } from '../../../engine';
+import type { BackupSets } from '../../services/backups/backupSets';
+import { countOf, describeTime, nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { pickOne } from '../../ui/questions/ask';
+import type { Recommendation } from '../backup/chooseBackup';
+import { nameOfSource } from '../options/sourceNames';
+import type { RestoreSource } from './restoreSource';
+
+/**
+ * Asks the catalog which sets to point out in the picker of a restore, and which one is the default.
+ *
+ * @param context Default: every context that has backups.
+ * @param streams Default: all streams.
+ */
+export async function recommendSets(
+  sets: BackupSets,
+  context?: string,
+  streams?: readonly string[],
+): Promise<Recommendation> {
+  const known = new Set((await sets.listAll()).flatMap((each) => (each.kind === 'set' ? each.summary.context : [])));
+  const entries: [string, VerifiedBackup][] = [];
+  // A context without backups of its own may be the new home of any other.
+  for (const each of context !== undefined && known.has(context) ? [context] : known) {
+    for (const entry of await (await sets.readCatalog(each)).backups())
+      if (streams?.includes(entry[0]) ?? true) entries.push(entry);
+  }
+  const notes = new Map<string, string>();
+  const note = (text: (names: string) => string, select: (backup: VerifiedBackup) => VerifiedBackup | undefined) => {
+    for (const [directory, group] of groupBy(entries, ([, backup]) => select(backup)?.directory)) {
+      if (directory !== undefined) notes.set(directory, text(nameOrCount(group.map(([name]) => name))));
+    }
+  };
+  note(
+    (names) => t('only copy of {0}', names),
+    (backup) => (backup.safety === undefined ? undefined : backup),
+  );
+  note((names) => t('latest backup of {0}', names), latestOf);
+  note(
+    (names) => t('after the reset of {0}', names),
+    ({ reset }) => reset?.latest,
+  );
+  note(
+    (names) => t('before the reset of {0}', names),
+    (backup) => backup.reset && backup,
+  );
+  const reset = entries.filter(([, backup]) => backup.reset !== undefined).map(([name]) => name);
+  if (reset.length > 0) return { notes, warning: resetWarning(reset) };
+  const [newest] = entries
+    .flatMap(([, backup]) => latestOf(backup) ?? [])
+    .sort((a, b) => b.takenAt.localeCompare(a.takenAt));
+  if (newest !== undefined) return { notes, preselected: newest.directory };
+  return notes.size === 0
+    ? { notes }
+    : { notes, warning: t('Only a safety backup is left. Choose it below to restore it.') };
+}
+
+/**
+ * Lets the user choose between the backups before and after an open reset, if Recovery proposed the earlier one.
+ *
+ * @returns Undefined if the user cancels.
+ */
+export async function chooseAroundResets(
+  sets: BackupSets,
+  context: string,
+  sources: RestoreSource[],
+): Promise<RestoreSource[] | undefined> {
+  const backups = await (await sets.readCatalog(context)).backups();
+  const proposed = sources.flatMap(({ source, streams }) =>
+    streams.map((stream) => {
+      const before = backups.get(stream);
+      return { stream, source, before, after: before?.directory === source ? before.reset?.latest : undefined };
+    }),
+  );
+  const reset = proposed.filter(({ after }) => after !== undefined);
+  if (reset.length === 0) return sources;
+  const warning = resetWarning(reset.map(({ stream }) => stream));
+  const choices = [
+    { label: warning, value: 'none' },
+    {
+      label: t('Before the reset'),
+      description: describePoints(reset.flatMap(({ before }) => before ?? [])),
+      value: 'before',
+    },
+    {
+      label: t('After the reset'),
+      description: describePoints(reset.flatMap(({ after }) => after ?? [])),
+      value: 'after',
+    },
+  ];
+  let answer: string | undefined = 'none';
+  while (answer === 'none') answer = await pickOne(t('Restore into {0}', context), t('Which backup?'), choices);
+  if (answer !== 'after') return answer === undefined ? undefined : sources;
+  const bySet = groupBy(proposed, ({ source, after }) => after?.directory ?? source);
+  return await Promise.all(
+    [...bySet].map(async ([source, group]) => ({
+      source,
+      name: await nameOfSource(source),
+      streams: group.map(({ stream }) => stream),
+    })),
+  );
+}
+
+function resetWarning(streams: readonly string[]): string {
+  return streams.length === 1
+    ? t('{0} was reset, so there is no default. Choose a backup below.', nameOrCount(streams))
+    : t('{0} were reset, so there is no default. Choose a backup below.', nameOrCount(streams));
+}
+
+function describePoints(points: readonly VerifiedBackup[]): string {
+  const newest = points.reduce((time, { takenAt }) => Math.max(time, Date.parse(takenAt)), 0);
+  return `${describeTime(newest)} · ${countOf(
+    points.reduce((sum, { messages }) => sum + messages, 0),
+    'message',
+  )}`;
+}

@@ -1,0 +1,260 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { DiscardPolicy, RetentionPolicy, AckPolicy, nanos, type StreamConfig } from 'nats';
+import { acceptResets } from '../../../src/engine/catalog/acceptResets';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
+import { findOpenResets } from '../../../src/engine/catalog/liveState';
+import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
+import { removeFromStreams, type Removal } from '../../../src/engine/jobs/replace/removeFromStreams';
+import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
+import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
+import { flipBit } from '../../support/disk/flipBit';
+import { useTempDir } from '../../support/disk/tempDir';
+import { deletedBy, readBackups, runPrune } from '../../support/engine/catalogRun';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../support/engine/engineRun';
+import { deleteRequest, planReplace, runReplace } from '../../support/engine/replaceRun';
+import { eventually } from '../../support/eventually';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+eachServerTiered('the catalog of real backups', (server, version) => {
+  const temp = useTempDir();
+
+  const publish = (count: number, name = 'ORDERS', url = server().url) =>
+    withClient(url, async (nc) => {
+      await Promise.all(Array.from({ length: count }, (_, id) => nc.jetstream().publish(name, `order ${id}`)));
+    });
+  async function create(count: number, config: Partial<StreamConfig> = {}, url = server().url): Promise<void> {
+    const { name = 'ORDERS' } = config;
+    await withClient(url, async (_, jsm) => {
+      await jsm.streams.delete(name).catch(() => undefined);
+      await jsm.streams.add({ name, subjects: [name], ...config });
+    });
+    await publish(count, name, url);
+  }
+  const deleteAll = () =>
+    withClient(server().url, async (_, jsm) => {
+      for await (const name of jsm.streams.names()) await jsm.streams.delete(name);
+    });
+  async function backUp(url = server().url) {
+    const { result } = await runBackup(backupRequest(plainSettings(url), temp()));
+    return { ...result, directory: result.directory ?? '' };
+  }
+  async function assess() {
+    const request = { settings: plainSettings(server().url), backups: await readBackups(temp()) };
+    return (await finishRun(assessRecovery(request, never))).result;
+  }
+  async function status() {
+    const [stream] = (await assess()).streams;
+    return [stream?.verdict, stream?.lastVerifiedBackup?.directory];
+  }
+  const remove = (removal: Removal, backUpFirst = true) =>
+    finishRun(removeFromStreams({ ...deleteRequest(server().url, 'ORDERS', temp()), removal, backUpFirst }, never));
+  const replaceWith = async (source: string) =>
+    await runReplace(await planReplace(server().url, 'ORDERS', { source, safetyFolder: temp() }));
+
+  afterEach(deleteAll);
+
+  it('keeps reporting a wiped stream, and its last good backup, until the reset is accepted', async () => {
+    await create(500);
+    const good = await backUp();
+    await create(0);
+    const [first, second, third] = [await backUp(), await backUp(), await backUp()];
+    const { status: exit, details } = reportBackup(first);
+    assert.equal(exit, 'ok');
+    assert.match(details[0] ?? '', /^Stream ORDERS was reset: it ends at sequence 0, .* has 500 messages/);
+    assert.deepEqual([first.resets?.[0]?.directory, second.resets], [good.directory, undefined]);
+    assert.deepEqual(await status(), ['behindBackup', good.directory]);
+    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 3 })), []);
+
+    await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', undefined]]));
+    assert.deepEqual(await status(), ['healthy', third.directory]);
+    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 3 })), [good.directory]);
+  });
+
+  it('accepts a reset that only the live stream shows', async () => {
+    await create(20);
+    const good = await backUp();
+    await create(3);
+    const [stream] = (await assess()).streams;
+    assert.equal(stream?.verdict, 'behindBackup');
+    await acceptResets(await readCatalog(temp(), 'test'), new Map([['ORDERS', stream.holds]]));
+    assert.deepEqual(await status(), ['healthy', good.directory]);
+    assert.equal((await backUp()).resets, undefined);
+  });
+
+  it('does not take the safety backup of a repair, or an earlier empty backup, for the latest one', async () => {
+    await create(500);
+    const good = await backUp();
+    await create(0);
+    await backUp();
+    const { replaced } = await replaceWith(good.directory);
+    assert.deepEqual(await status(), ['healthy', good.directory]);
+    assert.deepEqual(deletedBy(await runPrune(temp(), { daily: 1 })), []);
+    assert.ok(existsSync(replaced?.savedIn ?? ''));
+    assert.equal((await backUp()).resets, undefined);
+  });
+
+  it('closes a reset that another tool repaired', async () => {
+    await create(20);
+    const good = await backUp();
+    await create(0);
+    await backUp();
+    await deleteAll();
+    await runRestore(restoreRequest(plainSettings(server().url), good.directory));
+    assert.deepEqual(await status(), ['healthy', good.directory]);
+  });
+
+  const confirmed: Record<string, (older: string) => Promise<unknown>> = {
+    'a replace with an older backup': replaceWith,
+    'a purge': () => remove({ kind: 'messages' }),
+    'a purge without a backup': () => remove({ kind: 'messages' }, false),
+    'a deletion': () => remove({ kind: 'stream' }).then(() => create(1)),
+    'a deletion without a backup': () => remove({ kind: 'stream' }, false).then(() => create(1)),
+  };
+  for (const [what, change] of Object.entries(confirmed)) {
+    it(`does not report ${what} that the user confirmed as a reset`, async () => {
+      await create(10);
+      const older = await backUp();
+      await publish(10);
+      const newer = await backUp();
+      await change(older.directory);
+      assert.deepEqual(await status(), ['healthy', newer.directory]);
+      assert.equal((await backUp()).resets, undefined);
+    });
+  }
+
+  it('reports a purge by another client', async () => {
+    await create(20);
+    await backUp();
+    await withClient(server().url, (_, jsm) => jsm.streams.purge('ORDERS'));
+    assert.match((await backUp()).resets?.[0]?.reason ?? '', /none of the 20 messages/);
+  });
+
+  for (const how of ['a verification', 'the plan of a restore']) {
+    it(`remembers damage that ${how} found`, async () => {
+      await create(500);
+      const [intact, damaged] = [await backUp(), await backUp()];
+      const source = damaged.directory;
+      flipBit(source, 'ORDERS');
+      const verify = async () =>
+        (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, never))).result.whole;
+      if (how === 'a verification') assert.equal(await verify(), false);
+      else
+        await finishRun(
+          planRestore(restoreRequest(plainSettings(server().url), source, { existing: 'replace' }), never),
+        );
+      assert.deepEqual(await status(), ['healthy', intact.directory]);
+      assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), []);
+      flipBit(source, 'ORDERS');
+      assert.equal(await verify(), true);
+      assert.deepEqual(await status(), ['healthy', source]);
+    });
+  }
+
+  it('reports a missing stream once, and keeps its last backup', async () => {
+    await create(5);
+    await create(5, { name: 'OLD' });
+    const last = await backUp();
+    await withClient(server().url, (_, jsm) => jsm.streams.delete('OLD'));
+    const [first, second] = [await backUp(), await backUp()];
+    assert.deepEqual([first.missingStreams, first.resets, second.missingStreams], [['OLD'], undefined, undefined]);
+    assert.deepEqual(deletedBy(await runPrune(temp(), { keepLast: 1 })), [first.directory]);
+    const report = await assess();
+    assert.deepEqual(
+      [report.onlyInBackups?.[0]?.lastVerifiedBackup.directory, findOpenResets(report)],
+      [last.directory, []],
+    );
+  });
+
+  it('reports the loss of all streams as a reset', async () => {
+    await create(5);
+    await backUp();
+    await deleteAll();
+    assert.deepEqual(
+      (await backUp()).resets?.map(({ stream, reason }) => [stream, reason]),
+      [['ORDERS', 'it no longer exists']],
+    );
+    assert.deepEqual(
+      findOpenResets(await assess()).map(({ name }) => name),
+      ['ORDERS'],
+    );
+  });
+
+  it('rejects a restore from a set that has no messages', async () => {
+    await create(5);
+    const { directory = '' } = (await runBackup(backupRequest(plainSettings(server().url), temp(), { data: false })))
+      .result;
+    await assert.rejects(runRestore(restoreRequest(plainSettings(server().url), directory)), {
+      code: 'notABackup',
+      message: /has no messages to restore/,
+    });
+  });
+
+  it('offers the safety backup of a deleted stream that has no other', async () => {
+    await create(5);
+    const [deleted] = (await remove({ kind: 'stream' })).result.streams;
+    const { directory, safety } = (await assess()).onlyInBackups?.[0]?.lastVerifiedBackup ?? {};
+    assert.deepEqual([directory, safety], [deleted?.savedIn, 'delete']);
+  });
+
+  it('finds no reset after drained queues, limits, overwritten keys, a restart and a move to another server', async () => {
+    const [old, moved] = await Promise.all([startNatsServer({ version }), startNatsServer({ version })]);
+    let restarted: NatsServer | undefined;
+    try {
+      await create(50, {}, old.url);
+      await create(50, { name: 'QUEUE', retention: RetentionPolicy.Workqueue }, old.url);
+      await create(50, { name: 'RING', max_msgs: 50, discard: DiscardPolicy.Old }, old.url);
+      const putKeys = () =>
+        withClient(old.url, async (nc) => {
+          const kv = await nc.jetstream().views.kv('SETTINGS');
+          for (let key = 0; key < 20; key += 1) await kv.put(`key${key}`, 'value');
+        });
+      await putKeys();
+      await create(50, { name: 'BRIEF' }, old.url);
+      const results = [await backUp(old.url)];
+      await publish(200, 'RING', old.url);
+      await putKeys();
+      await withClient(old.url, async (nc, jsm) => {
+        await jsm.streams.update('BRIEF', { max_age: nanos(200), duplicate_window: nanos(100) });
+        await jsm.consumers.add('QUEUE', { durable_name: 'worker', ack_policy: AckPolicy.Explicit });
+        const consumer = await nc.jetstream().consumers.get('QUEUE', 'worker');
+        for await (const message of await consumer.fetch({ max_messages: 50 })) message.ack();
+        for (const name of ['QUEUE', 'BRIEF']) {
+          await eventually(async () => assert.equal((await jsm.streams.info(name)).state.messages, 0));
+        }
+      });
+      results.push(await backUp(old.url));
+      await old.end();
+      restarted = await old.again();
+      const last = await backUp(old.url);
+      await runRestore(restoreRequest(plainSettings(moved.url), last.directory));
+      results.push(last, await backUp(moved.url));
+      assert.deepEqual(
+        results.map(({ streams, resets }) => [streams.length, resets]),
+        Array(4).fill([5, undefined]),
+      );
+
+      await create(80, {}, moved.url);
+      assert.deepEqual(
+        (await backUp(moved.url)).resets?.map(({ stream }) => stream),
+        ['ORDERS'],
+      );
+    } finally {
+      await restarted?.stop();
+      await Promise.all([old.stop(), moved.stop()]);
+    }
+  });
+});

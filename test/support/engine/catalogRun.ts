@@ -1,0 +1,29 @@
+import { CatalogReader } from '../../../src/engine/catalog/catalogReader';
+import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import { pruneSets, type PruneSetsRequest } from '../../../src/engine/jobs/sets/pruneSets';
+import type { VerifiedBackup } from '../../../src/engine/recoveryResults';
+import type { PrunedSet } from '../../../src/engine/results';
+import { finishRun, workerFile } from './engineRun';
+
+/** Returns the restore point of each stream in and below a folder, as a process that has just started sees it. */
+export async function readBackups(
+  folder: string,
+  context = 'test',
+  now?: number,
+): Promise<Map<string, VerifiedBackup>> {
+  return await (await new CatalogReader().read([folder], context, { now })).backups();
+}
+
+export async function runPrune(
+  folder: string,
+  rule: RetentionRule,
+  more: Partial<PruneSetsRequest> = {},
+): Promise<PrunedSet[]> {
+  const request = { folders: [folder], rule, workerFile, ...more };
+  return (await finishRun(pruneSets(request, new AbortController().signal))).result.sets;
+}
+
+/** Returns the directories of the sets that a prune deleted, sorted. */
+export function deletedBy(sets: readonly PrunedSet[]): string[] {
+  return sets.flatMap(({ directory, outcome }) => (outcome === 'deleted' ? directory : [])).sort();
+}

@@ -1,0 +1,87 @@
+import { writeBackupJson } from '../../../src/engine/backupSet/read/backupJson';
+import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchiveFile';
+import { createSet } from '../../../src/engine/backupSet/write/writeSet';
+import { encodeSample } from '../../../src/engine/catalog/streamSample';
+import type { JsonObject } from '../../../src/engine/model';
+import type { SafetyReason } from '../../../src/engine/recoveryResults';
+import { archiveBytes, content } from '../backupSet/sampleSet';
+
+export const dayMs = 24 * 60 * 60 * 1000;
+
+/** A stream that holds the sequences `first` to `last`. Message N was published N milliseconds after `created`. */
+export interface FakeStream {
+  first: number;
+  last: number;
+  created?: number;
+  /** Default: no gaps. */
+  messages?: number;
+  config?: JsonObject;
+  state?: JsonObject;
+  isPartial?: boolean;
+}
+
+export interface SetOptions {
+  context?: string;
+  data?: boolean;
+  consumers?: boolean;
+  verified?: boolean;
+  safety?: SafetyReason;
+  /** Writes the manifest as release fcc6d35 did. */
+  isOldFormat?: boolean;
+}
+
+/** Returns the state that a server would report for the stream. */
+export function stateOf({
+  first,
+  last,
+  created = Date.UTC(2026, 0, 1),
+  messages = last - first + 1,
+  state,
+}: FakeStream) {
+  const timeOf = (seq: number) => new Date(created + seq).toISOString().replace(/\.?0*Z$/, 'Z');
+  const none = '0001-01-01T00:00:00Z';
+  const times = { first_ts: messages > 0 ? timeOf(first) : none, last_ts: last > 0 ? timeOf(last) : none };
+  return { messages, bytes: 40 * messages, first_seq: first, last_seq: last, ...times, ...state };
+}
+
+/** Writes a set without a server and returns its path. Its archives match the manifest but cannot be restored. */
+export async function writeSet(
+  backupFolder: string,
+  time: number | string,
+  streams: Record<string, FakeStream>,
+  { context = 'test', data = true, consumers = true, verified = true, safety, isOldFormat }: SetOptions = {},
+): Promise<string> {
+  const startedAt = new Date(time);
+  const started = startedAt.toISOString();
+  const set = await createSet({ backupFolder, context, startedAt, streams: Object.keys(streams) });
+  const entries = [];
+  for (const [name, stream] of Object.entries(streams)) {
+    const [config, state] = [{ name, ...stream.config }, stateOf(stream)];
+    await set.writeConfiguration(name, config, []);
+    const [entry] = content([name], data ? {} : { [name]: 'configurationOnly' }).streams;
+    if (data) {
+      const folder = await set.makeStreamFolder(name);
+      set.addDataFile(name, writeBackupJson(folder, { config, state }, false));
+      const archive = openArchiveFile(folder);
+      archive.write(archiveBytes);
+      set.addDataFile(name, await archive.finish('v1'));
+    }
+    entries.push({
+      ...entry!,
+      ...{ messages: state.messages, bytes: state.bytes, firstSeq: `${stream.first}`, lastSeq: `${stream.last}` },
+      ...{ verified, takenAt: started, consumers: consumers ? 1 : 0 },
+      ...(stream.isPartial && { error: { code: 'timeout' as const, message: 'A consumer did not answer.' } }),
+      ...(!isOldFormat && { sample: encodeSample(config, state) }),
+    });
+  }
+  const options = { data, consumers, ...(safety && { streams: Object.keys(streams) }) };
+  return await set.finish({
+    ...content([]),
+    context,
+    started,
+    finished: started,
+    options,
+    streams: entries,
+    ...(safety && { safety }),
+  });
+}

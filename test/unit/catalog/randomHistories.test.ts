@@ -1,0 +1,185 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { acceptResets } from '../../../src/engine/catalog/acceptResets';
+import { readCatalog } from '../../../src/engine/catalog/catalogReader';
+import { recordObservations } from '../../../src/engine/catalog/recordObservations';
+import { encodeSample } from '../../../src/engine/catalog/streamSample';
+import { flipBit } from '../../support/disk/flipBit';
+import { useTempDir } from '../../support/disk/tempDir';
+import { deletedBy, runPrune } from '../../support/engine/catalogRun';
+import { Dice } from '../../support/mutation/dice';
+import { dayMs, stateOf, writeSet, type FakeStream, type SetOptions } from './catalogSets';
+
+/** A restore point as the model knows it. The model tracks what really happened and shares no logic with the catalog. */
+interface Point {
+  directory: string;
+  stream: string;
+  state: FakeStream;
+  /** Changes whenever the stream loses its messages without the user's consent. */
+  era: number;
+  kind: 'regular' | 'safety' | 'future' | 'lesser';
+  isDamaged: boolean;
+}
+
+interface Live {
+  state: FakeStream | undefined;
+  era: number;
+  /** Eras whose loss is neither repaired nor accepted. */
+  open: Set<number>;
+}
+
+const names = ['A', 'B', 'C'];
+const countOf = ({ first, last }: FakeStream) => (last === 0 ? 0 : last - first + 1);
+
+class World {
+  now = Date.UTC(2026, 0, 1);
+  deleted = 0;
+  resetsChecked = 0;
+  readonly steps: string[] = [];
+  private eras = 0;
+  private points: Point[] = [];
+  private readonly live = new Map<string, Live>();
+
+  constructor(
+    private readonly folder: string,
+    private readonly dice: Dice,
+  ) {
+    for (const name of names) this.live.set(name, { state: this.create(50), era: ++this.eras, open: new Set() });
+  }
+
+  async step(): Promise<void> {
+    const { dice } = this;
+    this.now += (1 + dice.below(200)) * 3_600_000;
+    const name = dice.pick(names);
+    const live = this.live.get(name)!;
+    const action = dice.pick([
+      ...['backup', 'backup', 'backup', 'backup', 'publish', 'publish', 'prune', 'prune'],
+      ...['wipe', 'purge', 'replace', 'delete', 'damage', 'clockJump', 'lesser', 'accept'],
+    ]);
+    this.steps.push(`${action} ${name}`);
+    if (action === 'backup') await this.backUp(names, 'regular', { isOldFormat: dice.below(4) === 0 });
+    if (action === 'lesser') await this.backUp(names, 'lesser', { data: false });
+    if (action === 'clockJump') await this.backUp(names, 'future', {}, this.now + 5000 * dayMs);
+    if (action === 'publish') live.state &&= { ...live.state, last: live.state.last + 1 + dice.below(99) };
+    if (action === 'wipe') this.lose(live, this.create(dice.pick([0, 3, 900])));
+    if (action === 'purge' && live.state) this.lose(live, { ...live.state, first: live.state.last + 1 });
+    if (action === 'replace') await this.replace(name, live);
+    if (action === 'delete' && live.state) await this.confirm(name, live, undefined);
+    if (action === 'damage') this.damage();
+    if (action === 'accept') await this.accept(name, live);
+    if (action === 'prune') await this.prune();
+  }
+
+  private create(last: number): FakeStream {
+    return { first: 1, last, created: this.now };
+  }
+
+  private lose(live: Live, state: FakeStream): void {
+    if (live.state !== undefined && countOf(live.state) > 0) {
+      live.open.add(live.era);
+      live.era = ++this.eras;
+    }
+    live.state = state;
+  }
+
+  private async backUp(streams: string[], kind: Point['kind'], options: SetOptions, time = this.now): Promise<void> {
+    const existing = streams.flatMap((stream) => {
+      const { state, era } = this.live.get(stream)!;
+      return state === undefined ? [] : [{ stream, state, era }];
+    });
+    if (existing.length === 0) return;
+    const states = Object.fromEntries(existing.map(({ stream, state }) => [stream, state]));
+    const directory = await writeSet(this.folder, time, states, options);
+    this.points.push(...existing.map((each) => ({ ...each, directory, kind, isDamaged: false })));
+  }
+
+  /** Deletes or replaces a stream as the product does: a safety backup, then the observations. */
+  private async confirm(stream: string, live: Live, restored: FakeStream | undefined): Promise<void> {
+    await this.backUp([stream], 'safety', { safety: restored ? 'replace' : 'delete' });
+    const observe = (state: FakeStream | undefined, isConfirmed: boolean) => {
+      return { stream, time: this.now + 1, isConfirmed, ...(state && { sample: encodeSample({}, stateOf(state)) }) };
+    };
+    const deletion = live.state === undefined ? [] : [observe(live.state, false), observe(undefined, true)];
+    await recordObservations(this.folder, 'test', [...deletion, ...(restored ? [observe(restored, false)] : [])]);
+    live.state = restored;
+  }
+
+  /** Restores the last good point from before a loss, or else the latest one. */
+  private async replace(stream: string, live: Live): Promise<void> {
+    const [era = live.era] = live.open;
+    const source = this.good(stream).findLast((point) => point.era === era && countOf(point.state) > 0);
+    if (source === undefined) return;
+    await this.confirm(stream, live, source.state);
+    live.open.delete(era);
+    live.era = era;
+  }
+
+  private damage(): void {
+    const candidates = this.points.filter(({ kind, isDamaged }) => kind !== 'lesser' && !isDamaged).slice(-6);
+    if (candidates.length === 0) return;
+    const point = this.dice.pick(candidates);
+    flipBit(point.directory, point.stream);
+    point.isDamaged = true;
+  }
+
+  private async accept(stream: string, live: Live): Promise<void> {
+    await this.backUp(names, 'regular', {});
+    await acceptResets(await readCatalog(this.folder, 'test', { now: this.now }), new Map([[stream, undefined]]));
+    live.open.clear();
+  }
+
+  private good(stream: string, kind: Point['kind'] = 'regular'): Point[] {
+    return this.points.filter((point) => point.stream === stream && point.kind === kind && !point.isDamaged);
+  }
+
+  private async prune(): Promise<void> {
+    const { dice } = this;
+    const required: [string, Point | undefined][] = [];
+    for (const [stream, { era, open }] of this.live) {
+      const good = this.good(stream);
+      required.push([`the latest good restore point of ${stream}`, good.findLast((point) => point.era === era)]);
+      for (const lost of open) {
+        const last = good.findLast((point) => point.era === lost);
+        if (last === undefined || countOf(last.state) === 0) continue;
+        required.push([`the last good restore point of ${stream} before a reset`, last]);
+        this.resetsChecked += 1;
+      }
+      if (good.length === 0) required.push([`the only copy of ${stream}`, this.good(stream, 'safety').at(-1)]);
+    }
+    const rule = { keepLast: dice.below(3), daily: dice.below(2), weekly: dice.below(2), monthly: dice.below(3) };
+    this.deleted += deletedBy(await runPrune(this.folder, rule, { now: this.now + 2 })).length;
+    this.points = this.points.filter(({ directory }) => existsSync(directory));
+    for (const [what, point] of required) {
+      assert.ok(
+        point === undefined || this.points.includes(point),
+        `${what} was removed after: ${this.steps.join(', ')}`,
+      );
+    }
+  }
+}
+
+describe('pruning random histories', () => {
+  const temp = useTempDir();
+  const count = Number(process.env['JETSTREAM_TEST_HISTORIES'] ?? 40);
+
+  for (const [from, to, tier] of [
+    [1, 5, ''],
+    [6, count, ' @full'],
+  ] as const) {
+    it(`keeps every restore point that a recovery needs, with seeds ${from} to ${to}${tier}`, async function () {
+      this.timeout(0);
+      let [deleted, resets] = [0, 0];
+      for (let seed = from; seed <= to; seed += 1) {
+        const world = new World(temp(`seed-${seed}`), new Dice(seed));
+        world.steps.push(`seed ${seed}`);
+        for (let step = 0; step < 50; step += 1) await world.step();
+        deleted += world.deleted;
+        resets += world.resetsChecked;
+      }
+      assert.ok(
+        deleted > to - from && resets > to - from,
+        `only ${deleted} sets were removed and ${resets} resets checked`,
+      );
+    });
+  }
+});

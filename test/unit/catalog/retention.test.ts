@@ -1,0 +1,132 @@
+import assert from 'node:assert/strict';
+import { cpSync, renameSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
+import { planPruning } from '../../../src/engine/jobs/sets/planPruning';
+import { useTempDir } from '../../support/disk/tempDir';
+import { writeSet, type FakeStream, type SetOptions } from './catalogSets';
+
+const now = Date.parse('2026-12-23T12:00:00Z');
+const full = { first: 1, last: 500 };
+const empty = { first: 0, last: 0, messages: 0 };
+
+describe('retention', () => {
+  const temp = useTempDir();
+  let sets: string[];
+  beforeEach(() => (sets = []));
+
+  async function add(time: string, streams: Record<string, FakeStream> = { A: full }, options?: SetOptions) {
+    sets.push(await writeSet(temp(), time.length === 5 ? `2026-${time}T01:00Z` : time, streams, options));
+  }
+  const plan = (rule: RetentionRule) => planPruning({ folders: [temp()], rule, now });
+  /** Returns the sets that are kept, by the order in which they were added. */
+  const kept = async (rule: RetentionRule) =>
+    (await plan(rule)).flatMap(({ action, directory }) => (action === 'keep' ? sets.indexOf(directory) : [])).sort();
+
+  it('keeps the last backups', async () => {
+    for (const day of ['12-20', '12-21', '12-22']) await add(day, { A: full, B: full });
+    assert.deepEqual(await kept({ keepLast: 2 }), [1, 2]);
+  });
+
+  it('keeps the last backup of each UTC day, week from Monday, and month', async () => {
+    const times = [
+      '12-22T23:59:59',
+      '12-22T00:00:00',
+      '12-21T00:00:00',
+      '12-20T23:59:59',
+      '12-14T00:00:00',
+      '12-13T12:00:00',
+    ];
+    for (const time of [...times, '11-30T23:59:59', '11-30T00:00:00']) await add(`2026-${time}Z`);
+    assert.deepEqual(await kept({ daily: 3 }), [0, 2, 3]);
+    assert.deepEqual(await kept({ weekly: 3 }), [0, 3, 5]);
+    assert.deepEqual(await kept({ monthly: 12 }), [0, 6]);
+    assert.deepEqual(await kept({ keepLast: 2, daily: 3, weekly: 3, monthly: 2 }), [0, 1, 2, 3, 5, 6]);
+  });
+
+  it('does not let a backup of one stream replace one of the account', async () => {
+    await add('12-21', { A: full, B: full });
+    await add('12-22', { A: full, B: full });
+    await add('2026-12-22T02:00Z');
+    assert.deepEqual(await kept({ daily: 1 }), [1, 2]);
+  });
+
+  it('gives an unverified backup no slot, and keeps it until a newer one is verified', async () => {
+    await add('12-20', { A: full }, { verified: false });
+    assert.deepEqual(await kept({ keepLast: 1 }), [0]);
+    await add('12-21');
+    await add('12-22', { A: full }, { verified: false });
+    assert.deepEqual(await kept({ keepLast: 1 }), [1, 2]);
+  });
+
+  const lesser: Record<string, [FakeStream, SetOptions]> = {
+    messages: [full, { data: false }],
+    consumers: [full, { consumers: false }],
+    'an offline consumer': [{ ...full, isPartial: true }, {}],
+  };
+  for (const [what, [stream, options]] of Object.entries(lesser)) {
+    it(`lets a backup without ${what} replace only its own kind`, async () => {
+      await add('12-18');
+      for (const day of ['12-19', '12-20']) await add(day, { A: stream }, options);
+      assert.deepEqual(await kept({ keepLast: 1 }), [0, 2]);
+      await add('12-21');
+      assert.deepEqual(await kept({ keepLast: 1 }), [3]);
+    });
+  }
+
+  it('keeps a set from the future without giving it a slot', async () => {
+    for (const time of ['12-21', '12-22', '2027-12-22T01:00Z']) await add(time);
+    assert.deepEqual(await kept({ keepLast: 1 }), [1, 2]);
+  });
+
+  it('keeps a renamed set, and counts the copies of a set once', async () => {
+    for (const day of ['12-01', '12-20', '12-21', '12-22']) await add(day);
+    const [oldest = '', , , newest = ''] = sets;
+    renameSync(oldest, (sets[0] = join(dirname(oldest), 'before migration')));
+    cpSync(newest, (sets[4] = join(dirname(newest), `${basename(newest)}-2`)), {
+      recursive: true,
+      preserveTimestamps: true,
+    });
+    assert.deepEqual(await kept({ keepLast: 2 }), [0, 2, 3, 4]);
+  });
+
+  it('applies the rule separately on each side of an open reset, and keeps the backup that revealed it', async () => {
+    for (const day of ['12-10', '12-11', '12-12']) await add(day);
+    for (const day of ['12-13', '12-14', '12-15', '12-16']) await add(day, { A: empty });
+    assert.deepEqual(await kept({ keepLast: 2 }), [1, 2, 3, 5, 6]);
+  });
+
+  it('removes a safety backup only after 30 days and a later good backup', async () => {
+    await add('10-01');
+    await add('10-02', { A: full }, { safety: 'purge' });
+    await add('12-01', { A: full }, { safety: 'purge' });
+    assert.deepEqual(await kept({ keepLast: 1 }), [0, 1, 2]);
+    await add('12-02');
+    assert.deepEqual(await kept({ keepLast: 1 }), [2, 3]);
+  });
+
+  it('keeps an old safety backup that may hold messages lost in an open reset', async () => {
+    await add('10-01');
+    await add('10-02', { A: { first: 1, last: 700 } }, { safety: 'deleteMessage' });
+    await add('10-03', { A: empty });
+    assert.deepEqual(await kept({ keepLast: 1 }), [0, 1, 2]);
+  });
+
+  it('explains each decision', async () => {
+    await add('10-01', { GONE: full }, { safety: 'delete' });
+    await add('12-19', { A: full });
+    await add('12-20', { A: full, B: full });
+    await add('12-21', { A: empty, OLD: full });
+    await add('12-22', { A: empty, B: full });
+    assert.deepEqual(
+      (await plan({ keepLast: 1 })).map(({ why }) => why),
+      [
+        'The newest verified backup of A and B.',
+        'The newest verified backup of OLD.',
+        'The last good backup of A before a reset that is still open.',
+        'Newer verified backups replace everything in it.',
+        'A safety backup that is the only copy of GONE.',
+      ],
+    );
+  });
+});
