@@ -1,9 +1,10 @@
 /**
- * The extension's API: `activate()` returns it, and every verb is also the command `jetstream.<verb>`, which takes the
- * same options object and gives the same result.
+ * The extension's API, which `activate()` returns. Every method is also available as the command `jetstream.<method>`,
+ * which accepts the same options object and returns the same result.
  *
- * Called with an options object a verb asks nothing and shows no dialog. What is missing or contradictory rejects at once
- * with a {@link BackupError}: `code` says what is wrong, `option` names the option. Results are plain JSON.
+ * A call with an options object does not prompt or show a dialog. Missing or contradictory options reject immediately
+ * with a {@link BackupError}, whose `code` identifies the problem and whose `option` names the option. Results are
+ * plain JSON.
  */
 import type { CancellationToken } from 'vscode';
 import type {
@@ -84,83 +85,106 @@ export type {
 } from '../engine';
 export type { BackupError };
 
-/** What every verb that runs for long takes. */
+/** Options shared by all long-running commands. */
 export interface Cancellable {
-  /** Ends the run; what was done until then is in the result. */
+  /** Token that cancels the operation. The result reports the work that was done before the cancellation. */
   token?: CancellationToken;
 }
 
-/** What every verb takes that changes something on a context's server. */
+/** Options shared by all commands that change something on a context's server. */
 export interface Writing {
   /**
-   * The context's name once more: wanted for a context of the setting `jetstream.protectedContexts`. A list where a call writes
-   * to several such contexts.
+   * The context's name, repeated as confirmation. Required for a context that is listed in the
+   * `jetstream.protectedContexts` setting. Pass a list if the call writes to several protected contexts.
    */
   confirmContext?: string | string[];
 }
 
-/** What both backups know. */
+/** Options shared by `backupStream` and `backupAccount`. */
 export interface BackupOptions extends Cancellable {
   /** Name of the context. */
   context: string;
-  /** The folder that sets are made in, instead of the setting's: absolute, or relative to the first workspace folder. */
+  /**
+   * Folder in which backup sets are created, absolute or relative to the first workspace folder. Default: the
+   * `jetstream.backupFolder` setting.
+   */
   directory?: string;
-  /** With the consumers and their positions; true unless told. */
+  /** Whether to include consumers and their positions. Default: true. */
   consumers?: boolean;
-  /** Keep what is whole when the run is cancelled; true unless told. */
+  /** Whether to keep the streams that were backed up completely if the backup is canceled. Default: true. */
   keepPartial?: boolean;
 }
 
-/** `jetstream.backupStream`: data of one or more streams. */
+/** Options of `jetstream.backupStream`, which backs up one or more streams with their messages. */
 export interface BackupStreamOptions extends BackupOptions {
-  /** One name or several. */
+  /** Names of the streams to back up. */
   streams: string | string[];
-  /** The server proves every record before it sends the first; slow, and silent meanwhile. False unless told. */
+  /**
+   * Whether the server verifies every message before it sends the first one. This is slow, and the server reports no
+   * progress during the check. Default: false.
+   */
   checkMessages?: boolean;
-  /** Bytes of one chunk; brought into 1 KiB … 1 MiB. */
+  /** Chunk size in bytes, clamped to between 1 KiB and 1 MiB. */
   chunkSize?: number;
-  /** Bytes that may be on the way, for servers from 2.12.5 on; brought into 1 KiB … 32 MiB. */
+  /**
+   * Maximum number of bytes in flight, clamped to between 1 KiB and 32 MiB. Applies to nats-server 2.12.5 and later.
+   */
   windowSize?: number;
 }
 
-/** `jetstream.backupAccount`: configuration of every stream and consumer; with `data` also every snapshot. */
+/**
+ * Options of `jetstream.backupAccount`, which backs up the configuration of every stream and consumer.
+ *
+ * **Messages are not backed up by default**, unlike in the command-line tool. Set `data: true` to include them.
+ */
 export interface BackupAccountOptions extends Omit<BackupOptions, 'context'> {
-  /** Name of the context, or those of several: then it is one run, and `accounts` of the result tells each set. */
+  /**
+   * Name of the context, or a list of names. Several contexts are backed up in one operation, and the result's
+   * `accounts` describes each backup set.
+   */
   context: string | string[];
-  /** False unless told. */
+  /**
+   * Whether to include the messages. **Default: false**, which saves only configuration. The command-line tool includes
+   * messages by default.
+   */
   data?: boolean;
-  /** Only these streams; for one context. */
+  /** Streams to back up. Allowed only with a single context. Default: all streams. */
   streams?: string | string[];
 }
 
 /**
- * `jetstream.scheduleBackups`: a set of the whole account every so many hours, while any window of VS Code is open. It replaces
- * the schedule that the context has. For a protected or read-only context a person is asked each time.
+ * Options of `jetstream.scheduleBackups`, which backs up the whole account periodically while any VS Code window is
+ * open. Replaces the context's existing schedule. For a protected or read-only context, the user is prompted before
+ * each backup.
  */
 export interface ScheduleBackupsOptions {
   /** Name of the context. */
   context: string;
-  /** From the last set to the next, 1 to 8,760; 0 ends the schedule. */
+  /** Interval between backup sets in hours, from 1 to 8,760. 0 removes the schedule. */
   hours: number;
-  /** As {@link BackupOptions.directory}. It is kept as an absolute path. */
+  /** Backup folder, as in {@link BackupOptions.directory}. It is stored as an absolute path. */
   directory?: string;
-  /** With the messages; true unless told. */
+  /** Whether to include the messages. Default: true. */
   data?: boolean;
 }
 
-/** `jetstream.restoreStream`: every stream found in a folder, or the chosen ones. */
+/** Options of `jetstream.restoreStream`, which restores all streams in a backup, or the selected ones. */
 export interface RestoreStreamOptions extends Cancellable, Writing {
-  /** Name of the context that is restored into. */
+  /** Name of the context to restore into. */
   context: string;
-  /** A set, a stream's folder, or an account folder of the `nats` command line. */
+  /** Path of a backup set, a stream folder, or an account folder written by the NATS CLI. */
   source: string;
   streams?: string | string[];
   /**
-   * What becomes of a stream that exists; `fail` unless told. `update` brings its configuration, and that of its durable
-   * consumers, to the backup's by the plan of `restoreConfiguration`; its messages stay as they are. `replace` backs it up
-   * and verifies that, deletes it, and restores the backup's; if that fails, it is put back. `replaced` of the result tells
-   * each step. Wants `confirm`. A stream without a leader is waited for. If the cluster then reports all its servers offline
-   * (10118), it is replaced without a safety backup; otherwise see `assumeLost`.
+   * How to handle a stream that already exists. Default: `fail`.
+   *
+   * `update` changes the configuration of the stream and its durable consumers to match the backup, using the same plan
+   * as `restoreConfiguration`. It does not restore messages.
+   *
+   * `replace` creates and verifies a safety backup, deletes the stream, and restores it from the source. If the restore
+   * fails, the original stream is rolled back. The result's `replaced` reports each step. Requires `confirm`. If the
+   * stream has no leader, the restore waits for one. If the cluster then reports all of the stream's servers offline
+   * (10118), the stream is replaced without a safety backup; otherwise see `assumeLost`.
    */
   existing?: 'fail' | 'skip' | 'update' | 'replace';
   /**
@@ -174,79 +198,95 @@ export interface RestoreStreamOptions extends Cancellable, Writing {
    * consumer. Default: false. The result's `warnings` then list each output of a stream that gets a new name.
    */
   inactive?: boolean;
-  /** 1 to 5, instead of the backup's. */
+  /** Number of replicas, from 1 to 5. Default: the number in the backup. */
   replicas?: number;
-  /** Placement, instead of the backup's. */
+  /** Placement cluster. Together with `tags`, it overrides the placement in the backup. */
   cluster?: string;
   tags?: string | string[];
-  /** Fields of a stream's configuration, instead of the backup's; null takes one away. */
+  /** Stream configuration fields that override those in the backup. A null value removes the field. */
   config?: JsonObject;
   /**
-   * Another name for the stream, or by their names in the backup those of several. Messages keep their subjects; where the
-   * stream itself is there too, `config` gives others for new ones.
+   * New name for the stream or, for several streams, a map from names in the backup to new names. Messages keep their
+   * subjects. If the original stream also exists, use `config` to give the restored stream different subjects for new
+   * messages.
    */
   renameTo?: string | Record<string, string>;
   /**
-   * Names of streams that may be replaced, of which a failed restore is cleaned up (what it left on the server is deleted),
-   * and of which an update of the configuration may delete messages.
+   * Names of the streams for which destructive steps are allowed: replacing the stream, deleting what a failed restore
+   * left on the server, and applying a configuration update that can delete messages.
    */
   confirm?: string | string[];
 }
 
-/** `jetstream.copyStream`: streams of one context into another, with their consumers, without keeping a backup. */
+/**
+ * Options of `jetstream.copyStream`, which copies streams and their consumers to another context without keeping a
+ * backup.
+ */
 export interface CopyStreamOptions extends Cancellable, Writing {
-  /** Name of the context that is read. */
+  /** Name of the source context. */
   from: string;
-  /** Name of the context that gets the streams; `confirmContext` repeats it. May be the same, with `renameTo`. */
+  /** Name of the target context, which `confirmContext` refers to. It can equal `from` if `renameTo` is set. */
   to: string;
-  /** One name or several. */
+  /** Names of the streams to copy. */
   streams: string | string[];
-  /** What becomes of a stream that `to` has; `fail` unless told. `replace` as in {@link RestoreStreamOptions.existing}. */
+  /**
+   * How to handle a stream that already exists in `to`. Default: `fail`. For `replace`, see
+   * {@link RestoreStreamOptions.existing}.
+   */
   existing?: 'fail' | 'replace';
   /** See {@link RestoreStreamOptions.assumeLost}. */
   assumeLost?: string | string[];
   /** See {@link RestoreStreamOptions.inactive}. */
   inactive?: boolean;
-  /** As {@link RestoreStreamOptions.renameTo}. */
+  /** See {@link RestoreStreamOptions.renameTo}. */
   renameTo?: string | Record<string, string>;
-  /** 1 to 5, instead of the stream's own. */
+  /** Number of replicas, from 1 to 5. Default: that of the source stream. */
   replicas?: number;
-  /** Placement, instead of the stream's own. */
+  /** Placement cluster. Together with `tags`, it overrides the placement of the source stream. */
   cluster?: string;
   tags?: string | string[];
-  /** As {@link RestoreStreamOptions.config}: a copy beside the stream needs other subjects. */
+  /**
+   * See {@link RestoreStreamOptions.config}. A copy in the same account as the source stream needs different subjects.
+   */
   config?: JsonObject;
-  /** Names of streams that may be replaced, and of which a failed copy is cleaned up: what it left in `to` is deleted. */
+  /** Names of the streams that may be replaced, and whose leftovers in `to` are deleted if the copy fails. */
   confirm?: string | string[];
 }
 
-/** `jetstream.promoteMirror`: work goes on with a mirror, as the stream that it mirrors is lost. */
+/** Options of `jetstream.promoteMirror`, which promotes a mirror to take over from its lost origin stream. */
 export interface PromoteMirrorOptions extends Cancellable, Writing {
   context: string;
-  /** The mirror. */
+  /** Name of the mirror. */
   stream: string;
   /**
-   * The name under which it goes on; that of the lost stream unless told, as a copy that takes its place. With the mirror's
-   * own name it becomes a stream itself: at once from nats-server 2.12 on, before by a backup that replaces it.
+   * Name of the promoted stream. Default: the name of the lost origin, which a copy of the mirror replaces. If this is
+   * the mirror's own name, the mirror itself becomes a regular stream: directly on nats-server 2.12 and later, and by a
+   * backup and a replacing restore on earlier versions.
    */
   as?: string;
-  /** That it takes; unless told those of the lost stream, by its configuration file or by its messages. */
+  /**
+   * Subjects that the promoted stream listens on. Default: those of the lost origin, taken from its configuration file
+   * or inferred from its messages.
+   */
   subjects?: string | string[];
   /**
-   * The name of the lost stream, where the cluster still has it: what its servers have is given up. And that of the mirror
-   * where that becomes the stream.
+   * Stream names, repeated as confirmation. Include the lost origin if the cluster still lists it; the data on its
+   * servers is then discarded. Include the mirror if it is promoted under its own name.
    */
   confirm?: string | string[];
   /** The name of the origin, to delete it although the cluster does not report it as lost; see {@link RestoreStreamOptions.assumeLost}. */
   assumeLost?: string | string[];
 }
 
-/** `jetstream.backupConfiguration`: configuration files only, rewritten in place in a folder that is kept in git. */
+/**
+ * Options of `jetstream.backupConfiguration`, which writes only configuration files and updates them in place, for a
+ * folder that is tracked in Git.
+ */
 export interface BackupConfigurationOptions extends Cancellable {
   context: string;
-  /** Absolute, or relative to the first workspace folder; `<backupFolder>/<context>/config` unless told. */
+  /** Target folder, absolute or relative to the first workspace folder. Default: `<backupFolder>/<context>/config`. */
   directory?: string;
-  /** Only these streams and their consumers. */
+  /** Streams to back up, with their consumers. Default: all streams. */
   streams?: string | string[];
   /**
    * Removes files whose stream or consumer no longer exists. `true` removes all of them, limited to `streams` if given. A
@@ -256,49 +296,58 @@ export interface BackupConfigurationOptions extends Cancellable {
   removeGone?: boolean | GoneFile[];
 }
 
-/** `jetstream.restoreConfiguration`: creates what is missing and, with `updateStreams`, updates what differs. */
+/**
+ * Options of `jetstream.restoreConfiguration`, which creates missing streams and consumers and, with `updateStreams`,
+ * updates those that differ.
+ */
 export interface RestoreConfigurationOptions extends Cancellable, Writing {
   context: string;
-  /** Anything that holds configuration: a folder of `stream_*.json`, one such file, a set. */
+  /** Path of any configuration source: a folder of `stream_*.json` files, one such file, or a backup set. */
   source: string;
-  /** Streams and consumers that exist and differ are updated; otherwise they are reported and left. False unless told. */
+  /**
+   * Whether to update existing streams and consumers that differ. If false, they are reported and left unchanged.
+   * Default: false.
+   */
   updateStreams?: boolean;
-  /** Makes the plan and changes nothing. False unless told. */
+  /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
-  /** Only these streams and their consumers. */
+  /** Streams to restore, with their consumers. Default: all streams in the source. */
   streams?: string | string[];
-  /** Only this file of the source. */
+  /** A single file of the source to which the restore is limited. */
   file?: string;
-  /** Names of streams of which an update may delete messages. */
+  /** Names of the streams for which an update is allowed to delete messages. */
   confirm?: string | string[];
 }
 
-/** `jetstream.changeStreams`: the same change to several streams. */
+/** Options of `jetstream.changeStreams`, which applies the same configuration change to several streams. */
 export interface ChangeStreamsOptions extends Cancellable, Writing {
   context: string;
   streams: string | string[];
   /**
-   * Fields of a stream's configuration with their new values: an object's members are changed one by one, a list
-   * replaces a list, null takes a field away.
+   * Stream configuration fields and their new values. Objects are merged member by member, an array replaces the
+   * existing array, and null removes the field.
    */
   change: JsonObject;
-  /** Makes the plan and changes nothing. False unless told. */
+  /** Whether to return the plan without applying it. Default: false. */
   dryRun?: boolean;
-  /** Names of streams of which the change may delete messages. */
+  /** Names of the streams for which the change is allowed to delete messages. */
   confirm?: string | string[];
 }
 
-/** What `jetstream.refresh` reads again. */
+/** Options of `jetstream.refresh`. */
 export interface RefreshOptions {
-  /** The context whose server is asked again; all contexts and everything on disk where it is left out. */
+  /** Context whose server is queried again. Default: all contexts, and everything on disk. */
   context?: string;
-  /** Only this stream of the context. */
+  /** Stream to which the refresh is limited. Requires `context`. */
   stream?: string;
 }
 
-/** A context, by the fields of its file: `url`, `user`, `password`, `creds`, … An empty text clears a field. */
+/**
+ * A context, given as the fields of its file, such as `url`, `user`, `password` and `creds`. An empty string clears a
+ * field.
+ */
 export interface ContextOptions extends ContextFile {
-  /** The context's name, which is its file's. */
+  /** Name of the context, which is also the name of its file. */
   name: string;
 }
 
@@ -306,12 +355,12 @@ export interface SelectContextOptions {
   name: string;
 }
 
-/** `jetstream.testContext`: whether a context's server can be reached. */
+/** Options of `jetstream.testContext`, which checks whether a context's server is reachable. */
 export interface TestContextOptions {
   name: string;
 }
 
-/** The server that a context leads to. */
+/** The server that a context connects to. */
 export interface TestContextResult {
   serverName: string;
   serverVersion: string;
@@ -319,207 +368,243 @@ export interface TestContextResult {
 
 export interface RemoveContextOptions {
   name: string;
-  /** The name once more. */
+  /** The context's name, repeated as confirmation. */
   confirm: string;
 }
 
-/** `jetstream.verifyBackup`: proves a backup whole, without a server. */
+/** Options of `jetstream.verifyBackup`, which verifies that a backup is intact. It needs no server. */
 export interface VerifyBackupOptions extends Cancellable {
-  /** Absolute path of a set, a stream's folder, or an account folder of the `nats` command line. */
+  /** Absolute path of a backup set, a stream folder, or an account folder written by the NATS CLI. */
   source: string;
 }
 
-/** `jetstream.deleteBackup`: whole backup sets, to the trash where there is one. */
+/** Options of `jetstream.deleteBackup`, which moves entire backup sets to the trash, if one is available. */
 export interface DeleteBackupOptions {
-  /** One set or several: absolute, or relative to the first workspace folder. None that is being written or read is touched. */
+  /**
+   * Paths of the backup sets, absolute or relative to the first workspace folder. A set that is being written or read
+   * is not deleted.
+   */
   source: string | string[];
-  /** The name of each set's folder once more, or its whole path. */
+  /** The folder name or absolute path of each set, repeated as confirmation. */
   confirm: string | string[];
-  /** Also where there is no trash; else such a set stays. False unless told. */
+  /** Whether to delete a set permanently if no trash is available. If false, such a set is kept. Default: false. */
   forGood?: boolean;
 }
 
-/** `jetstream.renameBackup`: gives a backup set a name of its own. It stays the backup that it is, of the time that it is of. */
+/**
+ * Options of `jetstream.renameBackup`, which gives a backup set a custom name. Its contents and backup time are
+ * unchanged.
+ */
 export interface RenameBackupOptions {
-  /** A set: absolute, or relative to the first workspace folder. */
+  /** Path of a backup set, absolute or relative to the first workspace folder. */
   source: string;
-  /** Of its folder, such as `before-migration`; the time of the backup, as it was named first, will do too. */
+  /** New folder name, such as `before-migration`. The set's original timestamp name is also accepted. */
   name: string;
 }
 
-/** `jetstream.copyBackup`: a backup set into another folder, or onto another drive. */
+/** Options of `jetstream.copyBackup`, which copies a backup set to another folder or drive. */
 export interface CopyBackupOptions extends Cancellable {
-  /** As {@link RenameBackupOptions.source}. */
+  /** See {@link RenameBackupOptions.source}. */
   source: string;
-  /** A folder for backups, made where it is not there: the copy is `<target>/<context>/<name of the set>`. None is replaced. */
+  /**
+   * Target backup folder, which is created if it does not exist. The copy is written to `<target>/<context>/<name of
+   * the set>`. An existing set is never replaced.
+   */
   target: string;
 }
 
 /**
- * `jetstream.pruneBackups`: keeps so many backups of each stream, and removes sets that none of them needs. Days, weeks (from
- * Monday) and months are those of UTC, by the time in the manifest.
+ * Options of `jetstream.pruneBackups`, which keeps a given number of backups of each stream and removes the sets that
+ * no stream needs. Days, weeks (starting on Monday) and months are in UTC and based on the time in the manifest.
  *
- * Whatever the numbers, of each stream its newest verified backup stays, and so does any newer one. Damaged and unverified ones
- * take no place. Sets with a name of their own stay, and those whose date is in the future.
+ * Regardless of the counts, each stream's newest verified backup is kept, as is any newer backup. Damaged and
+ * unverified backups do not count toward the limits. Sets with a custom name or a date in the future are always kept.
  */
 export interface PruneBackupsOptions extends Cancellable {
-  /** Absolute, or relative to the first workspace folder; the backup folders of the workspace unless told. */
+  /** Folder to prune, absolute or relative to the first workspace folder. Default: the workspace's backup folders. */
   folder?: string;
-  /** Only sets of this context; unless told those of each context by themselves. */
+  /** Context whose sets are pruned. Default: all contexts, each evaluated separately. */
   context?: string;
-  /** The last so many. At least one of the four numbers is wanted. */
+  /** Number of most recent backups to keep. At least one of `keepLast`, `daily`, `weekly` and `monthly` is required. */
   keepLast?: number;
-  /** The last one of each of the last so many days that have one; so too the weeks and the months. */
+  /**
+   * Number of days for which the last backup is kept, counting only the most recent days that have a backup. `weekly`
+   * and `monthly` work the same way.
+   */
   daily?: number;
   weekly?: number;
   monthly?: number;
-  /** Tells what would go and what stays, and removes nothing. False unless told. */
+  /** Whether to report which sets would be removed and kept, without removing any. Default: false. */
   dryRun?: boolean;
   /**
-   * The sets that may go, each by its `directory` or the name of its folder. Without it nothing is removed, and the result tells
-   * what would be.
+   * The sets that may be removed, each given as its `directory` or its folder name. If omitted, nothing is removed and
+   * the result reports what would be.
    */
   confirm?: string | string[];
-  /** As {@link DeleteBackupOptions.forGood}. */
+  /** See {@link DeleteBackupOptions.forGood}. */
   forGood?: boolean;
 }
 
-/** `jetstream.exportTgz`: writes `stream_<NAME>.tgz` from a data backup. */
+/** Options of `jetstream.exportTgz`, which writes `stream_<NAME>.tgz` files from a backup that contains messages. */
 export interface ExportTgzOptions extends Cancellable {
-  /** A set, a stream's folder, an account folder of the `nats` command line, or an archive of up to nats-server 2.14. */
+  /**
+   * Path of a backup set, a stream folder, an account folder written by the NATS CLI, or an archive from nats-server
+   * 2.14 or earlier.
+   */
   source: string;
-  /** The folder that gets the files; made where it is not there. No file in it is replaced. */
+  /** Target folder, which is created if it does not exist. Existing files are never replaced. */
   target: string;
-  /** All of the source unless told. */
+  /** Streams to export. Default: all streams in the source. */
   streams?: string | string[];
 }
 
-/** `jetstream.extractToStore`: lays a backup into the data directory of a stopped server without a cluster. */
+/**
+ * Options of `jetstream.extractToStore`, which extracts a backup into the data directory of a stopped standalone
+ * server.
+ */
 export interface ExtractToStoreOptions extends Cancellable {
-  /** As {@link ExportTgzOptions.source}. */
+  /** See {@link ExportTgzOptions.source}. */
   source: string;
-  /** What the server's configuration calls `store_dir`, or the folder `jetstream` in it. */
+  /** The server's `store_dir`, or the `jetstream` folder inside it. */
   storeDirectory: string;
-  /** `$G` where the server has no accounts, else the name in its configuration, or the public key of one from an operator. */
+  /**
+   * Target account: `$G` if the server has no accounts, the account name from the server configuration, or the
+   * account's public key in operator mode.
+   */
   account: string;
-  /** All of the source unless told. */
+  /** Streams to extract. Default: all streams in the source. */
   streams?: string | string[];
-  /** Fields of a stream's configuration, instead of the backup's; null takes one away. */
+  /** Stream configuration fields that override those in the backup. A null value removes the field. */
   config?: JsonObject;
-  /** Of the server that will start, such as `2.12.0`; unless told what the data directory shows of it. */
+  /** Version of the server that will load the data, such as `2.12.0`. Default: inferred from the data directory. */
   serverVersion?: string;
   /**
-   * `stopped`: you know that no server runs on the directory. Wanted where the system cannot show it: a server leaves no
-   * lock, and has no file open while it has no stream.
+   * Pass `stopped` to confirm that no server is running on the directory. Required if the operating system cannot
+   * establish this: a server creates no lock file, and keeps no file open while it has no streams.
    */
   confirm?: string;
 }
 
-/** `jetstream.compareWithLive`: opens what differs as diffs, the backup left and live right; nothing where all is the same. */
+/**
+ * Options of `jetstream.compareWithLive`, which opens a diff for each difference, with the backup on the left and the
+ * server on the right. Nothing opens if there are no differences.
+ */
 export interface CompareWithLiveOptions extends Cancellable {
   /** Name of the context. */
   context: string;
   /**
-   * A file, a folder of configuration files, a set, a stream's folder, …: absolute, or relative to the first workspace
-   * folder. One of a whole account is also compared with the live streams that are not in it; a file stands for itself.
+   * Path of a configuration source, such as a file, a folder of configuration files, a backup set or a stream folder.
+   * Absolute or relative to the first workspace folder. If the source covers a whole account, streams that exist only
+   * on the server are reported too. A single file is compared on its own.
    */
   source: string;
-  /** Only these streams and their consumers. */
+  /** Streams to compare, with their consumers. Default: all streams. */
   streams?: string | string[];
-  /** False for the result alone; true unless told. */
+  /** Whether to open the diffs. If false, only the result is returned. Default: true. */
   openDiffs?: boolean;
 }
 
-/** `jetstream.compareBackups`: opens what differs between the configurations of two backups as diffs. */
+/** Options of `jetstream.compareBackups`, which opens a diff for each configuration difference between two backups. */
 export interface CompareBackupsOptions extends Cancellable {
-  /** As {@link CompareWithLiveOptions.source}. */
+  /** See {@link CompareWithLiveOptions.source}. */
   left: string;
   right: string;
-  /** False for the result alone; true unless told. */
+  /** Whether to open the diffs. If false, only the result is returned. Default: true. */
   openDiffs?: boolean;
 }
 
-/** `jetstream.assessRecovery`: whether each stream of an account would survive, and what heals it. */
+/**
+ * Options of `jetstream.assessRecovery`, which reports whether each stream of an account would survive a server loss,
+ * and how to recover it.
+ */
 export interface AssessRecoveryOptions extends Cancellable {
   /** Name of the context. */
   context: string;
-  /** A context of the system account of the same servers, instead of that of `jetstream.systemContexts`. */
+  /** System account context on the same servers. Default: the one in the `jetstream.systemContexts` setting. */
   systemContext?: string;
-  /** Names of servers: the report says what would be if they were lost too. */
+  /** Names of servers whose loss the report simulates, in addition to any that are already offline. */
   without?: string | string[];
 }
 
-/** `jetstream.openRunbook`: a page with what to do now, in order, for an account that has lost a server. */
+/** Options of `jetstream.openRunbook`, which opens the ordered recovery steps for an account that has lost a server. */
 export interface OpenRunbookOptions {
   /** Name of the context. */
   context: string;
 }
 
 /**
- * `jetstream.showConfiguration` and `jetstream.showInformation`: a live stream or consumer as a read-only document, which is
- * read again every few seconds while it is visible.
+ * Options of `jetstream.showConfiguration` and `jetstream.showInformation`, which open a live stream or consumer as a
+ * read-only document. The document refreshes every few seconds while it is visible.
  */
 export interface ShowLiveOptions {
   /** Name of the context. */
   context: string;
   stream: string;
-  /** A consumer of the stream, instead of the stream itself. */
+  /** Consumer to show instead of the stream. */
   consumer?: string;
 }
 
-/** What all commands take that delete something on a server. */
+/** Options shared by all commands that delete something on a server. */
 export interface DeletingOptions extends Cancellable, Writing {
   /** Name of the context. */
   context: string;
-  /** Makes a verified backup of each stream first, and deletes nothing of one that cannot be saved. True unless told. */
+  /**
+   * Whether to create a verified backup of each stream first. If that backup fails, nothing is deleted from the stream.
+   * Default: true.
+   */
   backup?: boolean;
-  /** The names of what goes, once more: of each stream, or of the consumer. */
+  /** The name of each affected stream, or of the consumer, repeated as confirmation. */
   confirm: string | string[];
 }
 
-/** `jetstream.deleteStream` */
+/** Options of `jetstream.deleteStream`. */
 export interface DeleteStreamOptions extends DeletingOptions {
   streams: string | string[];
 }
 
-/** `jetstream.purgeStream`: deletes messages. Those that come after the backup stay. */
+/**
+ * Options of `jetstream.purgeStream`, which deletes messages. Messages that arrive after the safety backup are kept.
+ */
 export interface PurgeStreamOptions extends DeletingOptions {
   streams: string | string[];
-  /** Only messages of this subject, with `*` and `>` for any. */
+  /** Subject filter, which can contain the wildcards `*` and `>`. Default: all subjects. */
   subject?: string;
 }
 
-/** `jetstream.deleteConsumer` */
+/** Options of `jetstream.deleteConsumer`. */
 export interface DeleteConsumerOptions extends DeletingOptions {
   stream: string;
   consumer: string;
 }
 
-/** `jetstream.deleteMessage`: `confirm` is the name of the stream. */
+/** Options of `jetstream.deleteMessage`. Set `confirm` to the name of the stream. */
 export interface DeleteMessageOptions extends DeletingOptions {
   stream: string;
-  /** Its sequence, as text. */
+  /** Sequence number of the message, as a string. */
   seq: string;
 }
 
 /**
- * `jetstream.showMessages`: messages of a stream as a read-only document, the newest first, that leads to those before and
- * after them. Without `from` and `since` the last ones. The archive of a backup is verified before its first page, which
- * `token` cancels.
+ * Options of `jetstream.showMessages`, which opens a stream's messages as a read-only document, newest first, with
+ * links to older and newer pages. Without `from` or `since`, it shows the latest messages. A backup's archive is
+ * verified before the first page is shown; `token` cancels the verification.
  */
 export interface ShowMessagesOptions extends Cancellable {
-  /** Name of the context whose stream it is, or else `source`. */
+  /** Name of the context that has the stream. Specify either `context` or `source`. */
   context?: string;
-  /** A backup with data: an absolute path, as {@link VerifyBackupOptions} takes it. */
+  /** Absolute path of a backup that contains messages, as in {@link VerifyBackupOptions}. */
   source?: string;
   stream: string;
-  /** Only messages of this subject, with `*` and `>` for any. */
+  /** Subject filter, which can contain the wildcards `*` and `>`. Default: all subjects. */
   subject?: string;
-  /** Begins at this sequence, or at the next one that is there. As text, as it may pass 2^53. */
+  /**
+   * Start sequence. If that message does not exist, the page starts at the next one. A string, because the value can
+   * exceed 2^53.
+   */
   from?: string;
-  /** Begins at this time: RFC 3339. Not together with `from`. */
+  /** Start time in RFC 3339 format. Cannot be combined with `from`. */
   since?: string;
-  /** Messages of a page, 1 to 1,000; 20 unless told. With more than 20 less is shown of long bodies. */
+  /** Number of messages per page, from 1 to 1,000. Default: 20. Above 20, long bodies are truncated further. */
   limit?: number;
 }
 
@@ -534,159 +619,201 @@ export interface AcceptResetOptions extends Cancellable {
 }
 
 /**
- * `jetstream.cleanUpRestore`: what restores that failed left in a cluster. The name of such a stream stays taken, and it can be
- * restored only after what is there was deleted. A stream that took a message or has a consumer is never deleted.
+ * Options of `jetstream.cleanUpRestore`, which finds and deletes the leftovers of failed restores in a cluster. A
+ * leftover keeps the stream name in use, so the stream cannot be restored until the leftover is deleted. A stream that
+ * has received a message or has a consumer is never deleted.
  */
 export interface CleanUpRestoreOptions extends Cancellable, Writing {
   context: string;
-  /** Only these streams; all of the context unless told. */
+  /** Streams to check. Default: all streams of the context. */
   streams?: string | string[];
-  /** Names of streams that may be deleted. Without it nothing is changed, and the result tells what is there. */
+  /** Names of the streams that may be deleted. If omitted, nothing is changed and the result lists the leftovers. */
   confirm?: string | string[];
 }
 
-/** What a change of the cluster needs of a user of the system account. */
+/** Options shared by the cluster operations that need a system account user. */
 export interface UsingSystemAccount {
-  /** A context of the system account of the same servers, instead of that of `jetstream.systemContexts`. */
+  /** System account context on the same servers. Default: the one in the `jetstream.systemContexts` setting. */
   systemContext?: string;
 }
 
 /**
- * `jetstream.removePeer`: takes a server out of streams, so that another one takes its place; or, without streams, out of the
- * cluster for good, with all that it alone has of every account.
+ * Options of `jetstream.removePeer`. With `stream`, it removes a server from those streams so that another server
+ * replaces it. Without `stream`, it permanently removes the server from the cluster, which loses the data of every
+ * account that only this server holds.
  */
 export interface RemovePeerOptions extends Cancellable, Writing, UsingSystemAccount {
   context: string;
-  /** Name of the server, or its id where no server knows its name any more. */
+  /** Name of the server, or its ID if no other server still knows its name. */
   peer: string;
-  /** The server's name once more. */
+  /** The server's name, repeated as confirmation. */
   confirm: string;
   stream?: string | string[];
   /**
-   * Out of the cluster: how many streams may lose messages by it. Wanted once there are any; the error that asks for it names
-   * them.
+   * For removal from the cluster: the number of streams that may lose messages, as confirmation. Required if there are
+   * any. The error for a missing or wrong number names those streams.
    */
   atStake?: number;
   /**
-   * Out of the cluster: contexts of other accounts that have streams on these servers, which are looked at too. One that loses
-   * messages by it is written to as well.
+   * For removal from the cluster: contexts of other accounts with streams on these servers, which are checked too. A
+   * context that may lose messages also counts as one that the command writes to.
    */
   contexts?: string | string[];
-  /** Out of the cluster: also where there are accounts that none of the contexts is of, whose streams nobody can see. */
+  /**
+   * For removal from the cluster: whether to proceed even if some accounts are not covered by any of the contexts, so
+   * that their streams cannot be checked. Default: false.
+   */
   unseen?: boolean;
-  /** Also where the server answers, or where nobody knows whether another one can take its place. False unless told. */
+  /**
+   * Whether to proceed even if the server is online, or if it is unknown whether another server can replace it.
+   * Default: false.
+   */
   force?: boolean;
 }
 
-/** `jetstream.stepDown`: has the leader of a stream, of a consumer, or without a stream that of the meta group give up. */
+/**
+ * Options of `jetstream.stepDown`, which makes the leader of a stream or consumer step down. Without `stream`, the meta
+ * leader steps down.
+ */
 export interface StepDownOptions extends Cancellable, Writing, UsingSystemAccount {
   context: string;
   stream?: string;
   consumer?: string;
-  /** Name of the server that shall lead (2.11 and later); elected unless told. */
+  /** Name of the preferred new leader (nats-server 2.11 and later). Default: any elected peer. */
   peer?: string;
-  /** Taken, and not wanted: nothing is lost. */
+  /** Accepted but not required, because a step-down loses no data. */
   confirm?: string;
 }
 
-/** `jetstream.scaleReplicas`: gives streams more or fewer replicas, and waits until they are current. */
+/**
+ * Options of `jetstream.scaleReplicas`, which changes the replica count of streams and waits until the replicas are
+ * current.
+ */
 export interface ScaleReplicasOptions extends Cancellable, Writing {
   context: string;
   stream: string | string[];
-  /** 1 to 5. */
+  /** Number of replicas, from 1 to 5. */
   replicas: number;
-  /** Names of the streams that get fewer than they have. */
+  /** Names of the streams whose replica count decreases, repeated as confirmation. */
   confirm?: string | string[];
 }
 
-/** A folder to show in the Backups view. */
+/** Options of `jetstream.openBackupFolder`, which adds a folder to the Backups view. */
 export interface OpenBackupFolderOptions {
-  /** Absolute path of a backup set, a backup folder of the `nats` command line, or a folder that holds such. */
+  /** Absolute path of a backup set, a backup folder written by the NATS CLI, or a folder that contains either. */
   source: string;
 }
 
-/** What the extension does for another extension, a key binding, a task or a test. */
+/** The operations that are available to other extensions, key bindings, tasks and tests. */
 export interface JetStreamVerbs {
-  /** Resolves with what became of each stream; rejects only if the run could not start. */
+  /** Backs up streams and resolves with the outcome for each. Rejects only if the backup could not start. */
   backupStream(options: BackupStreamOptions): Promise<BackupResult>;
   backupAccount(options: BackupAccountOptions): Promise<BackupResult>;
-  /** Resolves once the schedule is saved; a backup that is due begins then. */
+  /** Saves a backup schedule and resolves when it is saved. If a backup is due, it then starts. */
   scheduleBackups(options: ScheduleBackupsOptions): Promise<void>;
-  /** Resolves with the files that were written; each is rewritten only where it changed. */
+  /**
+   * Backs up configuration files and resolves with the files that were written. A file is rewritten only if it has
+   * changed.
+   */
   backupConfiguration(options: BackupConfigurationOptions): Promise<BackupConfigurationResult>;
-  /** Resolves with the plan and what became of it. What is updated is saved first; nothing is ever deleted. */
+  /**
+   * Restores configuration and resolves with the plan and its outcome. Saves the current configuration before each
+   * update, and never deletes a stream or consumer.
+   */
   restoreConfiguration(options: RestoreConfigurationOptions): Promise<RestoreConfigurationResult>;
-  /** Resolves with the plan and what became of it, as `restoreConfiguration` does. */
+  /** Changes the configuration of streams and resolves with the plan and its outcome, like `restoreConfiguration`. */
   changeStreams(options: ChangeStreamsOptions): Promise<RestoreConfigurationResult>;
-  /** Verifies the whole source before the first byte is sent, and reads back what was restored. */
+  /**
+   * Restores streams. Verifies the entire source before sending any data, and checks the restored streams on the server
+   * afterward.
+   */
   restoreStream(options: RestoreStreamOptions): Promise<RestoreResult>;
-  /** Resolves with what became of each stream, as `restoreStream` does. */
+  /** Copies streams and resolves with the outcome for each, like `restoreStream`. */
   copyStream(options: CopyStreamOptions): Promise<RestoreResult>;
-  /** Resolves with what became of the mirror: `restored` as a copy, or `updated`. */
+  /** Promotes a mirror and resolves with the outcome: `restored` if it was copied, or `updated`. */
   promoteMirror(options: PromoteMirrorOptions): Promise<RestoreResult>;
-  /** Resolves with the state of each stream and consumer; what could not be compared is in `problems`. */
+  /**
+   * Compares a backup with the server and resolves with the state of each stream and consumer. `problems` lists
+   * anything that could not be compared.
+   */
   compareWithLive(options: CompareWithLiveOptions): Promise<CompareWithLiveResult>;
   compareBackups(options: CompareBackupsOptions): Promise<CompareBackupsResult>;
-  /** Resolves with all that is wrong; rejects only where there is no backup. After a cancel it is not `whole`. */
+  /**
+   * Verifies a backup and resolves with all problems found. Rejects only if the source is not a backup. `whole` is
+   * false after a cancellation.
+   */
   verifyBackup(options: VerifyBackupOptions): Promise<VerifyResult>;
-  /** Resolves with what was found, and what became of it. It takes some ten seconds, as a restore that goes on looks alike. */
+  /**
+   * Resolves with the leftovers of failed restores and the outcome for each. Takes about ten seconds, which are needed
+   * to distinguish a leftover from a restore in progress.
+   */
   cleanUpRestore(options: CleanUpRestoreOptions): Promise<CleanUpRestoreResult>;
   /** Resolves with the streams whose resets were accepted. */
   acceptReset(options: AcceptResetOptions): Promise<AcceptResetResult>;
-  /** Resolves with what the Recovery view shows. */
+  /** Resolves with the report that the Recovery view shows. */
   assessRecovery(options: AssessRecoveryOptions): Promise<RecoveryReport>;
-  /** Resolves with what became of each stream, once its replicas are current or do not go on. */
+  /**
+   * Removes a peer and resolves with the outcome for each stream when its replicas are current or have stopped making
+   * progress.
+   */
   removePeer(options: RemovePeerOptions): Promise<RemovePeerResult>;
-  /** Resolves with who led and who leads. */
+  /** Makes a leader step down and resolves with the previous and the new leader. */
   stepDown(options: StepDownOptions): Promise<StepDownResult>;
-  /** Resolves as {@link removePeer}. */
+  /** Changes replica counts and resolves with the outcome for each stream, like {@link removePeer}. */
   scaleReplicas(options: ScaleReplicasOptions): Promise<ScaleReplicasResult>;
-  /** Resolves with what became of each set. */
+  /** Deletes backup sets and resolves with the outcome for each. */
   deleteBackup(options: DeleteBackupOptions): Promise<DeleteBackupResult>;
-  /** Resolves with its new path. */
+  /** Renames a backup set and resolves with its new path. */
   renameBackup(options: RenameBackupOptions): Promise<RenameBackupResult>;
-  /** Resolves once every file of the copy was read again and has the size and SHA-256 of the manifest; else nothing is left of it. */
+  /**
+   * Copies a backup set and resolves when every copied file has been read back and matches the size and SHA-256 in the
+   * manifest. If the check fails, the copy is deleted.
+   */
   copyBackup(options: CopyBackupOptions): Promise<CopyBackupResult>;
-  /** Resolves with each set, whether it stays and why, and what became of those that go. */
+  /** Prunes backup sets. Resolves with whether each set is kept and why, and with the outcome of each removal. */
   pruneBackups(options: PruneBackupsOptions): Promise<PruneBackupsResult>;
   /**
-   * Resolves with the files. Extracted in `<store_dir>/jetstream/<account>/streams/<NAME>` each is what a stopped server
-   * reads at its start; it can also be verified and restored like any backup.
+   * Exports streams and resolves with the files. A stopped server loads an exported stream at startup if its file is
+   * extracted into `<store_dir>/jetstream/<account>/streams/<NAME>`. The files can also be verified and restored like
+   * any backup.
    */
   exportTgz(options: ExportTgzOptions): Promise<ExportTgzResult>;
-  /** Resolves with what became of each stream: it is there whole, or not at all. Nothing that exists is replaced. */
+  /**
+   * Extracts streams and resolves with the outcome for each. A stream is extracted completely or not at all, and
+   * existing data is never replaced.
+   */
   extractToStore(options: ExtractToStoreOptions): Promise<ExtractToStoreResult>;
-  /** Saves a new context, as a file that the `nats` command line reads too. */
+  /** Saves a new context as a file that the NATS CLI can also read. */
   addContext(options: ContextOptions): Promise<void>;
-  /** Changes the given fields of a context; all others stay. */
+  /** Changes the given fields of a context and leaves the others unchanged. */
   editContext(options: ContextOptions): Promise<void>;
   removeContext(options: RemoveContextOptions): Promise<void>;
-  /** Makes a context the one that commands and the `nats` command line use first. */
+  /** Makes a context the default for commands and for the NATS CLI. */
   selectContext(options: SelectContextOptions): Promise<void>;
-  /** Resolves with the server; rejects with the reason why it cannot be reached. */
+  /** Resolves with the server's name and version, or rejects with the reason why it is unreachable. */
   testContext(options: TestContextOptions): Promise<TestContextResult>;
-  /** Ends all that runs. */
+  /** Cancels all running operations. */
   cancel(options: object): Promise<void>;
-  /** Reads the servers and the disk again. */
+  /** Reloads data from the servers and from disk. */
   refresh(options: RefreshOptions): Promise<void>;
-  /** Shows a folder in the Backups view, this time and from now on in this workspace. */
+  /** Adds a folder to the Backups view and remembers it for this workspace. */
   openBackupFolder(options: OpenBackupFolderOptions): Promise<void>;
-  /** Opens the page. It follows the cluster while it is visible. */
+  /** Opens the runbook, which stays up to date with the cluster while it is visible. */
   openRunbook(options: OpenRunbookOptions): Promise<void>;
-  /** Opens the configuration, as JSON. Rejects where there is no such stream or consumer. */
+  /** Opens the configuration as JSON. Rejects if the stream or consumer does not exist. */
   showConfiguration(options: ShowLiveOptions): Promise<void>;
-  /** Opens what the server says of configuration, state, replicas and consumers, in words. */
+  /** Opens a human-readable summary of the configuration, state, replicas and consumers that the server reports. */
   showInformation(options: ShowLiveOptions): Promise<void>;
-  /** Resolves with what became of each stream, and where it was saved. */
+  /** Deletes streams and resolves with the outcome for each and the location of its safety backup. */
   deleteStream(options: DeleteStreamOptions): Promise<RemoveResult>;
   purgeStream(options: PurgeStreamOptions): Promise<RemoveResult>;
   deleteConsumer(options: DeleteConsumerOptions): Promise<RemoveResult>;
   deleteMessage(options: DeleteMessageOptions): Promise<RemoveResult>;
-  /** Opens the messages. Rejects where they cannot be read. */
+  /** Opens the messages. Rejects if they cannot be read. */
   showMessages(options: ShowMessagesOptions): Promise<void>;
   /** Shows the log channel. */
   showLog(options: object): Promise<void>;
 }
 
-/** What `activate()` returns. */
+/** The API that `activate()` returns. */
 export type JetStreamBackupApi = JetStreamVerbs;

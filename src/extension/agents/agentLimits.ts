@@ -10,8 +10,9 @@ import type { Contexts } from '../services/contexts/contexts';
 import { t } from '../ui/l10n';
 
 /**
- * Keeps an agent to what the person has opened. Its input may be dictated by any text that it has read, and VS Code's own
- * question before a tool can be answered once for all: so these are refusals, not questions.
+ * Restricts an agent to the contexts and folders that the user has opened. Any text that the agent has read can dictate
+ * its input, and the user can approve VS Code's tool confirmation permanently, so these checks reject instead of
+ * prompting.
  */
 export class AgentLimits {
   constructor(
@@ -20,7 +21,11 @@ export class AgentLimits {
     private readonly sets: BackupSets,
   ) {}
 
-  /** @throws BackupError `protectedContext` where it connects only when asked, and the person has not connected it */
+  /**
+   * Checks that an agent may use a context.
+   *
+   * @throws BackupError `protectedContext` if the context connects only on request and the user has not connected it.
+   */
   async assertOpen(context: string): Promise<void> {
     const isConnected = this.connections.stateOf(context).kind === 'connected';
     if (isConnected || (await this.contexts.mayConnectUnasked(context))) return;
@@ -28,19 +33,27 @@ export class AgentLimits {
     throw new BackupError('protectedContext', text);
   }
 
-  /** The context that an input names. @throws BackupError `invalidOption`, and as {@link assertOpen} */
+  /**
+   * Returns the context that the input names.
+   *
+   * @throws BackupError `invalidOption`, or the error of {@link assertOpen}.
+   */
   async context(input: RawOptions): Promise<string> {
     const context = requiredText(input, 'context');
     await this.assertOpen(context);
     return context;
   }
 
-  /** The absolute path that an option names. @throws BackupError `invalidOption` unless it is in an open folder */
+  /**
+   * Returns the absolute path that an option names.
+   *
+   * @throws BackupError `invalidOption` if the path is not inside an open folder.
+   */
   async path(input: RawOptions, option: string): Promise<string> {
     const path = resolve(absolutePath(requiredText(input, option), option));
     const roots = (workspace.workspaceFolders ?? []).map(({ uri }) => uri.fsPath);
     for (const folder of [...roots, ...this.sets.folders().map((each) => each.path)]) {
-      // By its name first: on Windows a mere look at `\\host\share` signs in there.
+      // Compare the path text first, because on Windows any access to `\\host\share` authenticates with that host.
       if (isInside(folder, path) && (await isReallyInside(folder, path))) return path;
     }
     const text = t('{0} is not in the workspace or in a folder of the Backups view. Open its folder first.', path);

@@ -1,14 +1,16 @@
 import { redactedJson } from '../../engine';
 
-/** Items of a list that are told; an agent asks for the rest by name. */
+/** Maximum number of items returned per list. An agent can request the others by name. */
 const mostItems = 50;
 
-/** A result as an agent reads it: JSON without secrets, in which long lists say how much they leave out. */
+/**
+ * Formats a result for an agent as JSON. Redacts secrets, and truncates long lists with a count of the omitted items.
+ */
 export function answerText(answer: unknown): string {
   return redactedJson(answer, shortened);
 }
 
-/** Brings what is wrong to the front of a list, where it is not cut off for all that is fine. */
+/** Moves the items that have problems to the front of a list, so that truncation drops the other items first. */
 export function troubleFirst<T>(items: readonly T[], isTrouble: (item: T) => boolean): T[] {
   return [...items.filter(isTrouble), ...items.filter((item) => !isTrouble(item))];
 }

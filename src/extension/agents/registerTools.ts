@@ -8,7 +8,7 @@ import { shown } from '../ui/shown';
 import { answerText } from './answerText';
 import { createTools, type ToolServices } from './tools';
 
-/** Lets agents ask what a person can see, in a workspace that is trusted. */
+/** Registers the read-only language model tools. They work only in a trusted workspace. */
 export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Disposable {
   const registered = new Disposables();
   for (const [name, tool] of Object.entries(createTools(verbs, services))) {

@@ -12,15 +12,20 @@ import { t } from '../ui/l10n';
 import { AgentLimits } from './agentLimits';
 import { troubleFirst } from './answerText';
 
-/** Something that an agent may ask. No tool changes a server or a backup, and none opens an editor. */
+/** A tool that an agent can call. No tool changes a server or a backup, or opens an editor. */
 export interface Tool {
-  /** What is under way: `Verifying …`. */
+  /** Returns the progress message, such as `Verifying …`. */
   title(input: RawOptions): string;
-  /** @param input not checked yet, and never passed on as a whole @returns plain data */
+  /**
+   * Runs the tool.
+   *
+   * @param input Unvalidated input. Never forward the whole object to a command.
+   * @returns Plain data.
+   */
   answer(input: RawOptions, token: CancellationToken): Promise<unknown>;
 }
 
-/** What the tools need beside the verbs. */
+/** Services that the tools need in addition to the extension's API. */
 export interface ToolServices {
   access: ContextAccess;
   backupSets: BackupSets;
@@ -29,7 +34,7 @@ export interface ToolServices {
   settings: Settings;
 }
 
-/** All tools, by their names in the manifest. */
+/** Creates all tools, keyed by their names in `package.json`. */
 export function createTools(verbs: JetStreamVerbs, services: ToolServices): Readonly<Record<string, Tool>> {
   const limits = new AgentLimits(services.contexts, services.connections, services.backupSets);
   return {
@@ -66,7 +71,7 @@ function backupsTool(sets: BackupSets): Tool {
 
 function describeBackup(backup: ListedBackup) {
   const { kind, path, time, condition } = backup;
-  // A model has no clock.
+  // Include the age, because a model does not know the current time.
   const ageHours = Math.round((Date.now() - time) / 360_000) / 10;
   const common = { path, kind, time: new Date(time), ageHours, state: condition.state, reason: condition.reason };
   return backup.kind === 'set' ? { ...common, ...backup.summary } : { ...common, context: undefined };
@@ -132,7 +137,7 @@ function recoveryTool(verbs: JetStreamVerbs, limits: AgentLimits, settings: Sett
     title: ({ context }) => t('Looking at the recovery of {0}', String(context)),
     answer: async (input, token) => {
       const context = await limits.context(input);
-      // An assessment connects to this one too.
+      // An assessment also connects to the system context.
       const systemContext = settings.systemContextOf(context);
       if (systemContext !== undefined) await limits.assertOpen(systemContext);
       const without = optionalTexts(input, 'without');

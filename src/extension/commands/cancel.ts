@@ -3,7 +3,10 @@ import { pickOne } from '../ui/questions/ask';
 import { t } from '../ui/l10n';
 import type { Command } from './options/command';
 
-/** Ends the running work, for those who see log lines instead of a notification. */
+/**
+ * Creates the command that cancels running operations, for users who see progress in the log instead of in a
+ * notification.
+ */
 export function cancel(runner: Runner): Command<'cancel'> {
   const all = () => runner.cancelAll();
   return {

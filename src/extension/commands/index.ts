@@ -91,7 +91,7 @@ import { verifyBackup } from './backup/verifyBackup';
 import { WritePrompts } from './contexts/writePrompts';
 import { connectContext } from './contexts/connectContext';
 
-/** What the commands work with. Each takes from it what it needs. */
+/** The services that commands depend on. Each command receives only those that it needs. */
 export interface CommandServices {
   backupSets: BackupSets;
   verifier: BackupVerifier;
@@ -124,7 +124,9 @@ export interface CommandServices {
   drafts: Drafts;
 }
 
-/** The list of all commands: those with an options form, and those that only rows and pages have. */
+/**
+ * Creates all commands: those that accept an options object, and those that are available only on rows and documents.
+ */
 export function createCommands(services: CommandServices): {
   table: CommandTable;
   rows: Readonly<Record<RowVerb, RowCommand>>;

@@ -4,7 +4,7 @@ import { t } from '../ui/l10n';
 import type { Command } from './options/command';
 import { invalidOption, optionalText, rawOptions, refuseOthers } from './options/readOptions';
 
-/** Reads the servers and the disk again: one stream, one context, or everything. */
+/** Creates the command that reloads one stream, one context, or everything from the servers and from disk. */
 export function refresh(requests: RefreshRequests): Command<'refresh'> {
   const request = (context: string | undefined, stream: string | undefined) => {
     requests.request({ ...(context === undefined ? {} : { context }), ...(stream === undefined ? {} : { stream }) });

@@ -19,16 +19,16 @@ import { withWayBack } from '../ui/questions/wayBack';
 import type { CommandTable, RowCommand } from './options/command';
 import { nothingSelected, selectionOf, type Selection } from './options/selection';
 
-/** A command seen without its types, which the table has checked. */
+/** A command with its types erased. The command table has already checked them. */
 interface AnyCommand {
   run(options: object): Promise<unknown>;
   prompt(selection: Selection): Promise<unknown>;
 }
 
 /**
- * Registers all commands, each as `jetstream.<verb>`. Called with an options object a command passes on its result and
- * its error; called in any other way (palette, row, key binding without arguments) its error is shown. A button in the title
- * bar of a view has a command of its own, which works on no row.
+ * Registers each command as `jetstream.<verb>`. When called with an options object, a command returns its result or
+ * throws its error. When called in any other way (Command Palette, row, key binding without arguments), it shows the
+ * error. Each button in a view's title bar has a separate command that ignores the selection.
  */
 export function registerCommands(
   table: CommandTable,
@@ -60,7 +60,7 @@ export function registerCommands(
   return registered;
 }
 
-/** The same verbs as functions, for the extension's API. */
+/** Exposes the commands as functions for the extension's API. */
 export function createVerbs(table: CommandTable, log: Log): JetStreamVerbs {
   const verbs = (Object.entries(table) as [Verb, AnyCommand][]).map(
     ([verb, command]) => [verb, (options: object = {}) => withOptions(verb, command, options, log)] as const,
@@ -87,7 +87,10 @@ async function shown(verb: Verb | RowVerb, notifier: Notifier, run: () => Promis
   }
 }
 
-/** Options are a plain object; rows and files that VS Code passes are objects of a class. */
+/**
+ * Returns whether a value is an options object. Options are plain objects, while the rows and files that VS Code passes
+ * are class instances.
+ */
 function isOptions(value: unknown): value is object {
   if (typeof value !== 'object' || value === null) return false;
   const prototype: unknown = Object.getPrototypeOf(value);

@@ -7,7 +7,10 @@ import { invalidOption, optionalTexts, rawOptions } from '../options/readOptions
 
 const known = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial'];
 
-/** Configuration of every stream and consumer of an account; with `data` also every snapshot. */
+/**
+ * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the
+ * messages.
+ */
 export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Command<'backupAccount'> {
   return {
     run: async (options) => {

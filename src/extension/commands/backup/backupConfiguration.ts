@@ -4,7 +4,7 @@ import type { Command } from '../options/command';
 import { readConfigurationBackup } from '../options/configurationOptions';
 import type { ConfigurationBackupPrompts } from './configurationBackupPrompts';
 
-/** Configuration files of streams and consumers, rewritten in place where they changed. */
+/** Creates the command that writes stream and consumer configuration files, and updates changed files in place. */
 export function backupConfiguration(
   configurations: Configurations,
   prompts: ConfigurationBackupPrompts,

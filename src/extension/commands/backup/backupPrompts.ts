@@ -12,10 +12,10 @@ import type { ContextRequest } from '../../services/runs/contextRequest';
 import { joinWithAnd, nameOrCount } from '../../ui/format';
 import { isFlawless, summarizeBackup } from './summarizeBackup';
 
-/** What a person chooses of a backup. */
+/** The parts of a backup request that the user chooses. */
 type BackupChoice = Pick<ContextRequest<BackupRequest>, 'context' | 'streams' | 'data'>;
 
-/** What a person is asked before a backup, and told after it. */
+/** Prompts the user before a backup and reports the result afterward. */
 export class BackupPrompts {
   constructor(
     private readonly transfers: Transfers,
@@ -24,7 +24,10 @@ export class BackupPrompts {
     private readonly sets: Pick<BackupSets, 'keep' | 'show'>,
   ) {}
 
-  /** What is selected of each context, else the one that a person picks; undefined where they gave up. */
+  /**
+   * Returns the selection for each context, or prompts for a context if nothing is selected. Returns undefined if the
+   * user cancels.
+   */
   async selected({ contexts }: Selection): Promise<SelectedContext[] | undefined> {
     const selected: SelectedContext[] = [];
     for (const each of contexts.length === 0 ? [undefined] : contexts) {
@@ -35,7 +38,7 @@ export class BackupPrompts {
     return selected;
   }
 
-  /** The accounts whose rows are selected, else the one or several that a person picks. */
+  /** Returns the contexts whose rows are selected, or prompts for one or more if nothing is selected. */
   async accounts(selection: Selection): Promise<string[] | undefined> {
     if (selection.contexts.length > 0) return (await this.selected(selection))?.map(({ context }) => context);
     const contexts = await this.contexts.oneOrSeveral(t('Back up which account?'));
@@ -85,7 +88,7 @@ export class BackupPrompts {
       : t('Backing up the configuration of {0}', contexts);
   }
 
-  /** Backs up one context, or several in one run, each into a set of its own. */
+  /** Backs up one or more contexts in a single operation, each into its own backup set. */
   async backUpEach(choices: readonly BackupChoice[]): Promise<void> {
     const backupFolder = await this.chooseFolder();
     if (backupFolder === undefined) return;
@@ -96,13 +99,13 @@ export class BackupPrompts {
     this.tell(await this.transfers.backupAccounts(requests, this.titleOfSeveral(choices)));
   }
 
-  /** Backs up one context; undefined where the person gave up. */
+  /** Backs up one context. Returns undefined if the user cancels the folder prompt. */
   async backUp(choice: BackupChoice): Promise<BackupResult | undefined> {
     const backupFolder = await this.chooseFolder();
     return backupFolder === undefined ? undefined : await this.backUpInto(backupFolder, choice);
   }
 
-  /** Runs a backup and says at its end what was kept, and each stream that failed with its cause. */
+  /** Runs a backup, then reports what was saved and why each failed stream failed. */
   private async backUpInto(backupFolder: string, choice: BackupChoice): Promise<BackupResult> {
     const result = await this.transfers.backup(requestOf(backupFolder, choice), this.title(choice));
     this.tell(result);
@@ -110,8 +113,8 @@ export class BackupPrompts {
   }
 
   /**
-   * The setting's folder; with several roots, or without a workspace and a whole path in the setting, a person says which. The
-   * Backups view has it from then on.
+   * Returns the configured backup folder. Prompts the user if the workspace has several roots, or if no workspace is
+   * open and the setting is not an absolute path. The Backups view then includes the chosen folder.
    */
   async chooseFolder(): Promise<string | undefined> {
     const roots = workspace.workspaceFolders ?? [];
@@ -130,7 +133,10 @@ export class BackupPrompts {
     return chosen;
   }
 
-  /** What is outside of the workspace the Explorer cannot show. */
+  /**
+   * Reveals a folder in the Explorer, or in the Backups view if it is outside the workspace, which the Explorer cannot
+   * show.
+   */
   private async reveal(directory: string): Promise<void> {
     const uri = Uri.file(directory);
     if (workspace.getWorkspaceFolder(uri) === undefined) this.sets.show(directory);

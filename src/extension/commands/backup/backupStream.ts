@@ -16,7 +16,7 @@ const known = [
   'keepPartial',
 ];
 
-/** Data backup of one or more streams. */
+/** Creates the command that backs up one or more streams with their messages. */
 export function backupStream(transfers: Transfers, prompts: BackupPrompts): Command<'backupStream'> {
   return {
     run: async (options) => {

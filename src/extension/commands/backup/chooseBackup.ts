@@ -8,7 +8,7 @@ import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { safetyLabel } from '../../ui/safetyLabel';
 
-/** What a backup is chosen for: only its configuration, the data, or as the set that it is. */
+/** What the caller needs from a backup: only its configuration, its messages, or the backup set itself. */
 export type Wanted = 'configuration' | 'data' | 'set';
 
 /** The catalog's advice for a picker of backups. */
@@ -52,7 +52,7 @@ export async function chooseBackup(
   return chosen === '' ? await chooseFolder(question, t('Choose')) : chosen;
 }
 
-/** Whether a path is this backup, or in it. */
+/** Returns whether a path is the given backup or is inside it. */
 export function holds(backup: string, path: string): boolean {
   return path === backup || path.startsWith(backup + sep);
 }
@@ -93,7 +93,7 @@ function choiceOf(backup: ListedBackup, of: Wanted, note = ''): Choice<string>[]
   }
 }
 
-/** Lets choose a folder in the file dialog. */
+/** Prompts for a folder in the file dialog. */
 export async function chooseFolder(title: string, button: string): Promise<string | undefined> {
   const options = { title, openLabel: button, canSelectFiles: false, canSelectFolders: true };
   return await showOpenDialog(options);

@@ -10,12 +10,12 @@ import type { Action, Notifier } from '../../ui/notify';
 import type { BackupPrompts } from './backupPrompts';
 import type { Selection } from '../options/selection';
 
-/** Editors that one click opens; more would bury what was open. */
+/** Maximum number of editors that one click opens. More would crowd out the editors that are already open. */
 const mostEditors = 20;
 
 type FolderBackup = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;
 
-/** What a person is asked before a backup of configuration, and told after it. */
+/** Prompts the user before a configuration backup and reports the result afterward. */
 export class ConfigurationBackupPrompts {
   constructor(
     private readonly configurations: Configurations,
@@ -23,7 +23,7 @@ export class ConfigurationBackupPrompts {
     private readonly notifier: Notifier,
   ) {}
 
-  /** One context after the other, each into the folder of its own. */
+  /** Backs up the selected contexts sequentially, each into its own folder. */
   async backUp(selection: Selection): Promise<void> {
     const selected = await this.backups.selected(selection);
     const backupFolder = selected && (await this.backups.chooseFolder());
@@ -43,7 +43,10 @@ export class ConfigurationBackupPrompts {
     this.tell(request.context, result, () => this.removeGone(request, result.gone));
   }
 
-  /** What is gone when the answer comes may be more than what was asked about: only that is removed. */
+  /**
+   * Removes the files of deleted streams and consumers after confirmation. Only the listed files are removed, even if
+   * more have become obsolete while the dialog was open.
+   */
   private async removeGone(request: FolderBackup, gone: readonly GoneFile[]): Promise<void> {
     const question = t('Remove {0} of what is gone from {1}?', countOf(gone.length, 'file'), request.context);
     const names = gone.map(({ name }) => visible(name)).join('\n');
@@ -67,7 +70,7 @@ export class ConfigurationBackupPrompts {
   }
 }
 
-/** What was written, what is gone, and each failure by its cause. */
+/** Summarizes the written files, the files of deleted streams and consumers, and the causes of failures. */
 export function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): string {
   const { directory, written, unchanged, removed, gone, failed } = result;
   const folder = workspace.asRelativePath(directory);
@@ -102,7 +105,7 @@ async function openFiles(directory: string, names: readonly string[]): Promise<v
   }
 }
 
-/** Whether VS Code's own git support has a repository open. */
+/** Returns whether VS Code's built-in Git extension has a repository open. */
 function isInGit(): boolean {
   const git = extensions.getExtension<{ getAPI(version: 1): { repositories: unknown[] } }>('vscode.git');
   return git?.isActive === true && git.exports.getAPI(1).repositories.length > 0;

@@ -5,7 +5,7 @@ import { chooseFolder } from './chooseBackup';
 import type { Command } from '../options/command';
 import { invalidOption, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 
-/** Shows a folder of backups that is not in the workspace, or not where the setting says. */
+/** Creates the command that shows a backup folder that is outside the workspace or the configured backup folder. */
 export function openBackupFolder(sets: BackupSets): Command<'openBackupFolder'> {
   return {
     run: async (options) => {

@@ -7,7 +7,7 @@ import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
 import type { SelectedStream, Selection } from '../options/selection';
 
-/** What is done with a row of the Backups view and needs no options form. */
+/** Creates the commands for rows of the Backups view that have no options form. */
 export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowVerb, RowCommand>> {
   return {
     closeBackupFolder: async ({ paths }) => {
@@ -21,7 +21,7 @@ export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowVe
   };
 }
 
-/** One place at a time can be looked at. */
+/** Returns the URI of the first selected row, because only one location can be revealed at a time. */
 function clicked({ paths: [path] }: Selection): Uri {
   if (path === undefined) throw new BackupError('internal', t('The row has no path.'));
   return Uri.file(path);
@@ -37,7 +37,10 @@ async function openConfigurations(sets: BackupSets, { sources }: Selection): Pro
   }
 }
 
-/** The stream's configuration file where the backup has one, else `backup.json`, which holds it too. */
+/**
+ * Opens the stream's configuration file or, if the backup has none, `backup.json`, which also contains the
+ * configuration.
+ */
 async function openConfiguration(
   sets: BackupSets,
   source: string,
@@ -52,7 +55,11 @@ async function openConfiguration(
   await commands.executeCommand('vscode.open', Uri.file(wanted.path), { preview: false });
 }
 
-/** Other rows may be selected with them: these are left alone. @returns whether there are any, whatever the person says */
+/**
+ * Removes the abandoned partial backups among the selected paths after confirmation, and ignores the other paths.
+ *
+ * @returns Whether the selection contained any, even if the user declined.
+ */
 export async function removePartials(sets: BackupSets, selected: readonly string[]): Promise<boolean> {
   const abandoned = (await sets.listAll()).filter((each) => each.kind === 'partial' && each.abandoned);
   const paths = selected.filter((path) => abandoned.some((each) => each.path === path));

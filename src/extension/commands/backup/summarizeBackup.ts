@@ -9,7 +9,7 @@ import {
 import { countOf, joinNames, joinWithAnd, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** Whether there is nothing to tell of it but what was kept. */
+/** Returns whether a backup finished without failures, cancellations or warnings. */
 export function isFlawless(result: BackupResult): boolean {
   const { accounts = [], streams, mayLackStreams } = result;
   return (
@@ -21,9 +21,9 @@ export function isFlawless(result: BackupResult): boolean {
 }
 
 /**
- * What was kept, of how much, then each stream that is not whole by name and cause.
+ * Summarizes how much was backed up, then names each stream that has a problem, with the cause.
  *
- * @param asRead a path as a person of this workspace reads it
+ * @param asRead Formats a path for display in this workspace.
  */
 export function summarizeBackup(result: BackupResult, asRead: (path: string) => string): string {
   const { directory, accounts, streams, mayLackStreams = '' } = result;
@@ -93,7 +93,10 @@ function cancelled(streams: readonly StreamBackupResult[]): string {
     : t('{0} were cancelled.', nameOrCount(names));
 }
 
-/** One that is counted as backed up and cannot be restored comes before one that failed, and that before notes. */
+/**
+ * Returns a sort weight: a stream that was backed up but cannot be restored ranks highest, then a failed stream, then
+ * one with only notes.
+ */
 function gravityOf({ notRestorable, error }: StreamBackupResult): number {
   return notRestorable !== undefined ? 2 : error !== undefined ? 1 : 0;
 }

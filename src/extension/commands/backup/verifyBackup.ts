@@ -13,7 +13,7 @@ import { invalidOption, rawOptions, refuseOthers, requiredText } from '../option
 import type { SelectedSource } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
 
-/** Proves a backup whole without a server. */
+/** Creates the command that verifies a backup without a server. */
 export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifier: Notifier): Command<'verifyBackup'> {
   return {
     run: async (options) => {
@@ -33,12 +33,15 @@ export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifie
   };
 }
 
-/** A stream's row stands for that stream alone. */
+/** Returns the paths to verify. A stream row selects only that stream. */
 function placesOf({ source, streams }: SelectedSource): string[] {
   return streams?.map(({ path = source }) => path) ?? [source];
 }
 
-/** One stream of a set is named as its row is, not by the folder that it is in. */
+/**
+ * Returns the display name of the verified backup. A single stream in a set is named like its row instead of by its
+ * folder.
+ */
 async function nameOfVerified({ source, archives }: VerifyResult): Promise<string> {
   const [only] = archives;
   const { path, set } = await knownSource(source);
@@ -53,7 +56,7 @@ function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
 
 function tell(result: VerifyResult, source: string, notifier: Notifier): void {
   const found = faults(problemsOf(result));
-  // Not translated: only the English article is known to be no part of a name.
+  // Not translated: only the English article is known not to be part of a name.
   const name = source.replace(/^the /, 'The ');
   const odd = result.archives.flatMap(({ notRestorable }) => notRestorable ?? []);
   if (result.whole && odd.length > 0) {
@@ -67,7 +70,10 @@ function tell(result: VerifyResult, source: string, notifier: Notifier): void {
   }
 }
 
-/** `… is whole: 3 streams, 560 messages`, and which streams it never held. */
+/**
+ * Describes an intact backup, such as `… is whole: 3 streams, 560 messages`, and lists the streams that were never
+ * backed up.
+ */
 export function describeWhole(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =

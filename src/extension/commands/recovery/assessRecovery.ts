@@ -10,7 +10,10 @@ import type { Command } from '../options/command';
 import { optionalText, optionalTexts, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { onlyContext } from '../options/selection';
 
-/** Whether the streams of a context would survive the loss of a server, and what heals them. */
+/**
+ * Creates the command that reports whether a context's streams would survive the loss of a server, and how to recover
+ * them.
+ */
 export function assessRecovery(recoveries: Recoveries, contexts: ContextPrompts): Command<'assessRecovery'> {
   return {
     run: async (options) => {

@@ -17,17 +17,20 @@ import { optionalTexts, rawOptions, refuseOthers, requiredText } from '../option
 import { readPermit } from '../options/readPermit';
 import { onlyContext, type Selection } from '../options/selection';
 
-/** Streams that a question has room for. */
+/** Maximum number of streams that a prompt names. */
 const mostNamed = 10;
 
-/** What is asked of a person, and what tells them. */
+/** The prompts and notifications that the cleanup uses. */
 interface CleanUpPrompts {
   contexts: ContextPrompts;
   writes: WritePrompts;
   notifier: Notifier;
 }
 
-/** Deletes what a failed restore left in a cluster: the name that stays taken, a part of a stream, an empty one. */
+/**
+ * Creates the command that deletes the leftovers of a failed restore in a cluster: a name that is still in use, a
+ * partial stream, or an empty stream.
+ */
 export function cleanUpRestore(
   cleanUps: RestoreCleanUps,
   recoveries: Recoveries,
@@ -51,7 +54,11 @@ export function cleanUpRestore(
   };
 }
 
-/** @returns the context in which something was deleted */
+/**
+ * Finds leftovers and deletes those that the user confirms.
+ *
+ * @returns The context if a cleanup was attempted, otherwise undefined.
+ */
 async function cleanUpAsked(
   selection: Selection,
   cleanUps: RestoreCleanUps,
@@ -98,7 +105,11 @@ async function choose(context: string, found: readonly CleanedUpStream[]): Promi
   return await pickMany(t('Left in {0} by failed restores', context), t('What is to be deleted?'), choices);
 }
 
-/** Has a person type their names, or their number. @returns whether they did */
+/**
+ * Prompts the user to type the stream names or their count.
+ *
+ * @returns Whether the user confirmed.
+ */
 async function confirmed(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
   const all = new Map(streams.map((stream) => [stream.name, seen(stream)]));
   const promptOf = (name: string) => t('{0} Type its name to delete it.', all.get(name) ?? '');
@@ -106,7 +117,10 @@ async function confirmed(context: string, streams: readonly CleanedUpStream[]): 
   return await askSteps(t('Delete what failed restores left in {0}', context), () => steps);
 }
 
-/** Nothing else may have shown them: rows that are selected can be out of sight. */
+/**
+ * Lists the first few stream names. The user may not have seen them elsewhere, because selected rows can be scrolled
+ * out of view.
+ */
 function firstOf(names: readonly string[]): string {
   const more = names.length > mostNamed ? [countOf(names.length - mostNamed, 'more stream')] : [];
   return joinNames([...names.slice(0, mostNamed).map(visible), ...more]);

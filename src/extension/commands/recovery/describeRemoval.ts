@@ -3,7 +3,7 @@ import { andMore, countOf, describeAge } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
-/** Of streams that a dialog lists; the rest is counted. */
+/** Maximum number of streams that a dialog lists. The rest are only counted. */
 const mostListed = 12;
 
 const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string>> = {
@@ -12,7 +12,7 @@ const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string
   notKnown: (stream) => t('{0} may be on it alone, as no server that answers has it', stream),
 };
 
-/** `n3 holds what no other server has: 2 streams may lose messages, ONE and TWO.` */
+/** Returns a sentence that names the streams that may lose messages if the server is removed. */
 export function describeAtStake({ peer, atStake }: ServerRemovalPlan): string {
   if (atStake.length === 0) return t('No stream that can be seen loses messages when {0} is removed.', peer);
   const names = atStake.slice(0, mostListed).map(({ name }) => name);
@@ -20,7 +20,10 @@ export function describeAtStake({ peer, atStake }: ServerRemovalPlan): string {
   return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), which);
 }
 
-/** What a person reads before a server is removed: each stream that loses something with its backup, the quorum, the unseen. */
+/**
+ * Returns the dialog text for a server removal: each stream at risk with its last backup, the quorum, and the accounts
+ * that could not be checked.
+ */
 export function removalDetail(
   { peer, atStake, shrunk, before, after, notSeen, caveat }: ServerRemovalPlan,
   now: number,
@@ -53,7 +56,7 @@ export function removalDetail(
     .join('\n');
 }
 
-/** What became of streams whose replicas changed; those that are through are counted, the others named with the reason. */
+/** Summarizes a replica change. Counts the streams whose replicas are current, and names the others with the reason. */
 function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
   const current = outcomes.filter(({ outcome }) => outcome === 'current');
   const rest = outcomes.filter(({ outcome }) => outcome !== 'current');
@@ -69,7 +72,10 @@ function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
   return [done, ...told, more].filter((part) => part !== '').join(' ');
 }
 
-/** Tells a person what became of them; what is not through comes with the way to the log. */
+/**
+ * Reports the outcome of a replica change. If any stream is not current, the notification is a warning with a link to
+ * the log.
+ */
 export function tellReplicas(notifier: Notifier, outcomes: readonly ReplicaOutcome[], before = ''): void {
   const summary = `${before} ${summarizeReplicas(outcomes)}`.trim();
   if (outcomes.every(({ outcome }) => outcome === 'current')) notifier.info(summary);

@@ -5,7 +5,7 @@ import type { Command } from '../options/command';
 import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
 import { onlyContext } from '../options/selection';
 
-/** What to do now for an account that has lost a server, in order. */
+/** Creates the command that opens the ordered recovery steps for an account that has lost a server. */
 export function openRunbook(runbooks: Runbooks, contexts: ContextPrompts): Command<'openRunbook'> {
   return {
     run: async (options) => {

@@ -3,7 +3,10 @@ import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';
 
-/** A report for people who were not there: counts, then each stream with its verdict and the reason. */
+/**
+ * Formats a recovery report as Markdown for sharing: the totals, then each stream with its recovery status and the
+ * reason.
+ */
 export function recoveryMarkdown(report: RecoveryReport, supposed: readonly string[]): string {
   const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
   const lines = [
@@ -46,7 +49,7 @@ function rowOf({ name, verdict, current, replicas, lastVerifiedBackup, why }: St
   return `| ${text(name)} | ${verdictText[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${text(why)} |`;
 }
 
-/** Names come from servers: in a table they are text. */
+/** Escapes Markdown syntax, because names come from servers and must appear as plain text in a table. */
 function text(value: string): string {
   return visible(value).replace(/[\\|*_`[\]<>#]/g, '\\$&');
 }

@@ -9,7 +9,7 @@ import { onlyContext } from '../options/selection';
 import { recoveryMarkdown } from './recoveryMarkdown';
 import type { SystemContexts } from './systemContexts';
 
-/** What is done with the account that the Recovery view shows. */
+/** Creates the commands that act on the account shown in the Recovery view. */
 export function recoveryRowCommands(
   recoveries: Recoveries,
   systems: SystemContexts,

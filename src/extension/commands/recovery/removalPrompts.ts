@@ -25,7 +25,7 @@ import { describeAtStake, removalDetail, tellReplicas } from './describeRemoval'
 import { restorable } from './restorable';
 import type { SystemContexts } from './systemContexts';
 
-/** What a person is asked before a server is taken out of streams, or out of the cluster. */
+/** Prompts the user before a server is removed from streams or from the cluster. */
 export class RemovalPrompts {
   constructor(
     private readonly peers: Peers,
@@ -53,7 +53,10 @@ export class RemovalPrompts {
     else await this.removeFromStreams(report, peer, streams);
   }
 
-  /** Without a system account a server that no stream names is not known at all. Undefined where the person gave up. */
+  /**
+   * Assesses the context. If no offline server is found, tries again with a system context, because a server that no
+   * stream lists is otherwise unknown. Returns undefined if the user cancels.
+   */
   private async lookAt(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
     const look = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
     const report = await look();
@@ -111,7 +114,7 @@ export class RemovalPrompts {
     }
     const [own, ofSystem, ...ofOthers] = permits;
     if (own === undefined || ofSystem === undefined) return;
-    // Reading and typing take minutes, in which another server may be lost.
+    // Plan again, because reading and typing can take minutes, during which another server may be lost.
     const now = await look({ confirmed: plan });
     this.tell((await this.peers.removeServer(own, ofSystem, ofOthers, now)).streams, peer);
   }
@@ -122,7 +125,7 @@ export class RemovalPrompts {
   }
 }
 
-/** Those that are gone; where a single one is, there is nothing to choose. */
+/** Prompts for one of the offline servers, or returns it directly if there is only one. */
 async function choosePeer(report: RecoveryReport, streams: readonly string[] | undefined): Promise<string | undefined> {
   const among = report.streams.filter(({ name }) => streams?.includes(name) ?? true).flatMap(({ peers }) => peers);
   const isOfThese = (server: string) => streams === undefined || among.some((peer) => peer.server === server);
@@ -140,7 +143,7 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   return await pickOne(t('Remove a server of {0}', report.context), t('Which one?'), choices);
 }
 
-/** The streams that it can be taken out of without a loss, or all that it has in the whole cluster. */
+/** Prompts for the scope: the streams from which the server can be removed without loss, or the whole cluster. */
 async function chooseStreams(report: RecoveryReport, peer: string): Promise<string[] | 'all' | undefined> {
   const held = report.streams
     .filter(({ peers }) => peers.some(({ server }) => server === peer))
@@ -166,7 +169,7 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
   );
 }
 
-/** The server's name, and where something is lost how many streams it concerns. */
+/** Prompts the user to type the server's name and, if messages may be lost, the number of affected streams. */
 async function typed(plan: ServerRemovalPlan): Promise<boolean> {
   const { peer, atStake } = plan;
   const number = String(atStake.length);

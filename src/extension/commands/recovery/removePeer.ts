@@ -22,7 +22,7 @@ const known = [
   ...['systemContext', 'confirmContext'],
 ];
 
-/** Takes a server that is gone out of streams, or out of the cluster. */
+/** Creates the command that removes a lost server from streams or from the cluster. */
 export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPrompts): Command<'removePeer'> {
   return {
     run: async (options) => {

@@ -3,8 +3,8 @@ import { t } from '../../ui/l10n';
 import type { RestoreSource } from '../restore/restoreSource';
 
 /**
- * The streams of a context that a verified backup can bring back before a server is removed, by their backups. One that other
- * servers have a replica of is none of them: without the dead server it goes on with more than the backup holds.
+ * Returns the streams of a context that can be restored from a verified backup before a server is removed, grouped by
+ * backup. Excludes streams with a replica on another server, because that replica has more data than the backup.
  */
 export function restorable(context: string, { atStake }: ServerRemovalPlan): RestoreSource[] {
   const sources = new Map<string, RestoreSource>();

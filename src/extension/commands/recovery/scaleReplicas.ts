@@ -23,7 +23,10 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { tellReplicas } from './describeRemoval';
 
-/** Gives streams more or fewer replicas: by a plan, as any change of configuration, and then by waiting for the copies. */
+/**
+ * Creates the command that changes the replica count of streams. It applies a plan, like any configuration change, and
+ * then waits for the replicas to catch up.
+ */
 export function scaleReplicas(
   configurations: Configurations,
   peers: Peers,
@@ -96,7 +99,10 @@ function appliedTo(result: RestoreConfigurationResult | undefined): string[] {
   return result?.applied.filter(({ consumer }) => consumer === undefined).map(({ stream }) => stream) ?? [];
 }
 
-/** Who gives up copies types whose: the name of the stream, or how many they are. */
+/**
+ * Requires typed confirmation if streams lose replicas: the stream's name, or the number of streams if there are
+ * several.
+ */
 async function agreed(
   context: string,
   streams: readonly string[],

@@ -13,7 +13,7 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import type { SystemContexts } from './systemContexts';
 
-/** Moves the leader of a stream, of a consumer, or of the meta group. */
+/** Creates the command that makes the leader of a stream, a consumer or the meta group step down. */
 export function stepDown(
   peers: Peers,
   guard: ContextGuard,

@@ -8,7 +8,7 @@ import { withViewProgress } from '../../ui/progress';
 import { endWayBack } from '../../ui/questions/wayBack';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 
-/** Which context is of the system account of a cluster, and which others have streams there. */
+/** Determines a cluster's system account context, and which other contexts have streams in that cluster. */
 export class SystemContexts {
   constructor(
     private readonly settings: Settings,
@@ -32,12 +32,12 @@ export class SystemContexts {
     if (system === undefined) return undefined;
     await this.verify(context, system);
     await this.settings.setSystemContext(context, system);
-    // It would not be asked again.
+    // Disable the Back button, because the saved choice would not be prompted for again.
     endWayBack();
     return system;
   }
 
-  /** Contexts of other accounts on the same servers, as a person ticks them; undefined where they gave up. */
+  /** Prompts for the contexts of other accounts on the same servers. Returns undefined if the user cancels. */
   async chooseOthers(context: string, system: string): Promise<string[] | undefined> {
     const names = (await this.access.names()).filter((name) => name !== context && name !== system);
     if (names.length === 0) return [];

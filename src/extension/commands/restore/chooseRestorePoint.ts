@@ -8,7 +8,7 @@ import { nameOfSource } from '../options/sourceNames';
 import type { RestoreSource } from './restoreSource';
 
 /**
- * Asks the catalog which sets to point out in the picker of a restore, and which one is the default.
+ * Uses the catalog to determine which sets to annotate in the restore picker, and which one is the default.
  *
  * @param context Default: every context that has backups.
  * @param streams Default: all streams.
@@ -20,7 +20,7 @@ export async function recommendSets(
 ): Promise<Recommendation> {
   const known = new Set((await sets.listAll()).flatMap((each) => (each.kind === 'set' ? each.summary.context : [])));
   const entries: [string, VerifiedBackup][] = [];
-  // A context without backups of its own may be the new home of any other.
+  // A context without backups of its own may be the restore target for any other context.
   for (const each of context !== undefined && known.has(context) ? [context] : known) {
     for (const entry of await (await sets.readCatalog(each)).backups())
       if (streams?.includes(entry[0]) ?? true) entries.push(entry);
