@@ -1,77 +1,77 @@
 import { redact } from './redact';
 
 /**
- * What can go wrong, as a caller can act on it. Callers test `code`, never the text of a message.
+ * Error categories that a caller can act on. Callers check `code`, never the message text.
  *
- * The text of every error names the thing, the cause and the next step; it never holds a password, token, seed or
- * credentials file's content.
+ * Every error message names the affected object, the cause and the next step. It never contains a password, token, seed
+ * or the content of a credentials file.
  */
 export type ErrorCode =
-  /** An option is missing, contradictory or of the wrong form; `option` names it. */
+  /** An option is missing, contradictory or malformed. `option` contains its name. */
   | 'invalidOption'
-  /** A command, an option or a kind of source that is not built, or that this server cannot do. */
+  /** A command, option or kind of source is not implemented, or the server does not support it. */
   | 'notSupported'
-  /** A destructive call without the confirmation that names what is destroyed. */
+  /** A destructive call lacks the confirmation that names its target. */
   | 'confirmationRequired'
   /** A context file is damaged, contradictory, or names a file that cannot be read. */
   | 'invalidContext'
   | 'contextNotFound'
-  /** The user wants nothing to be changed in this context. */
+  /** The context is read-only. */
   | 'readOnlyContext'
-  /** A protected context, which connects only when a person asks. */
+  /** The context is protected and connects only at the user's explicit request. */
   | 'protectedContext'
-  /** Nobody listens at the address, or its name does not resolve. */
+  /** No server is listening at the address, or the host name does not resolve. */
   | 'connectionRefused'
-  /** A connection that worked is gone. */
+  /** An established connection was lost. */
   | 'connectionLost'
-  /** The server refuses these credentials. */
+  /** The server rejected the credentials. */
   | 'unauthorized'
-  /** The credentials are good, but this subject is not allowed to them. */
+  /** The credentials are valid but lack permission for the subject. */
   | 'permissionDenied'
-  /** TLS could not be agreed on: not offered, not trusted, or a certificate is missing. */
+  /** TLS negotiation failed: TLS is not offered, a certificate is not trusted, or a certificate is missing. */
   | 'tlsFailed'
   | 'jetStreamNotEnabled'
-  /** No answer within the time that was given. */
+  /** No response arrived before the timeout. */
   | 'timeout'
   | 'streamNotFound'
   | 'streamExists'
-  /** Any other refusal of the server; `serverCode` holds its err_code. */
+  /** The server returned any other error. `serverCode` contains its `err_code`. */
   | 'serverError'
-  /** The server stopped sending, or stopped taking, in the middle of a transfer. */
+  /** The server stopped sending or accepting data in the middle of a transfer. */
   | 'stalled'
-  /** The archive ends before its end. */
+  /** The archive ends prematurely. */
   | 'archiveTruncated'
   /** A checksum, a size or a structure inside the archive is wrong. */
   | 'archiveDamaged'
-  /** The archive is sound in itself but is not what the server announced, or not what was verified. */
+  /** The archive is well formed but differs from what the server announced or from what was verified. */
   | 'archiveMismatch'
-  /** A value in a file passes what is allowed of it. */
+  /** A value in a file exceeds its limit. */
   | 'limitExceeded'
-  /** A folder or file holds nothing that is a backup. */
+  /** A folder or file contains no backup. */
   | 'notABackup'
   | 'diskFull'
   /** A file or folder cannot be read or written. */
   | 'fileAccess'
-  /** What a plan was made from is not so any more. */
+  /** The state that a plan was based on has changed. */
   | 'changedMeanwhile'
-  /** What was restored differs from the backup. */
+  /** The restored stream differs from the backup. */
   | 'restoredDiffers'
   | 'cancelled'
-  /** A mistake of ours. */
+  /** An unexpected error, which indicates a bug. */
   | 'internal';
 
-/** What a {@link BackupError} knows beyond its code and message. All of it is plain data. */
+/** Details of a {@link BackupError} in addition to its code and message. */
 export interface ErrorDetails {
-  /** The option that was wrong. */
+  /** Name of the invalid option. */
   option?: string;
   /** The server's own `err_code`, such as 10058. */
   serverCode?: number;
-  /** The context whose address, credentials or other fields are wrong, or lead to a server that cannot be reached. */
+  /** Name of the context that has an invalid address, credentials or other field, or whose server is unreachable. */
   context?: string;
   cause?: unknown;
 }
 
-/** The form in which an error crosses a thread or stands in a result. */
+/** Serializable form of an error, used between threads and in results. */
 export interface PlainError {
   code: ErrorCode;
   message: string;
@@ -80,7 +80,10 @@ export interface PlainError {
   context?: string;
 }
 
-/** The only error the engine throws on purpose. Secrets are taken out when it is made, also of what caused it. */
+/**
+ * The only error type that the engine throws deliberately. The constructor redacts secrets from the message and the
+ * cause.
+ */
 export class BackupError extends Error {
   readonly code: ErrorCode;
   readonly option?: string;
@@ -105,12 +108,15 @@ export function isCancelled(error: unknown): boolean {
   return isBackupError(error) && error.code === 'cancelled';
 }
 
-/** The text of anything that was thrown. */
+/** Returns the message of any thrown value. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Any thrown value as a {@link BackupError}: one of ours stays as it is, a file system error gets its code. */
+/**
+ * Converts any thrown value to a {@link BackupError}. A `BackupError` is returned unchanged, and a file system error
+ * gets the matching code.
+ */
 export function toBackupError(error: unknown): BackupError {
   if (isBackupError(error)) return error;
   const code = fileErrorCode(error);
@@ -133,8 +139,8 @@ export function fromPlainError(plain: PlainError): BackupError {
 }
 
 /**
- * What was thrown, with the secrets taken out of its texts and of what caused it in turn. An error of others carries
- * more than its message: a command line, an address, a path.
+ * Redacts secrets from all properties of a thrown value and, recursively, its causes. A third-party error can carry
+ * more than a message, such as a command line, an address or a path.
  */
 function withoutSecrets(thrown: unknown, seen = new Set<unknown>()): unknown {
   if (typeof thrown === 'string') return redact(thrown);
@@ -144,7 +150,7 @@ function withoutSecrets(thrown: unknown, seen = new Set<unknown>()): unknown {
     const value: unknown = Reflect.get(thrown, key);
     const clean = Array.isArray(value) ? value.map((each) => withoutSecrets(each, seen)) : withoutSecrets(value, seen);
     if (clean === value || Reflect.set(thrown, key, clean)) continue;
-    // It lets nobody change it: what it says has to do.
+    // The property is read-only, so fall back to a new error with only the redacted message.
     return new Error(redact(thrown.message));
   }
   return thrown;

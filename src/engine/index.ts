@@ -1,4 +1,4 @@
-/** The engine's only door. */
+/** The engine's only entry point. */
 export * from './configurationResults';
 export * from './errors';
 export * from './model';

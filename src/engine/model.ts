@@ -1,6 +1,6 @@
-/** Plain data shared by all rooms of the engine. Everything here can cross a thread. */
+/** Plain data types shared by all engine modules. Every value here can be passed between threads. */
 
-/** An integer of the server's JSON: a number where that is exact, else a bigint. */
+/** An integer from the server's JSON: a number if it can be represented exactly, otherwise a bigint. */
 export type Integer = number | bigint;
 
 export type JsonValue = null | boolean | string | number | bigint | JsonValue[] | JsonObject;
@@ -9,14 +9,14 @@ export interface JsonObject {
   [key: string]: JsonValue | undefined;
 }
 
-/** A stream's configuration as the server sent it: the fields we look at, and all others untouched. */
+/** A stream configuration as the server sent it. Fields that are not declared here are preserved. */
 export interface StreamConfig extends JsonObject {
   name: string;
   subjects?: string[];
   storage?: 'file' | 'memory';
   retention?: string;
   num_replicas?: number;
-  /** Nanoseconds; 0 is unlimited. */
+  /** Maximum message age in nanoseconds. 0 means unlimited. */
   max_age?: Integer;
   max_bytes?: Integer;
   max_msgs?: Integer;
@@ -38,13 +38,13 @@ export interface ConsumerConfig extends JsonObject {
   mem_storage?: boolean;
 }
 
-/** A stream's state, from a server's JSON. */
+/** A stream's state, parsed from the server's JSON. */
 export interface StreamState {
   messages: number;
   /** Bytes in the server's store: subject, headers, body and the store's own record overhead. */
   bytes: number;
   firstSeq: bigint;
-  /** RFC 3339; the zero time (`0001-01-01T00:00:00Z`) where there is no message. */
+  /** Time of the first message (RFC 3339), or the zero time (`0001-01-01T00:00:00Z`) if there is no message. */
   firstTime: string;
   lastSeq: bigint;
   lastTime: string;
@@ -52,19 +52,19 @@ export interface StreamState {
   numDeleted: number;
 }
 
-/** How far a consumer is: consumer sequence and stream sequence. */
+/** A consumer sequence and the corresponding stream sequence. */
 export interface SequencePair {
   consumer: bigint;
   stream: bigint;
 }
 
-/** Where a consumer stands. */
+/** A consumer's delivery and acknowledgment progress. */
 export interface ConsumerPosition {
   delivered: SequencePair;
   ackFloor: SequencePair;
-  /** Delivered and not acknowledged. */
+  /** Number of messages delivered but not acknowledged. */
   ackPending: number;
-  /** Messages of the stream still to be delivered; only a live server knows it. */
+  /** Number of messages not yet delivered. Only available from a live server. */
   pending?: number;
   redelivered: number;
 }
@@ -78,122 +78,141 @@ export interface ConsumerSnapshot {
 /** `v1`: a tar inside S2 (servers up to 2.14). `v2`: NATSARC1 inside S2 (2.15 and later). */
 export type ArchiveFormat = 'v1' | 'v2';
 
-/** Where a file is in an archive V1. */
+/** Location of a file in a V1 archive. */
 export interface FilePlace {
-  /** Bytes of the archive, `end` not included, whose chunks hold the file. */
+  /** Byte range of the compressed chunks that contain the file. `end` is exclusive. */
   begin: number;
   end: number;
-  /** Where the content of these chunks begins in the tar. */
+  /** Offset in the tar at which the content of these chunks starts. */
   from: number;
-  /** Where the file begins in the tar, and its size in bytes. */
+  /** Offset of the file in the tar, and its size in bytes. */
   at: number;
   size: number;
 }
 
-/** Where `msgs/index.db` is in an archive V1. */
+/** Location of `msgs/index.db` in a V1 archive. */
 export interface IndexPlace extends FilePlace {
-  /** Version of its form, from 1. */
+  /** Index format version, starting at 1. */
   version: number;
-  /** Messages that are still in the blocks and that limits removed: only the index says so. */
+  /** Number of messages that limits removed but that remain in the blocks. Only the index records their removal. */
   hides: number;
 }
 
-/** A file of an archive V1 of which a restore sends something else: these bytes, and zeros up to its size. */
+/** A file in a V1 archive that a restore replaces with `bytes`, padded with zeros to the original size. */
 export interface ReplacedFile extends FilePlace {
   bytes: Uint8Array;
 }
 
-/** Messages that follow each other in an archive, taken together. */
+/** Totals for a run of consecutive messages in an archive. */
 export interface MessagePart {
   messages: number;
-  /** As the file store counts them; at most. */
+  /** Upper bound on the size in bytes, as the file store counts it. */
   bytes: number;
-  /** Time of the oldest one, in milliseconds since 1970. */
+  /** Time of the oldest message, in milliseconds since the Unix epoch. */
   oldest: number;
 }
 
-/** How an archive's messages are spread: enough to tell what limits of a stream remove of them at most. */
+/** Distribution of an archive's messages, used to compute an upper bound on how many a stream's limits would remove. */
 export interface MessageSpread {
-  /** In the order of the archive, 1,024 at most; of one message each where these are enough. */
+  /** Up to 1,024 parts, in archive order. Each part is a single message if the archive has few enough. */
   parts: MessagePart[];
-  /** Messages above the `max_msgs_per_subject` that will be sent: at most so many, where not `exact`. */
+  /** Number of messages that exceed the `max_msgs_per_subject` to be sent. An upper bound unless `exact` is true. */
   abovePerSubject: { messages: number; exact: boolean };
 }
 
-/** How far a stream has read one of its sources, as its last message from there says. */
+/** A stream's position in one of its sources, according to its last message from that source. */
 export interface SourcePosition {
-  /** `ORDERS filter destination`, as servers from 2.10 on tell the sources of a stream apart; up to 2.9 the name alone. */
+  /** Source key: `ORDERS filter destination` on servers 2.10 and later, and only the stream name up to 2.9. */
   source: string;
   seq: bigint;
-  /** Tells the origin from another stream of its name (2.15+). */
+  /** Identifier that distinguishes the origin from another stream with the same name (2.15+). */
   identity?: string;
 }
 
-/** What a whole, verified archive holds. */
+/** Contents of an intact, verified archive. */
 export interface ArchiveSummary {
   format: ArchiveFormat;
-  /** V1: the stream's name from `meta.inf`; a V2 archive does not hold one. */
+  /** Stream name from `meta.inf`. V1 only: a V2 archive does not contain it. */
   stream?: string;
-  /** V1: the configuration from `meta.inf`; a V2 archive does not hold one. */
+  /** Stream configuration from `meta.inf`. V1 only: a V2 archive does not contain it. */
   config?: StreamConfig;
   /** Creation time of the stream (RFC 3339), V1 only. */
   created?: string;
   messages: number;
-  /** V1 of server 2.9: removed messages that are there again after a restore, and that the server does not count. */
+  /**
+   * Number of removed messages that reappear after a restore but that the server does not count. V1 from server 2.9
+   * only.
+   */
   uncounted?: number;
-  /** Messages with a time to live of their own (2.11+), which may have passed by now; at most, and absent for none. */
+  /**
+   * Upper bound on the number of messages with a per-message TTL (2.11+), which may have expired. Absent if there are
+   * none.
+   */
   expiring?: number;
   /**
-   * Messages with headers, or a subject, that no client library sends; absent for none. Servers take and keep them, but
-   * they are also what a message looks like whose parts somebody has shifted.
+   * Number of messages with headers or a subject that no client library would send. Absent if there are none. Servers
+   * accept and store such messages, but they can also indicate that the boundaries between a message's parts were
+   * shifted.
    */
   oddMessages?: number;
-  /** Bytes of the messages as the file store counts them (a memory store counts less); at most, where not `exact`. */
+  /**
+   * Size of the messages as the file store counts it (the memory store counts less). An upper bound unless `exact` is
+   * true.
+   */
   bytes: number;
-  /** 0 where the archive holds no message and never held one; a server may show 1 for that. */
+  /** First sequence, or 0 if the stream never held a message. A server may report 1 in that case. */
   firstSeq: bigint;
   lastSeq: bigint;
-  /** Times of the oldest and the newest record (RFC 3339), V1 only and only where there is one. */
+  /** Times of the oldest and newest records (RFC 3339). Present only for a V1 archive with at least one record. */
   firstTime?: string;
   lastTime?: string;
   /**
-   * Whether `messages`, `bytes`, `firstSeq` and `lastSeq` are what a server will hold right after restore, before age
-   * removes anything. Not so for a V1 archive without a usable index, as a stream that is written to meanwhile often
-   * leaves: limits and deletes are then known only in part.
+   * Whether `messages`, `bytes`, `firstSeq` and `lastSeq` match the stream's state right after a restore, before any
+   * message expires. False for a V1 archive without a usable index, which is common if the stream was written to during
+   * the snapshot. Removals by limits and deletes are then only partly known.
    */
   exact: boolean;
-  /** V1 of a server from 2.10 on with tombstones, which a 2.9 server would take for messages. */
+  /**
+   * Whether a V1 archive from server 2.10 or later contains tombstones, which a 2.9 server would misread as messages.
+   */
   hasTombstones: boolean;
-  /** V1: sequences are left out between records of a block, which servers before 2.9.21 cannot read; absent for none. */
+  /**
+   * True if a block of a V1 archive skips sequences between records. Servers before 2.9.21 cannot read such a block.
+   */
   hasGaps?: true;
-  /** Only where it was asked for. */
+  /** Distribution of the messages. Present only if requested. */
   spread?: MessageSpread;
-  /** Of a sourcing stream, for a restore: those sources that it still has a message of. */
+  /** Positions in the sources from which the stream still holds a message. Collected for a restore. */
   sources?: SourcePosition[];
-  /** V1 of a server from 2.10 on: its index, which an older server takes only in a form of its own. */
+  /** Index of a V1 archive from server 2.10 or later. An older server accepts the index only in its own format. */
   index?: IndexPlace;
   /**
-   * V1: states of consumers that were ahead of the messages saved. A restore puts each at the end of the stream, which is
-   * where {@link consumers} has it. Absent for none.
+   * Consumer state files in a V1 archive that were ahead of the saved messages. A restore moves each consumer to the
+   * end of the stream, which is the position reported in {@link consumers}. Absent if there are none.
    */
   ahead?: ReplacedFile[];
-  /** V2: the message with the most bytes of headers and body, as servers restore none above their limits. */
+  /**
+   * Largest message by size of headers and body (V2 only). A server does not restore a message that exceeds its limits.
+   */
   largest?: { seq: bigint; size: number };
-  /** V2: the first message whose time to live no server can read, so that none restores the archive. */
+  /** First message with a TTL that no server can parse (V2 only). Such a message makes the archive unrestorable. */
   unreadableTtl?: { seq: bigint; ttl: string };
-  /** V2, for a restore: time of the newest message with a `Nats-Msg-Id`, in milliseconds since 1970. Absent if there is none. */
+  /**
+   * Time of the newest message with a `Nats-Msg-Id`, in milliseconds since the Unix epoch. Collected for a V2 restore.
+   * Absent if there is no such message.
+   */
   lastMessageIdTime?: number;
   consumers: ConsumerSnapshot[];
-  /** V2: what its own `state.json` says of the stream, as far as the `backup.json` beside it must say the same. */
+  /** Fields of a V2 archive's `state.json` that the accompanying `backup.json` must match. */
   declared?: JsonObject;
   /** Size of the archive before S2 compression. */
   uncompressedBytes: number;
   archiveBytes: number;
 }
 
-/** PEM texts, not paths. Present means: TLS or no connection. */
+/** TLS settings, with PEM contents instead of paths. If present, the connection requires TLS. */
 export interface TlsSettings {
-  /** TLS handshake before the server's INFO line (`tls_first`). */
+  /** Whether to perform the TLS handshake before the server's INFO line (`tls_first`). */
   handshakeFirst: boolean;
   ca?: string;
   cert?: string;
@@ -205,52 +224,52 @@ export interface Credentials {
   user?: string;
   password?: string;
   token?: string;
-  /** User JWT; with `seed` it is a creds file's content. */
+  /** User JWT. Together with `seed`, it is the content of a creds file. */
   jwt?: string;
   /** NKEY seed, with or without a JWT. */
   seed?: string;
 }
 
-/** Everything that a thread needs to make a connection of its own. */
+/** Settings that a thread needs to open its own connection. */
 export interface ConnectionSettings {
-  /** The context's name, for messages. */
+  /** Context name, for use in messages. */
   context: string;
-  /** `host:port` each, without scheme or user information. */
+  /** Server addresses as `host:port`, without scheme or user information. */
   servers: string[];
   credentials: Credentials;
   tls?: TlsSettings;
   inboxPrefix?: string;
-  /** Prefix of the JetStream API without the trailing dot: `$JS.API`, `$JS.<domain>.API` or the context's own. */
+  /** JetStream API prefix without the trailing dot: `$JS.API`, `$JS.<domain>.API` or the context's custom prefix. */
   apiPrefix: string;
-  /** Whether the user wants nothing to be changed there: requests that could are refused before they are sent. */
+  /** Whether the context is read-only. Requests that could change anything are rejected before they are sent. */
   readOnly?: boolean;
 }
 
-/** One replica of a raft group, as its leader sees it. */
+/** One replica of a Raft group, as reported by the group's leader. */
 export interface ReplicaInfo {
   name: string;
   current: boolean;
   offline: boolean;
-  /** Nanoseconds since it was last heard. */
+  /** Time since the replica was last active, in nanoseconds. */
   active: Integer;
-  /** Raft entries behind the leader. */
+  /** Number of Raft entries that the replica is behind the leader. */
   lag: number;
 }
 
-/** A stream's or consumer's raft group. Absent on a server without a cluster. */
+/** Raft group of a stream or consumer. Absent on a standalone server. */
 export interface ClusterInfo {
   name: string;
   leader?: string;
-  /** Without the leader. */
+  /** Replicas other than the leader. */
   replicas: ReplicaInfo[];
-  /** While its replicas change: what that is at or waits for, in the server's words (2.14.7+). */
+  /** Status of a replica change in progress, as worded by the server (2.14.7+). */
   change?: string;
 }
 
 export interface StreamInfo {
   config: StreamConfig;
   state: StreamState;
-  /** RFC 3339. */
+  /** Creation time (RFC 3339). */
   created: string;
   cluster?: ClusterInfo;
 }
@@ -261,22 +280,22 @@ export interface ConsumerInfo extends ConsumerSnapshot {
   cluster?: ClusterInfo;
 }
 
-/** Every stream of an account, and those that could not be told. */
+/** All streams of an account, including those whose information is unavailable. */
 export interface StreamListing {
-  /** Those that a server answered for. */
+  /** Streams for which a server responded. */
   streams: StreamInfo[];
-  /** Streams that the meta leader knows and that no server answered for. */
+  /** Names of streams that the meta leader knows but for which no server responded. */
   missing: string[];
   /**
-   * Of `missing` those whose servers all said that they end, as the meta leader assigned them: with their configuration, and
-   * without messages or consumers, as if they were empty.
+   * The `missing` streams whose servers all announced their shutdown, as assigned by the meta leader. Each has its
+   * configuration but appears empty, without messages or consumers.
    */
   offline: StreamInfo[];
-  /** Streams that their server keeps offline because it is too old for them (2.12+): the reason by name. */
+  /** Streams that are offline because their server is too old for them (2.12+). Maps each name to the reason. */
   keptOffline?: Readonly<Record<string, string>>;
   /**
-   * Of more than one page, read while streams came and went: one that was there all the time may be left out. Only where the
-   * names, too, changed at each reading, or may not be asked for.
+   * True if a multi-page listing may omit a stream, because other streams were created or deleted while it was read.
+   * Set only if the list of names also changed on every read, or if listing names is not permitted.
    */
   unsure?: true;
 }
@@ -284,13 +303,13 @@ export interface StreamListing {
 /** The consumers of a stream. */
 export interface ConsumerListing {
   consumers: ConsumerInfo[];
-  /** Consumers that the stream has and that no server answered for. */
+  /** Names of existing consumers for which no server responded. */
   missing: string[];
-  /** As of {@link StreamListing}. */
+  /** True if the listing may omit a consumer. See `unsure` in {@link StreamListing}. */
   unsure?: true;
 }
 
-/** JetStream use of an account; -1 is unlimited. */
+/** JetStream usage and limits of an account. A limit of -1 means unlimited. */
 export interface AccountInfo {
   memory: number;
   storage: number;
@@ -298,27 +317,27 @@ export interface AccountInfo {
   consumers: number;
   limits: AccountLimits;
   /**
-   * Where the account has other limits for streams of one replica than for those of three: each by its name, `R1` or
-   * `R3`. A stream with a number of replicas that is not there cannot be made, and {@link limits} says nothing.
+   * Limits by replication tier, such as `R1` or `R3`, if the account has tiered limits. In that case {@link limits}
+   * does not apply, and a stream can be created only with a replica count that has a tier.
    */
   tiers?: Readonly<Record<string, AccountLimits>>;
   domain?: string;
   apiLevel: number;
 }
 
-/** Below 0 there is no limit; 0 is also none for all but memory and storage. */
+/** Account limits. A negative value means unlimited, and so does 0 except for memory and storage. */
 export interface AccountLimits {
-  /** Bytes, also of those that streams reserve by their max_bytes. */
+  /** Memory limit in bytes, including the bytes that streams reserve with `max_bytes`. */
   maxMemory: Integer;
   maxStorage: Integer;
   maxStreams: Integer;
-  /** Of each stream. */
+  /** Maximum number of consumers per stream. */
   maxConsumers: Integer;
-  /** Of each consumer. */
+  /** Maximum number of pending acknowledgments per consumer. */
   maxAckPending: Integer;
-  /** The highest max_bytes of a stream in memory and of one in files. */
+  /** Highest allowed `max_bytes` for a memory stream and for a file stream, respectively. */
   maxMemoryStreamBytes: Integer;
   maxStorageStreamBytes: Integer;
-  /** Every stream must have max_bytes. */
+  /** Whether every stream must set `max_bytes`. */
   maxBytesRequired: boolean;
 }

@@ -1,29 +1,28 @@
-/**
- * What is told of a change of who holds a stream, or who leads it. Plain JSON, as in `results.ts`.
- */
+/** Results of changes to a stream's replicas or leader. Plain JSON, as in `results.ts`. */
 import type { PlainError } from './errors';
 import type { VerifiedBackup } from './recoveryResults';
 
-/** What became of a stream whose replicas changed. */
+/** Outcome of a replica change for one stream. */
 export interface ReplicaOutcome {
   name: string;
   /**
-   * `current`: all replicas that it is to have are there, and have everything. `waiting`: the change is made and was not
-   * through when the run ended; `why` says what it waits for. `empty`: what it held was on the removed server alone.
+   * `current`: all configured replicas exist and are caught up. `waiting`: the change was accepted but had not
+   * completed when the run ended, for the reason in `why`. `empty`: the stream's messages were only on the removed
+   * server.
    */
   outcome: 'current' | 'waiting' | 'empty' | 'failed';
-  /** That it is to have, and how many of them are current. */
+  /** Configured number of replicas, and the number that are current. */
   replicas: number;
   current: number;
   why?: string;
-  /** Why nothing was changed, where `outcome` is `failed`. */
+  /** Reason why nothing was changed. Present if `outcome` is `failed`. */
   error?: PlainError;
 }
 
 export interface RemovePeerResult {
-  /** Name of the server, or its id where no server knows its name any more. */
+  /** Name of the server, or its ID if no server knows its name anymore. */
   peer: string;
-  /** Those of the context that had a replica there, or were asked for. */
+  /** Streams of the context that had a replica on the peer, or that were requested. */
   streams: ReplicaOutcome[];
   seconds: number;
 }
@@ -34,41 +33,47 @@ export interface ScaleReplicasResult {
 }
 
 export interface StepDownResult {
-  /** Who led before. */
+  /** Previous leader. */
   from: string;
-  /** Who leads now: the same one where no other could. Absent where none was elected while it was waited for. */
+  /**
+   * New leader, which is the previous one if no other peer could take over. Absent if none was elected before the
+   * timeout.
+   */
   to?: string;
 }
 
-/** A stream that loses what the other servers do not have, once a server is removed from the cluster. */
+/** A stream that loses any data not held by other servers when a server is removed from the cluster. */
 export interface StreamAtStake {
   context: string;
   name: string;
   /**
-   * `everything`: its only replica is there. `newest`: others have some of it and no majority. `notKnown`: no server that
-   * answers has a replica of it, so that it may be there alone.
+   * `everything`: the stream's only replica is on the server. `newest`: other servers hold part of the data but have no
+   * quorum. `notKnown`: no responding server has a replica, so the server may hold the only one.
    */
   loses: 'everything' | 'newest' | 'notKnown';
   lastVerifiedBackup?: VerifiedBackup;
 }
 
-/** What the removal of a server from the cluster would do. */
+/** Predicted effects of removing a server from the cluster. */
 export interface ServerRemovalPlan {
   peer: string;
-  /** Ids of the cluster's servers that were online. The removal is sent only if it still reaches one of them. */
+  /**
+   * IDs of the cluster's servers that were online. The removal is sent only if the connection still reaches one of
+   * them.
+   */
   serverIds: string[];
-  /** Whether it answers. */
+  /** Whether the server responds. */
   online: boolean;
-  /** Servers that the meta group counts on, how many of them answer, and how many must; before and after. */
+  /** Size of the meta group, number of online members and quorum, before and after the removal. */
   before: { size: number; online: number; needed: number };
   after: { size: number; online: number; needed: number };
   atStake: StreamAtStake[];
-  /** Streams of the first context that lose a replica there and get another one. */
+  /** Streams of the first context whose replica moves to another server. */
   moved: string[];
-  /** Those that lose it, and that no other server can take: they have one replica less until one is added. */
+  /** Streams whose replica cannot move to any other server. They have one replica fewer until a server is added. */
   shrunk: string[];
-  /** What could not be looked at, in sentences. */
+  /** Sentences that describe what could not be checked. */
   notSeen: string[];
-  /** A general warning that the plan may not know every account. Unlike `notSeen`, it needs no confirmation. */
+  /** General warning that the plan may not cover every account. Unlike `notSeen`, it needs no confirmation. */
   caveat?: string;
 }

@@ -1,46 +1,47 @@
-/** Where the work on a stream is. */
+/** Current phase of the work on a stream. */
 export type Phase =
-  /** Another run has to end first. */
+  /** Waiting for another run to finish. */
   | 'wait'
-  /** Bytes come from the server and are checked on the way to disk. */
+  /** Receiving data from the server and verifying it while writing it to disk. */
   | 'backup'
-  /** All streams are through, and their files go to the disk for good. */
+  /** Flushing files to disk after all streams have been received. */
   | 'flush'
-  /** An archive on disk is read and checked. */
+  /** Reading and verifying an archive on disk. */
   | 'verify'
-  /** Bytes go to the server. */
+  /** Uploading data to the server. */
   | 'upload'
-  /** The server recovers the stream from what it was sent; it does not say how far it is. */
+  /** Waiting for the server to recover the stream from the upload. The server reports no progress. */
   | 'recover'
-  /** The files of an archive are written to disk. */
+  /** Extracting the files of an archive to disk. */
   | 'extract'
-  /** The files of a backup are written elsewhere, and read again. */
+  /** Copying the files of a backup and reading them back. */
   | 'copy'
-  /** The restored stream is read back. */
+  /** Reading back the restored stream. */
   | 'compare'
-  /** Configurations are read from the server. */
+  /** Reading configurations from the server. */
   | 'read'
-  /** Configurations are sent to the server. */
+  /** Sending configurations to the server. */
   | 'apply'
-  /** Servers copy a stream among themselves. */
+  /** Waiting for the servers to replicate a stream. */
   | 'replicate';
 
-/** How far one stream is. Events of a transfer come at a bounded rate. */
+/** Progress of one stream. A transfer emits these events at a limited rate. */
 export interface TransferProgress {
   stream: string;
   phase: Phase;
-  /** In the measure of `total`: uncompressed bytes of a backup, bytes of the archive otherwise. */
+  /** Bytes processed, counted like `total`: uncompressed bytes for a backup, archive bytes otherwise. */
   bytes: number;
-  /** 0 where unknown. */
+  /** Total bytes, or 0 if unknown. */
   total: number;
-  /** Bytes of the archive so far, and the chunks that carried them. */
+  /** Archive bytes and chunks transferred so far. */
   archiveBytes: number;
   chunks: number;
 }
 
 /**
- * Calls `emit` with the newest value at most every `intervalMs`. What comes too soon is held back until then, and emitted
- * also if nothing follows: the last value before a silence may be the phase that takes so long. `flush` emits it at once.
+ * Calls `emit` with the latest value at most once every `intervalMs`. A value that arrives too early is delayed but
+ * still emitted if no other follows, because the last value before a pause may announce a slow phase. `flush` emits it
+ * immediately.
  */
 export class RateLimiter<T> {
   private last = -Infinity;
@@ -55,7 +56,7 @@ export class RateLimiter<T> {
 
   push(value: T): void {
     this.held = { value };
-    // A thread that is never idle runs no timers: there the next value has to look at the clock.
+    // Timers do not fire on a thread that is never idle, so each new value also checks the clock.
     const wait = this.last + this.intervalMs - this.now();
     if (wait <= 0) this.flush();
     else this.timer ??= setTimeout(() => this.flush(), wait);
@@ -72,24 +73,24 @@ export class RateLimiter<T> {
   }
 }
 
-/** How far a run over one or more streams is. */
+/** Progress of a run over one or more streams. */
 export interface RunProgress {
   phase: Phase;
   streamsDone: number;
   streamsTotal: number;
-  /** Bytes of the streams under way and done. */
+  /** Bytes processed for active and completed streams. */
   bytes: number;
-  /** 0 where unknown. */
+  /** Total bytes, or 0 if unknown. */
   total: number;
-  /** Over the last seconds. */
+  /** Throughput over the last few seconds. */
   bytesPerSecond: number;
-  /** Absent until it can be told. */
+  /** Estimated time remaining. Absent until an estimate is available. */
   secondsLeft?: number;
-  /** Names of the streams under way. */
+  /** Names of the streams in progress. */
   active: string[];
 }
 
-/** What a run tells while it works; `finished` is the last event, also after a cancel. */
+/** An event emitted by a run. `finished` is always the last event, even after cancellation. */
 export type RunEvent<Result> =
   | { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string }
   | { kind: 'progress'; progress: RunProgress }

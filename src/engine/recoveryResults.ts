@@ -1,86 +1,90 @@
 /**
- * What an assessment of an account's streams gives back: would each survive, what heals by itself and what does not. Plain
- * JSON, as in `results.ts`: sequences are decimal strings, times RFC 3339.
+ * Results of a recovery assessment: whether each stream of an account would survive, and whether it recovers
+ * automatically. Plain JSON, as in `results.ts`: sequences are decimal strings and times are RFC 3339.
  */
 import type { JsonObject } from './model';
 
 import type { PlainError } from './errors';
 
-/** What holds for a stream now. */
+/** Current recovery status of a stream. */
 export type RecoveryVerdict =
-  /** Every replica is there and current. */
+  /** Every replica is online and current. */
   | 'healthy'
-  /** Something is missing, and nobody has to do anything. */
+  /** The stream is degraded but recovers without intervention. */
   | 'healsByItself'
-  /** A server of it is gone. Once that is removed, another one takes its place. */
+  /** One of the stream's servers is offline. Another server takes over once that peer is removed. */
   | 'waitsForPeerRemoval'
-  /** A server of it is gone, and no other one can take its place. */
+  /** One of the stream's servers is offline, and no other server can take over. */
   | 'noFreeServer'
-  /** Nothing of it can be reached; a verified backup holds it. */
+  /** The stream is unreachable, but it has a verified backup. */
   | 'restoreFromBackup'
-  /** Nothing of it can be reached, and there is no backup; another stream has copied its messages. */
+  /** The stream is unreachable and has no backup, but another stream has copied its messages. */
   | 'restoreFromMirror'
-  /** Nothing of it can be reached, and nothing else holds its messages. */
+  /** The stream is unreachable, and no other copy of its messages exists. */
   | 'noWayBack'
-  /** It is as a restore that failed leaves it: to be cleaned up, or to be restored once more. */
+  /** The stream looks like the leftover of a failed restore. Clean it up or restore it again. */
   | 'leftByRestore'
   /**
-   * It answers as if all was well, and has lost what its last verified backup holds: made anew by its application, or come
-   * up empty elsewhere after its server was removed.
+   * The stream responds normally but has lost messages that its last verified backup holds. For example, its
+   * application recreated it, or it started empty on another server after its own was removed.
    */
   | 'behindBackup'
-  /** It is there, but its server is too old for it and keeps it offline. Nothing is lost. */
+  /** The stream exists, but its server is too old for it and keeps it offline. No data is lost. */
   | 'needsNewerServer';
 
-/** One replica of a stream, or a server's part in the meta group. */
+/** One replica of a stream, or one member of the meta group. */
 export interface RecoveryPeer {
   server: string;
-  /** `offline`: its server does not answer. */
+  /** State of the peer. `offline` means that its server does not respond. */
   state: 'current' | 'lagging' | 'offline';
-  /** Entries of the raft log that it lacks; present while it lags. */
+  /** Number of Raft log entries that the peer is behind. Present while it lags. */
   lag?: number;
-  /** It lags because it takes no part, although its server is there. */
+  /** True if the peer lags because it does not participate in the group, although its server is online. */
   silent?: true;
-  /** When it was last heard of, where that is known. */
+  /** Time when the peer was last seen, if known. */
   offlineSince?: string;
-  /** What this replica itself holds; only a system account can ask it. */
+  /** Messages held by this replica. Requires a system account. */
   holds?: HeldMessages;
 }
 
-/** A restore of which something may be left, by this machine's clock (RFC 3339). */
+/** Start and end of a restore that may have left something on the server, by this machine's clock (RFC 3339). */
 export interface FailedRestore {
   began: string;
   ended: string;
 }
 
-/** How a restore that failed leaves a stream in a cluster, until somebody deletes it. */
+/** The leftover of a failed restore in a cluster. It remains until it is deleted. */
 export type LeftByRestore = WhatIsLeft & {
-  /** Of the stream, where there is one. */
+  /** Creation time of the stream, if it exists. */
   created?: string;
-  /** The restore that left it, where it is known: else others may have done so, and `name` has another cause, too. */
+  /**
+   * The restore that caused the leftover, if known. Otherwise another client may have caused it, and a leftover of kind
+   * `name` may have a different cause.
+   */
   restore?: FailedRestore;
 };
 
 type WhatIsLeft =
   /**
-   * Its name is assigned, and its server has no such stream. The same is seen while a server unpacks a big restore that was
-   * sent, and where it cannot open the stream's files.
+   * The name is assigned, but the assigned server has no such stream. This also occurs while a server unpacks a large
+   * restore, or if it cannot open the stream's files.
    */
   | { kind: 'name' }
-  /** A part of the backup, which can be read and takes no message. */
+  /** A stream with part of the backup. It can be read but accepts no messages. */
   | { kind: 'partial'; messages: number }
   /**
-   * A stream that takes messages and never had one. This server should have a replica of it, and never had; once it has
-   * started anew it has one, and only who knows of the restore can tell.
+   * A stream that accepts messages but has never held one. `lacking` is a server that should have a replica but never
+   * created it. That server creates the replica when it restarts, after which only a record of the restore identifies
+   * the leftover.
    */
   | { kind: 'empty'; lacking?: string };
 
-/** What became of what a failed restore left of a stream. */
+/** Outcome of cleaning up after a failed restore of one stream. */
 export interface CleanedUpStream {
   name: string;
   /**
-   * `removed`: it was deleted, and the name is free. `found`: it is there, and its deletion was not confirmed. `notFound`:
-   * nothing shows that a failed restore left anything of this stream; nothing was done to it.
+   * `removed`: the leftover was deleted and the name is available. `found`: a leftover exists, but its deletion was not
+   * confirmed. `notFound`: there is no evidence of a leftover, and the stream was not changed.
    */
   outcome: 'removed' | 'found' | 'notFound' | 'failed' | 'cancelled';
   left?: LeftByRestore;
@@ -107,7 +111,7 @@ export interface MessageRange extends HeldMessages {
   lastTimeSeq?: string;
 }
 
-/** The contents of a stream, as reported by the server that answered for it. */
+/** Contents of a stream, as reported by the server that responded for it. */
 export interface StreamExtent extends HeldMessages {
   bytes: number;
   /** Time of the first message. Absent if the stream is empty. */
@@ -137,7 +141,7 @@ export interface VerifiedBackup extends MessageRange {
 export interface StreamReset {
   /** The evidence, as a clause, such as "it ends at sequence 0, but it had reached 500". */
   reason: string;
-  /** When the reset was first recorded. Absent if only the live stream shows it so far. */
+  /** Time when the reset was first recorded. Absent if so far only the live stream shows it. */
   seenAt?: string;
   /** Number of open resets of the stream. This one is the oldest. */
   count: number;
@@ -150,127 +154,136 @@ export interface AcceptResetResult {
   streams: string[];
 }
 
-/** A stream that is known by its backups alone. */
+/** A stream that exists only in backups. */
 export interface SavedStream {
   name: string;
   lastVerifiedBackup: VerifiedBackup;
 }
 
-/** A condition of automatic recovery: whether it is met, and what was seen. */
+/** A condition for automatic recovery, with its state and the evidence for it. */
 export interface RecoveryCondition {
   state: 'met' | 'notMet' | 'notKnown';
-  /** In one sentence. */
+  /** The evidence, in one sentence. */
   seen: string;
 }
 
-/** A stream recovers by itself from the loss of a server if all four are met. */
+/** Conditions for automatic recovery. A stream recovers from the loss of a server if all four are met. */
 export interface RecoveryConditions {
-  /** It has three replicas or more. */
+  /** The stream has at least three replicas. */
   replicas: RecoveryCondition;
-  /** Enough of them can be reached. */
+  /** A quorum of the replicas is reachable. */
   quorum: RecoveryCondition;
-  /** A server without a replica of it can take one. */
+  /** A server without a replica of the stream can host one. */
   freeServer: RecoveryCondition;
-  /** No server that is gone is still counted on. */
+  /** No offline server is still a peer. */
   peersRemoved: RecoveryCondition;
 }
 
-/** The command that acts on a verdict, by its id without `jetstream.`, and its options but the context and confirmations. */
+/**
+ * The command recommended for a recovery status: its ID without the `jetstream.` prefix, and its options except for the
+ * context and confirmations.
+ */
 export type RecoveryCommand =
   | { id: 'backupStream'; options: { streams: string[] } }
   | { id: 'changeStreams'; options: { streams: string[]; change: JsonObject } }
-  /** From configuration files or a backup that a person knows. */
+  /** Restores from configuration files or a backup that the user selects. */
   | { id: 'restoreConfiguration'; options: { streams: string[]; updateStreams: true } }
   | { id: 'restoreStream'; options: { source: string; streams: string[]; existing?: 'replace' } }
   | { id: 'copyStream'; options: { streams: string[]; renameTo: string; existing?: 'replace'; config?: JsonObject } }
-  /** A mirror takes the place of its origin: a copy of it with the name `as`, or itself where that is its own. */
+  /**
+   * Replaces the origin with a copy of the mirror named `as`, or with the mirror itself if `as` is the mirror's name.
+   */
   | { id: 'promoteMirror'; options: { stream: string; as: string } }
   | { id: 'cleanUpRestore'; options: { streams: string[] } }
-  /** Without a stream: out of the meta group, which needs a system account. */
+  /** Without `stream`, removes the peer from the meta group, which requires a system account. */
   | { id: 'removePeer'; options: { stream?: string; peer: string } };
 
-/** One of several things to do, in their order. */
+/** One step of an ordered procedure. */
 export interface GuidedStep {
-  /** What to do, as a sentence. */
+  /** The instruction, as a sentence. */
   text: string;
-  /** In one sentence or two. */
+  /** Reason for the step, in one or two sentences. */
   why?: string;
-  /** Absent where no command does it. */
+  /** Command that performs the step. Absent if there is none. */
   command?: RecoveryCommand;
-  /** Of a copy between two contexts: to that of the mirror's origin, or from there. */
+  /** Direction of a copy between two contexts: to or from the context of the mirror's origin. */
   between?: 'toOrigin' | 'fromOrigin';
 }
 
-/** A mirror, as somebody sees it who may have to work on with it. */
+/** Observed state of a mirror that may need to be promoted. */
 export interface SeenMirror {
   name: string;
-  /** Of the server that has it. */
+  /** Version of the server that hosts the mirror. */
   serverVersion: string;
-  /** The name of the stream that it mirrors. */
+  /** Name of the mirrored stream. */
   origin: string;
   /**
-   * `there`: nothing is lost. `lost`: no server answers for it, and its name and subjects are still taken. `gone`: the account has no such stream.
-   * `elsewhere`: it is in another account or domain, and cannot be asked.
+   * State of the origin. `there`: it is available. `lost`: no server responds for it, but its name and subjects are
+   * still reserved. `gone`: the account has no such stream. `elsewhere`: it is in another account or domain and cannot
+   * be queried.
    */
   originIs: 'there' | 'lost' | 'gone' | 'elsewhere';
-  /** Where it is `elsewhere`: whether the mirror still hears of it. */
+  /** Whether the mirror is still in contact with the origin. Applies if `originIs` is `elsewhere`. */
   hearsOrigin?: boolean;
-  /** Messages that it is known to lack. */
+  /** Number of messages that the mirror is known to be behind. */
   lag: number;
   lastSeq: string;
-  /** Where it reads from, as configured. */
+  /** The `mirror` field of the stream configuration. */
   mirror: JsonObject;
-  /** It answers direct reads, which a stream of its own is told in another field. */
+  /** Whether the mirror serves direct gets. A regular stream uses a different configuration field for this. */
   isDirect: boolean;
-  /** That the origin takes, or probably takes by the messages; none where nothing tells. */
+  /** Subjects of the origin, either known or inferred from the messages. Empty if they cannot be determined. */
   subjects: string[];
   /** Whether {@link subjects} are from the origin's configuration. */
   subjectsAreKnown: boolean;
 }
 
-/** What was seen of a stream. */
+/** Observed state of a stream. */
 export interface SeenStream {
   name: string;
-  /** As configured; where no server tells, as in its last verified backup, and 1 without one. */
+  /**
+   * Configured number of replicas. If no server reports it, the number in the last verified backup, or 1 without a
+   * backup.
+   */
   replicas: number;
-  /** Absent where it has none, and on a server without a cluster. */
+  /** Name of the leader. Absent if there is none, and on a standalone server. */
   leader?: string;
-  /** Its replicas, the leader among them; none where no server could tell. */
+  /** Replicas, including the leader. Empty if no server could report them. */
   peers: RecoveryPeer[];
-  /** While its replicas change: what that is at or waits for, in the server's words (2.14.7+). */
+  /** Status of a replica change in progress, as worded by the server (2.14.7+). */
   change?: string;
-  /** Absent where no server answered for it. */
+  /** Contents of the stream. Absent if no server responded for it. */
   holds?: StreamExtent;
-  /** When it was made; absent where nobody could tell. */
+  /** Creation time. Absent if unknown. */
   created?: string;
-  /** Placement: only servers of this cluster and with all of these tags take a replica. */
+  /** Placement constraints. Only servers in this cluster that have all of these tags can host a replica. */
   placement?: { cluster?: string; tags?: string[] };
-  /** Streams of this account that mirror all of it. Those of other accounts and domains are not seen. */
+  /** Streams in this account that mirror the entire stream. Mirrors in other accounts and domains are not visible. */
   mirrors: string[];
-  /** Streams of this account that copy a part of it, or have it among their sources. */
+  /** Streams in this account that copy part of the stream or use it as a source. */
   sourcedBy: string[];
-  /** The stream of this account that it mirrors. */
+  /** The stream in this account that this stream mirrors. */
   mirrorOf?: string;
   /**
-   * Servers whose replicas call themselves current and hold something else than others: a backup then depends on who leads.
-   * Only a system account can tell; absent for none.
+   * Servers whose replicas report that they are current but differ from the other replicas. A backup's contents then
+   * depend on which replica is the leader. Requires a system account. Absent if there are none.
    */
   differing?: string[];
   leftByRestore?: LeftByRestore;
-  /** Why its server keeps it offline, in the server's words. */
+  /** Reason why the server keeps the stream offline, as worded by the server. */
   needsNewerServer?: string;
   lastVerifiedBackup?: VerifiedBackup;
 }
 
 export interface StreamRecovery extends SeenStream {
-  /** The smallest majority of its replicas: so many must be reached. */
+  /** Quorum: the minimum number of replicas that must be reachable. */
   quorumNeeded: number;
-  /** How many of its replicas are current. */
+  /** Number of replicas that are current. */
   current: number;
   verdict: RecoveryVerdict;
-  /** In one sentence or two. */
+  /** Explanation of the status, in one or two sentences. */
   why: string;
-  /** Absent where there is nothing to do, or nothing that a command does. */
+  /** Recommended command. Absent if no action is needed or no command applies. */
   command?: RecoveryCommand;
   conditions: RecoveryConditions;
 }
@@ -278,56 +291,64 @@ export interface StreamRecovery extends SeenStream {
 export interface RecoveryServer {
   name: string;
   online: boolean;
-  /** When it was last heard of, where that is known. */
+  /** Time when the server was last seen, if known. */
   offlineSince?: string;
-  /** This and what follows only a system account tells. */
+  /** Server version. This field and the following ones require a system account. */
   version?: string;
   cluster?: string;
   tags?: string[];
-  /** Bytes of the files of its streams, and how many it may have. */
+  /** File storage used by the server's streams, and its limit, in bytes. */
   storage?: { used: number; limit: number };
 }
 
-/** The group of all servers that decides over streams: without its quorum none is made, deleted, restored or moved. */
+/**
+ * State of the meta group, which manages stream assignments. Without its quorum, no stream can be created, deleted,
+ * restored or moved.
+ */
 export interface MetaQuorum {
-  /** A leader answers, so that the quorum is there. */
+  /** Whether a meta leader responds, which implies a quorum. */
   held: boolean;
-  /** This and what follows only a system account tells. */
+  /** Name of the group. This field and the following ones require a system account. */
   name?: string;
   leader?: string;
-  /** How many servers it counts on, those that are gone included until they are removed. */
+  /** Number of members, including offline servers that have not been removed. */
   size?: number;
   needed?: number;
-  /** It was told to go on with fewer servers than a majority, which holds for five minutes (2.15+). */
+  /** True if the group was forced to continue without a majority, which lasts for five minutes (2.15+). */
   isRescued?: true;
   peers?: RecoveryPeer[];
-  /** Other meta groups that answer the same system account, such as those of leaf nodes. */
+  /** Other meta groups that respond on the same system account, such as those of leaf nodes. */
   others?: string[];
 }
 
-/** What was seen of an account, which all verdicts follow from. */
+/** Observed state of an account, from which every recovery status is derived. */
 export interface RecoveryPicture {
   context: string;
-  /** The account of the context, as servers name it; absent where nobody tells. */
+  /** Server-side name of the context's account. Absent if unknown. */
   account?: string;
-  /** When it was looked at. */
+  /** Time of the assessment. */
   at: string;
-  /** Of the server that answers. */
+  /** Version of the server that handles the requests. */
   serverVersion: string;
   clustered: boolean;
-  /** Absent on a server without a cluster. */
+  /** State of the meta group. Absent on a standalone server. */
   quorumOfMeta?: MetaQuorum;
-  /** All servers with JetStream where a system account was asked; else those that some stream has a replica on. */
+  /**
+   * All JetStream servers if a system account was used. Otherwise, only the servers that host a replica of a stream.
+   */
   servers: RecoveryServer[];
-  /** Whether {@link servers} are all. */
+  /** Whether {@link servers} is complete. */
   allServers: boolean;
-  /** What could not be found out, each with the reason and the way to know it. */
+  /** Facts that could not be determined, each with the reason and how to find out. */
   notKnown: string[];
-  /** Streams that the server does not have, and verified backups do: lost, or deleted on purpose. Absent without any. */
+  /**
+   * Streams that have a verified backup but are not on the server, because they were lost or deleted. Absent if there
+   * are none.
+   */
   onlyInBackups?: SavedStream[];
 }
 
 export interface RecoveryReport extends RecoveryPicture {
-  /** Sorted by name. */
+  /** Streams, sorted by name. */
   streams: StreamRecovery[];
 }

@@ -1,9 +1,9 @@
 /**
- * Takes secrets out of a text before it leaves: into an error, onto the screen, into the log, to another extension.
+ * Removes secrets from text before it reaches an error, the screen, the log or another extension.
  *
- * It knows the values of the contexts that were read ({@link rememberSecrets}) and the shapes of keys, of JWTs and of
- * addresses with a user in them. A plain password that no context was read with cannot be told from a word: whoever
- * words an error about a field that may hold one does not quote it.
+ * Recognizes the secrets of loaded contexts ({@link rememberSecrets}) and the patterns of keys, JWTs and URLs with user
+ * information. Any other plain password is indistinguishable from a word, so an error about a field that may contain
+ * one must not quote its value.
  */
 export function redact(text: string): string {
   let clean = text;
@@ -16,8 +16,8 @@ export function redact(text: string): string {
 }
 
 /**
- * Takes keys out of a name that people choose or find a thing by, and leaves all else: a stream may be called like
- * somebody's password, and has to be found all the same.
+ * Removes only keys from a name that users select or search by. A stream may have the same name as a password and must
+ * still be recognizable.
  */
 export function redactName(name: string): string {
   return keyShapes.reduce(
@@ -26,35 +26,34 @@ export function redactName(name: string): string {
   );
 }
 
-/** Whether the name of a field says that its value is a secret: `password`, `metadata.api_token`. */
+/** Returns whether a field name indicates a secret value, such as `password` or `metadata.api_token`. */
 export function namesSecret(name: string): boolean {
   return /passw|secret|token|credential|user_(seed|jwt)|(api|access|private)[_-]?key/i.test(name);
 }
 
-/** Whether the text holds an NKEY seed, a JWT, a PEM block or a credentials file, wherever it may stand. */
+/** Returns whether the text contains an NKEY seed, a JWT, a PEM block or a credentials file at any position. */
 export function holdsKey(text: string): boolean {
   return keyShapes.some(({ shape }) => text.search(shape) >= 0);
 }
 
 /**
- * Lets {@link redact} know values that are secrets, for as long as this thread lives. They are found as they are,
- * URL-encoded, and as a string of JSON.
+ * Registers secret values with {@link redact} for the lifetime of this thread. They are matched verbatim, URL-encoded
+ * and JSON-escaped.
  *
- * How freely a value is looked for depends on what it is, because a text full of gaps helps nobody, and a gap in place of
- * a common word tells the word:
- * - one with letters and digits mixed, or with other characters: inside other text too; below 6 characters on its own
- * - a plain word from 4 letters, a plain number from 6 digits: on its own, not as a part of a longer word
- * - anything shorter, the words of NATS and of our own texts, and what is shown anyway: not at all
+ * Matching depends on the value, because heavily redacted text is useless and redacting a common word reveals it:
+ * - Mixed letters and digits, or other characters: matched anywhere, or only as a whole word if under 6 characters.
+ * - A plain word of 4 or more letters, or a number of 6 or more digits: matched only as a whole word.
+ * - Shorter values, words common in NATS and in our messages, and names that are displayed anyway: never matched.
  *
- * @param shown names that people see and are asked about, of contexts, users and hosts. From then on no text loses them,
- * whoever has one of them for a password.
+ * @param shown Names of contexts, users and hosts that appear in the interface and in prompts. They are never redacted
+ * afterward, even if one of them is also a password.
  */
 export function rememberSecrets(values: readonly (string | undefined)[], shown: readonly (string | undefined)[] = []) {
-  // Plain words only: a token may have been pasted where the user belongs.
+  // Exempt only plain words, because a token may have been pasted into the user field.
   for (const name of shown) if (name !== undefined && isPlain(name)) names.add(name.toLowerCase());
   for (const value of values) {
     if (value === undefined) continue;
-    // A key that was broken into lines is still one, line by line.
+    // Also register each line of a multiline key.
     for (const text of [value.trim(), ...value.split(/\s*\n\s*/).filter(isLineOfKey)]) {
       const pattern = secrets.has(text) ? undefined : patternOf(text);
       if (pattern !== undefined) secrets.set(text, pattern);
@@ -72,7 +71,7 @@ const secrets = new Map<string, (form: string) => RegExp>();
 const names = new Set<string>();
 let ordered: readonly Known[] | undefined;
 
-/** Every form of every known value, the longest first: one may be a part of another. */
+/** Returns every encoding of every registered secret, longest first because one may contain another. */
 function known(): readonly Known[] {
   ordered ??= [...secrets]
     .filter(([value]) => !names.has(value.toLowerCase()))
@@ -82,13 +81,16 @@ function known(): readonly Known[] {
 }
 
 function formsOf(value: string): string[] {
-  // By way of bytes, as half a character cannot be encoded.
+  // Round-trip through bytes, because a lone surrogate cannot be URL-encoded.
   const encoded = encodeURIComponent(Buffer.from(value).toString());
   const strict = encoded.replace(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
   return [...new Set([value, JSON.stringify(value).slice(1, -1), encoded, strict])];
 }
 
-/** How a value is looked for; undefined where that would harm more than help. */
+/**
+ * Returns a factory for the pattern that matches a value, or undefined if redacting the value would do more harm than
+ * good.
+ */
 function patternOf(value: string): ((form: string) => RegExp) | undefined {
   const anywhere = (form: string) => new RegExp(escaped(form), 'g');
   const alone = (form: string) => new RegExp(`(?<![\\p{L}\\p{N}])${escaped(form)}(?![\\p{L}\\p{N}])`, 'gu');
@@ -100,7 +102,7 @@ function patternOf(value: string): ((form: string) => RegExp) | undefined {
   return value.length < 6 ? alone : anywhere;
 }
 
-/** Letters alone or digits alone, as words and numbers of any text are. */
+/** Returns whether the value consists of only letters or only digits, like ordinary words and numbers. */
 function isPlain(value: string): boolean {
   return /^(?:\p{L}+|\d+)$/u.test(value);
 }
@@ -124,26 +126,26 @@ const commonWords = new Set(
   ).split(' '),
 );
 
-/** Keys by their shape, whoever they belong to. A text without the hint is not searched: thousands of rows are. */
+/** Patterns that match any key. Text without the hint is skipped for speed, because thousands of rows are redacted. */
 const keyShapes: readonly { hint: string; shape: RegExp; replacement: string }[] = [
-  // PEM and the blocks of a credentials file, also cut off at the end; a certificate is public
+  // PEM blocks and the blocks of a credentials file, even if truncated. Certificates are public and are not matched.
   {
     hint: 'BEGIN',
     shape: /(?<!-)-{3,}\s*BEGIN(?![^-]*CERTIFICATE-)[^-]*-{3,}[\s\S]*?(?:(?<!-)-{3,}\s*END[^-]*-{3,}|$)/g,
     replacement: '…key…',
   },
-  // the same in base64
+  // Base64-encoded PEM blocks and credentials files.
   { hint: 'LS0t', shape: /LS0tLS1CRUdJTi[A-Za-z0-9+/=]+/g, replacement: '…key…' },
   { hint: 'eyJ', shape: /eyJ[\w-]{8,}(?:\.[\w-]+)*/g, replacement: '…jwt…' },
-  // NKEY seeds and private keys, whole in either case (a resolver writes names in small letters), or cut off
+  // NKEY seeds and private keys: complete in either case (a DNS resolver lowercases names), or truncated.
   { hint: '', shape: /s[aouncx][a-z2-7]{56}/gi, replacement: '…seed…' },
   { hint: '', shape: /(?<![A-Z2-7])[SP][A-Z2-7]{45,}/g, replacement: '…seed…' },
 ];
 
-/** One address or several with commas between, up to a blank or the end of a string of JSON. */
+/** Matches one or more comma-separated URLs, up to whitespace or the end of a JSON string. */
 const addresses = /\b((?!https?:|file:)[a-z][a-z0-9+.-]*:\/\/)((?:(?!"(?:[,}\]\s]|$))\S)+)/gi;
 
-/** `user:password@` without a scheme, or in an address of the web. */
+/** Matches `user:password@` without a scheme, or the user information of an HTTP(S) URL. */
 const bareAddress =
   /(?<![\w/%.\u2026-])(?!mailto:)[\w.%+~-]+:(?!\/\/|\\)[^\s"]*@(?=[\w[])|(?<=\bhttps?:\/\/)[^\s/]+@/gi;
 
@@ -151,7 +153,7 @@ const bareAddress =
 const namedValue =
   /((?:password|passwd|token|user_seed|user_jwt|secret)["']?\s*[:=]\s*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;}]+)/gi;
 
-/** Characters without a blank that are searched for addresses: that may take as long as the square of their number. */
+/** Maximum length of a word that is searched for addresses. The search can take quadratic time. */
 const longestSearched = 2048;
 
 function redactAddresses(word: string): string {
@@ -162,7 +164,10 @@ function redactAddresses(word: string): string {
   return clean.replace(bareAddress, '…@');
 }
 
-/** What stands before the last @ goes, as nobody can tell where a user with odd characters begins. */
+/**
+ * Removes everything before the last @ of each URL, because the start of user information with unusual characters is
+ * ambiguous.
+ */
 function withoutUsers(text: string): string {
   if (!text.includes('@')) return text;
   return text
@@ -171,7 +176,7 @@ function withoutUsers(text: string): string {
       const scheme = /^[a-z][a-z0-9+.-]*:\/\//i.exec(part)?.[0] ?? '';
       const end = part.lastIndexOf('@');
       if (end >= 0) return `${scheme}…${part.slice(end)}`;
-      // A part of a password that has a comma in it may look like an address of its own.
+      // Part of a password that contains a comma may look like a separate URL.
       return /^[\w.-]+(?::\d+)?\/?$|^\[[\da-f:.]+\](?::\d+)?\/?$/i.test(part.slice(scheme.length))
         ? part
         : `${scheme}…`;

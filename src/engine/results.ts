@@ -1,33 +1,33 @@
 /**
- * What a run gives back: plain JSON that survives a thread and VS Code's RPC. Sequences are decimal strings, because
- * they pass 2^53; other figures are numbers.
+ * Results of runs. They are plain JSON, so they can be passed between threads and through VS Code's RPC. Sequences are
+ * decimal strings because they can exceed 2^53. Other quantities are numbers.
  */
 import type { PlainError } from './errors';
 import type { ArchiveFormat, ConsumerPosition, JsonObject } from './model';
 
-/** What is known of the difference between a backup and the server, and never more. */
+/** Outcome of comparing a backup with the server. */
 export type Compared = 'equal' | 'differs' | 'notCompared';
 
-/** An archive beside what the server said of its stream. */
+/** Comparison of an archive with the stream state that the server reported. */
 export interface ComparedArchive {
-  /** Messages that the stream held when its snapshot began. */
+  /** Number of messages in the stream when its snapshot began. */
   announced: number;
   compared: Compared;
-  /** Why nobody could be asked. The archive itself is verified all the same. */
+  /** Reason why the server could not be queried. The archive itself is still verified. */
   notComparedBecause?: string;
-  /** Why the archive holds more or fewer messages than were announced, as far as that is known. */
+  /** Reason why the archive holds more or fewer messages than announced, if known. */
   differsBecause?: string;
 }
 
-/** What became of one stream of a backup. */
+/** Outcome of the backup of one stream. */
 export type BackupOutcome = 'backedUp' | 'configurationOnly' | 'failed' | 'cancelled';
 
 export interface StreamBackupResult extends Partial<ComparedArchive> {
   name: string;
-  /** Present in a backup of several accounts. */
+  /** Context name. Present in a backup of several accounts. */
   context?: string;
   outcome: BackupOutcome;
-  /** Absent without data. */
+  /** Archive format. Absent if no data was backed up. */
   format?: ArchiveFormat;
   messages: number;
   /** Bytes of the messages in the server's store. */
@@ -35,24 +35,28 @@ export interface StreamBackupResult extends Partial<ComparedArchive> {
   archiveBytes: number;
   uncompressedBytes: number;
   chunks: number;
-  /** The archive was checked to its last record; `compared` tells whether it is what the server announced. */
+  /**
+   * Whether the archive was verified to its last record. `compared` shows whether it matches what the server announced.
+   */
   verified: boolean;
-  /** Why no server restores the archive as it is, although it is whole, and the way out; absent where one does. */
+  /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
   notRestorable?: string;
-  /** When its snapshot began (RFC 3339, UTC). Streams of one backup are of different moments. Absent without data. */
+  /**
+   * Start of the snapshot (RFC 3339, UTC), which differs for each stream of a backup. Absent if no data was backed up.
+   */
   takenAt?: string;
   /** Consumers that the server left out of the snapshot; the manifest holds their configuration and position. */
   missingConsumers: string[];
-  /** Why the stream failed. If its backup was kept, what that backup lacks. */
+  /** Reason why the stream failed or, if its backup was kept, what that backup lacks. */
   error?: PlainError;
 }
 
-/** What became of one account of several. */
+/** Outcome for one account in a backup of several accounts. */
 export interface AccountBackup extends Pick<BackupResult, 'resets' | 'missingStreams'> {
   context: string;
-  /** The set's folder; absent if nothing was kept. */
+  /** Folder of the backup set. Absent if nothing was kept. */
   directory?: string;
-  /** Why its backup could not start. */
+  /** Reason why the account's backup could not start. */
   error?: PlainError;
 }
 
@@ -68,13 +72,16 @@ export interface FoundReset {
 }
 
 export interface BackupResult {
-  /** The set's folder; absent if nothing was kept, and for several accounts. */
+  /** Folder of the backup set. Absent if nothing was kept, and in a backup of several accounts. */
   directory?: string;
-  /** Present in a backup of several accounts, each with a set of its own. */
+  /** Outcome for each account, which has its own set. Present in a backup of several accounts. */
   accounts?: AccountBackup[];
-  /** Why the account may have a stream that is not in `streams`; absent where its listing is sure. For one account. */
+  /**
+   * Reason why `streams` may omit a stream of the account. Absent if the listing is complete. Single-account backups
+   * only.
+   */
   mayLackStreams?: string;
-  /** Resets that this backup is the first to see. They do not make the backup fail. Absent if there are none. */
+  /** Resets first detected by this backup. They do not make the backup fail. Absent if there are none. */
   resets?: FoundReset[];
   /** Streams that have disappeared from the account since its previous backup. Absent if there are none. */
   missingStreams?: string[];
@@ -82,7 +89,7 @@ export interface BackupResult {
   seconds: number;
 }
 
-/** A stream's figures, as a backup expects them and as a server has them. */
+/** Statistics of a stream, either expected from a backup or reported by a server. */
 export interface StreamFigures {
   messages: number;
   bytes: number;
@@ -94,41 +101,45 @@ export interface StreamFigures {
 export type RestoreOutcome = 'restored' | 'skipped' | 'updated' | 'failed' | 'cancelled';
 
 /**
- * What a restore that failed left on the server: nothing, a partial stream, or a name without data. `unknown` where
- * nothing proves that a stream of that name is of this restore, or where the server could not be asked.
+ * What a failed restore left on the server: nothing, a partial stream, or a name without data. `unknown` if there is no
+ * proof that the stream with that name came from this restore, or if the server could not be queried.
  */
 export type LeftBehind = 'nothing' | 'partial' | 'name' | 'unknown';
 
-/** One figure or consumer position that is not as in the backup. */
+/** A statistic or consumer position that differs from the backup. */
 export interface Difference {
-  /** Such as `messages`, `lastSeq`, `consumer NEW: ack floor`. */
+  /** Name of the value, such as `messages`, `lastSeq` or `consumer NEW: ack floor`. */
   what: string;
   expected: string;
   actual: string;
 }
 
-/** Something that is not as in the backup and has a named cause, such as messages that consumers took since. */
+/** A difference from the backup that has a known cause, such as messages consumed since the restore. */
 export interface Explained extends Difference {
   because: string;
 }
 
-/** One step of replacing a stream; with an `error` it failed. A stream that was changed meanwhile is saved again. */
+/**
+ * One step of replacing a stream. `error` is present if the step failed. A stream that changed concurrently is backed
+ * up again.
+ */
 export interface ReplacementStep {
   step: 'backUp' | 'delete' | 'restore' | 'putBack';
   error?: PlainError;
 }
 
-/** What became of the stream that a restored one was to replace. */
+/** Outcome for the existing stream that a restore was to replace. */
 export interface ReplacedStream {
   /**
-   * `asItWas`: nothing was done to it. `replaced`: the restored one is there. `putBack`: the restore failed, and it is there
-   * again. `onlyInBackup`: it is not on the server, but whole in `savedIn`. `unknown`: the server went away while it was
-   * deleted; it is there as it was, or only in `savedIn`. `unknown` also if its subjects were swapped and could not be restored.
+   * `asItWas`: the stream is unchanged. `replaced`: the restored stream replaced it. `putBack`: the restore failed and
+   * was rolled back. `onlyInBackup`: the stream is not on the server but is intact in `savedIn`. `unknown`: the server
+   * became unreachable during the deletion, so the stream is either unchanged or only in `savedIn`. Also `unknown` if
+   * its subjects were swapped and could not be restored.
    */
   now: 'asItWas' | 'replaced' | 'putBack' | 'onlyInBackup' | 'unknown';
   /**
-   * Absolute path of the backup set that was made of it before it was deleted. Of a stream that no server answered for none
-   * could be made: then it is the one that was to be restored, or nothing.
+   * Absolute path of the safety backup taken before the deletion. If no server responded for the stream, no safety
+   * backup was possible, and this is either the set being restored or absent.
    */
   savedIn?: string;
   steps: ReplacementStep[];
@@ -138,14 +149,17 @@ export interface ReplacedStream {
   unfinished?: true;
 }
 
-/** What became of a stream of which something was to be deleted. */
+/** Outcome of a delete or purge operation for one stream. */
 export interface RemovedFrom {
   name: string;
-  /** `unknown`: the server went away meanwhile, and nobody can tell. With `failed` and `cancelled` all is as it was. */
+  /**
+   * `unknown`: the server became unreachable during the operation. With `failed` and `cancelled`, the stream is
+   * unchanged.
+   */
   outcome: 'removed' | 'failed' | 'cancelled' | 'unknown';
-  /** Messages that were deleted, where it was about messages. */
+  /** Number of messages deleted, if the operation deletes messages. */
   messages?: number;
-  /** Absolute path of the backup set that was made of it before. */
+  /** Absolute path of the safety backup taken before the operation. */
   savedIn?: string;
   /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
   warnings?: string[];
@@ -155,7 +169,7 @@ export interface RemovedFrom {
 }
 
 export interface RemoveResult {
-  /** In the order in which they were asked for. */
+  /** Outcomes in the order in which the streams were requested. */
   streams: RemovedFrom[];
   seconds: number;
 }
@@ -165,16 +179,16 @@ export interface StreamRestoreResult {
   restoredAs: string;
   outcome: RestoreOutcome;
   expected: StreamFigures;
-  /** Absent unless the stream was read back. */
+  /** Statistics of the restored stream. Absent unless the stream was read back. */
   actual?: StreamFigures;
-  /** `equal` where nothing differs but what is `explained`. */
+  /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */
   compared: Compared;
-  /** Present with `notCompared`. */
+  /** Reason why the stream was not compared. Present if `compared` is `notCompared`. */
   notComparedBecause?: string;
   differences: Difference[];
   explained: Explained[];
   leftBehind: LeftBehind;
-  /** Present where a stream of this name was there and was to be replaced. */
+  /** Outcome for the existing stream. Present if a stream with this name was to be replaced. */
   replaced?: ReplacedStream;
   /** Warnings of the plan for a stream that was restored, such as the active outputs of a copy. Absent if there are none. */
   warnings?: string[];
@@ -186,33 +200,33 @@ export interface RestoreResult {
   seconds: number;
 }
 
-/** What became of a stream whose files were wanted. */
+/** Outcome of extracting or exporting the files of one stream. */
 export interface ExtractedStream {
   name: string;
   outcome: 'extracted' | 'failed' | 'cancelled';
-  /** Absolute path of the file or folder; absent where there is none. */
+  /** Absolute path of the file or folder. Absent if none was written. */
   path?: string;
-  /** What to know before a server starts with it. */
+  /** Warnings to read before starting a server with these files. */
   warnings: string[];
   error?: PlainError;
 }
 
 export interface ExportTgzResult {
-  /** Absolute paths of what was written. */
+  /** Absolute paths of the files written. */
   files: string[];
   streams: ExtractedStream[];
   seconds: number;
 }
 
 export interface ExtractToStoreResult {
-  /** Absolute paths of the streams' folders that are there now. */
+  /** Absolute paths of the extracted stream folders. */
   directories: string[];
   streams: ExtractedStream[];
   seconds: number;
 }
 
 export interface CopyBackupResult {
-  /** Absolute path of the copy, of which every file was read again and proved. */
+  /** Absolute path of the copy. Every file in it was read back and verified. */
   directory: string;
   files: number;
   bytes: number;
@@ -220,15 +234,15 @@ export interface CopyBackupResult {
 }
 
 export interface RenameBackupResult {
-  /** Absolute path of the set from now on. */
+  /** New absolute path of the set. */
   directory: string;
 }
 
-/** What became of a set that was to be removed. */
+/** Outcome of removing one backup set. */
 export interface RemovedSet {
-  /** Absolute. */
+  /** Absolute path of the set. */
   directory: string;
-  /** `deleted` is for good. */
+  /** Outcome of the removal. `deleted` means permanently deleted. */
   outcome: 'trashed' | 'deleted' | 'failed';
   error?: PlainError;
 }
@@ -237,68 +251,72 @@ export interface DeleteBackupResult {
   sets: RemovedSet[];
 }
 
-/** What a rule of how many backups stay says of a set. */
+/** Decision of the retention rule for one backup set. */
 export interface PrunedSet {
-  /** Absolute. */
+  /** Absolute path of the set. */
   directory: string;
   context: string;
-  /** When it was begun, by its manifest (RFC 3339, UTC). */
+  /** Start time from the manifest (RFC 3339, UTC). */
   started: string;
-  /** Of all its files. */
+  /** Total size of the set's files. */
   bytes: number;
   action: 'keep' | 'remove';
-  /** In a sentence. */
+  /** Reason for the action, in one sentence. */
   why: string;
-  /** Absent of what stays, and of what was not confirmed. */
+  /** Outcome of the removal. Absent if the set is kept or its removal was not confirmed. */
   outcome?: RemovedSet['outcome'];
   error?: PlainError;
 }
 
 export interface PruneBackupsResult {
-  /** By folder and context, the newest first. */
+  /** Sets ordered by folder and context, newest first. */
   sets: PrunedSet[];
 }
 
-/** One thing wrong with a backup, and where. */
+/** A problem found in a backup, and its location. */
 export interface VerifyProblem {
-  /** The file or folder it was found in, relative to the backup's folder, with forward slashes; `.` is that folder. */
+  /** Affected file or folder, relative to the backup's folder and with forward slashes. `.` is the backup's folder. */
   file: string;
-  /** `cancelled` where the verification was ended before it came to this file. */
+  /** Error code. `cancelled` if the verification was canceled before it reached this file. */
   code: PlainError['code'];
   message: string;
 }
 
 export interface VerifiedArchive {
   stream: string;
-  /** Absolute path of the archive; of the stream's folder where there is none. */
+  /** Absolute path of the archive, or of the stream's folder if there is no archive. */
   path: string;
-  /** This and the figures are the archive's own, known only where it was read to its end. */
+  /**
+   * Archive format. The format and the statistics come from the archive and are known only if it was read to the end.
+   */
   format?: ArchiveFormat;
   messages: number;
   bytes: number;
   firstSeq: string;
   lastSeq: string;
   consumers: number;
-  /** Why no server restores the archive as it is, although it is whole, and the way out; absent where one does. */
+  /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
   notRestorable?: string;
   problems: VerifyProblem[];
 }
 
 export interface VerifyResult {
-  /** Everything that the backup says it holds is there, and proved: no problem anywhere. */
+  /** Whether the backup is intact: everything that it lists exists and passed verification. */
   whole: boolean;
-  /** Absolute path of what was verified: the set's folder also where a part of it was named. */
+  /** Absolute path of the verified backup. For a set, this is its folder even if only part of it was specified. */
   source: string;
   archives: VerifiedArchive[];
-  /** What is wrong outside the archives: a configuration file, the manifest, a folder without a backup. */
+  /** Problems outside the archives: in a configuration file, in the manifest, or a folder that contains no backup. */
   problems: VerifyProblem[];
-  /** Streams that the backup was asked for and, as its manifest says, did not get. They are no problem of its files. */
+  /** Streams that were requested but, according to the manifest, not backed up. They do not count as problems. */
   notBackedUp: string[];
-  /** What else the backup said of itself that it lacks or may lack, in sentences; absent where there is nothing. */
+  /**
+   * Sentences that describe other omissions or possible omissions that the backup recorded. Absent if there are none.
+   */
   gaps?: string[];
 }
 
-/** A consumer that a snapshot left out, as the manifest keeps it. */
+/** A consumer that a snapshot omitted, as stored in the manifest. */
 export interface MissingConsumer {
   name: string;
   config: JsonObject;

@@ -1,12 +1,12 @@
 /**
- * Entry of dist/worker.js: runs transfers and checks off the extension host's thread, on connections of its own. A
- * worker that backs up has a second thread, of this same file, for the disk, and that one a third to flush what is big.
- * One that verifies what is big has a second one for the hash.
+ * Entry point of dist/worker.js. Runs transfers and verification off the extension host's thread, on separate
+ * connections. A backup worker starts a second thread from this file for disk writes, which starts a third to flush
+ * large files. A worker that verifies a large archive starts a second thread for hashing.
  */
 import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import type { ThreadRole } from './transfer/threads/startThread';
 
-/** Each reads only its own code: all of it would cost every thread some 30 ms and 5 MB more. */
+/** Loaders for the thread roles. Each imports only its own code, which saves about 30 ms and 5 MB per thread. */
 const roles: Record<ThreadRole, () => Promise<(port: MessagePort, workerFile: string) => void>> = {
   transfer: async () => (await import('./transfer/serveTransfers.js')).serveTransfers,
   spool: async () => (await import('./transfer/backup/spoolArchive.js')).serveSpool,

@@ -25,7 +25,7 @@ const messages = 20;
 const never = new AbortController().signal;
 const unsaved = 'healthy backupStream';
 
-/** What is on n3 is tagged so, and what is on n2 and n3. */
+/** Returns a server configuration. Each server is tagged with its name, and n2 and n3 also with `pair`. */
 const configOf = (server: string) => `
   server_tags: [${server === 'n1' ? 'n1' : `${server}, pair`}]
   accounts {
@@ -35,9 +35,9 @@ const configOf = (server: string) => `
   system_account: SYS
   no_auth_user: app`;
 
-/** Clusters of the oldest server take half a minute more for each stream that is moved. */
+/** Skips the oldest version, whose clusters take 30 seconds longer for each stream that moves. */
 for (const version of natsServerVersions.slice(1)) {
-  describe(`the assessment of a cluster of nats-server ${version} @full`, () => {
+  describe(`recovery assessment of a nats-server ${version} cluster @full`, () => {
     const folder = useTempDir();
     let cluster: Cluster;
     const started: NatsServer[] = [];
@@ -56,7 +56,7 @@ for (const version of natsServerVersions.slice(1)) {
     const settings = () => plainSettings(cluster.url);
     const systemSettings = () => ({ ...settings(), context: 'system', credentials: { user: 'sys', password: 'sys' } });
 
-    /** With a tag for where it is made, which it does not keep: else nothing could take its place. */
+    /** Creates a stream on the tagged servers, then removes the placement so that other servers can take over. */
     const make = (name: string, replicas: number, tag?: string, more: Partial<StreamConfig> = {}) =>
       client(async (nc, jsm) => {
         const subjects = more.mirror === undefined ? { subjects: [name] } : {};
@@ -66,7 +66,7 @@ for (const version of natsServerVersions.slice(1)) {
         if (tag !== undefined) await jsm.streams.update(name, { ...config, ...nowhere });
         if (more.mirror === undefined) {
           for (let id = 1; id <= messages; id += 1) {
-            // Where the stream is on another server, its subject takes a moment to be known here.
+            // If the stream is on another server, its subject takes a moment to propagate to this one.
             await eventually(() => nc.jetstream().publish(name, `message ${id}`, { msgID: String(id) }));
           }
         }
@@ -97,7 +97,7 @@ for (const version of natsServerVersions.slice(1)) {
       assert.ok(found);
       return found;
     };
-    /** The system account's own request. */
+    /** Removes a server with a direct request from the system account. */
     const removeServer = async (peer: string) => {
       const nc = await connect({ servers: cluster.url, user: 'sys', pass: 'sys' });
       const reply = await nc.request('$JS.API.SERVER.REMOVE', JSON.stringify({ peer }), { timeout: 30_000 });
@@ -115,16 +115,16 @@ for (const version of natsServerVersions.slice(1)) {
       running.set(name, again);
     };
 
-    // A cluster takes ten seconds and more to know that its quorum is lost: one version has to do.
+    // A cluster takes at least 10 seconds to detect a lost quorum, so test only one version.
     if (version === natsServerVersions.at(-1)) {
-      it('tells a lost quorum from lost data, and what came up empty where a store is gone', async () => {
+      it('distinguishes a lost quorum from lost data, and detects a stream that restarts empty after losing its store', async () => {
         await make('THREE', 3);
         await make('LEFT', 1, 'n3');
         await make('OTHER', 1, 'n2');
         await backUp('LEFT');
         const { created } = find(await shows({ LEFT: 'healthy -', OTHER: unsaved, THREE: unsaved }), 'LEFT');
         for (const name of ['n2', 'n3']) server(name).signal('SIGKILL');
-        // Nobody lists OTHER: it has no replica that answers, and no backup.
+        // OTHER is not listed, because it has no responding replica and no backup.
         const report = await shows({ LEFT: 'restoreFromBackup restoreStream', THREE: 'waitsForPeerRemoval -' });
         assert.equal(report.quorumOfMeta?.held, false);
         assert.match(report.notKnown.join(), /nobody lists the streams/);
@@ -133,7 +133,7 @@ for (const version of natsServerVersions.slice(1)) {
         rmSync(server('n3').storeDirectory, { recursive: true });
         await Promise.all(['n2', 'n3'].map(startAgain));
         const back = await shows({ LEFT: 'behindBackup restoreStream', OTHER: unsaved, THREE: unsaved });
-        // A replica without its store is called current before it has the messages again.
+        // A replica that lost its store is reported as current before it has caught up.
         await eventually(async () => {
           const held = find(await assess(), 'THREE').peers.map(({ holds }) => holds?.messages);
           assert.deepEqual(held, [messages, messages, messages]);
@@ -146,7 +146,7 @@ for (const version of natsServerVersions.slice(1)) {
       });
     }
 
-    it('foresees what the loss of a server does, and names what then heals it', async () => {
+    it('predicts the effects of losing a server and recommends commands that recover the streams', async () => {
       await make('THREE', 3);
       await make('PAIR', 2, 'pair');
       for (const name of ['SAVED', 'LEFT', 'COPIED', 'UNSAVED']) await make(name, 1, 'n3');
@@ -173,7 +173,7 @@ for (const version of natsServerVersions.slice(1)) {
       );
       assert.ok(report.quorumOfMeta?.held);
 
-      // Removed from this one stream, a server that is gone takes nothing else with it.
+      // Removing the offline server from this stream does not affect other streams.
       const { command } = find(report, 'PAIR');
       assert.deepEqual(command, { id: 'removePeer', options: { stream: 'PAIR', peer: 'n3' } });
       await client(async (nc) => {
@@ -191,7 +191,7 @@ for (const version of natsServerVersions.slice(1)) {
       assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
       await shows({ ...lost, PAIR: unsaved, SAVED: 'healthy -' });
 
-      // What was left on it comes up elsewhere, empty, as if it had always been so.
+      // Streams that were only on the removed server restart empty on another one, with no trace of the loss.
       await removeServer('n3');
       const afterwards = {
         ...others,

@@ -65,7 +65,7 @@ export async function acceptSnapshot(
   return { ...backup, result, summary, missingConsumers, sample: encodeSample(snapshot.config, snapshot.state) };
 }
 
-/** Whether the files in `config/`, which were written from the listing, may differ from the snapshot. */
+/** Returns whether the files in `config/`, which were written from the listing, may differ from the snapshot. */
 function isListingOutdated(
   { info, offlineConsumers = [] }: ListedStream,
   { config }: Snapshot,

@@ -19,12 +19,14 @@ import { compareWithCatalog } from './compareWithCatalog';
 import { describeLosses } from './describeLosses';
 
 /**
- * Backs up streams into one new set. A stream that fails does not stop the others: it stands in the result. The set is
- * kept if at least one stream was backed up whole, or its configuration where no more was asked for or can be had.
+ * Backs up streams into a new set. A stream that fails is reported in the result and does not stop the others. The set
+ * is kept if at least one stream was backed up completely, or its configuration was saved and data was not requested or
+ * not available.
  *
- * The control connection of this run asks and lists on the calling thread; messages flow only in the workers.
+ * The control connection sends API requests on the calling thread. Only the workers transfer messages.
  *
- * @throws BackupError when the run cannot start: a name that no stream can have, no connection, no JetStream, no folder
+ * @throws BackupError if the run cannot start because of an invalid stream name, or because the connection, JetStream
+ * or the folder is unavailable.
  */
 export function backup(request: BackupRequest, signal: AbortSignal): AsyncGenerator<RunEvent<BackupResult>, void> {
   return runEvents((emit) => runBackup(request, emit, signal));
@@ -36,10 +38,10 @@ const mayLackStreams =
 
 type Emit = (event: RunEvent<BackupResult>) => void;
 
-/** A backup under way, as all of its steps know it. */
+/** State shared by all steps of a backup in progress. */
 interface BackupRun extends SelectedStreams {
   request: BackupRequest;
-  /** Only where data is asked for. */
+  /** Worker pool. Undefined if data was not requested. */
   pool: WorkerPool | undefined;
   startedAt: Date;
   server: ServerWatch;
@@ -106,7 +108,7 @@ async function backUpWith(
   }
 }
 
-/** Backs up into the set and ends it: what is whole is kept, by the rule of {@link backup}. */
+/** Backs up the streams into the set, then keeps or discards the set as described in {@link backup}. */
 async function fillSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResult> {
   const { unreachable, emit } = run;
   try {
@@ -120,7 +122,7 @@ async function fillSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResu
     await set.discard();
     const error = toBackupError(thrown);
     if (error.code !== 'diskFull' && error.code !== 'fileAccess') throw error;
-    // The set could not be completed, so nothing of it is kept: every stream of a run that began is told as failed.
+    // The set could not be completed and was discarded, so report every stream as failed.
     emit({ kind: 'message', level: 'error', text: error.message });
     return allFailed(run, error);
   }
@@ -152,7 +154,10 @@ async function backUpInto(set: BackupSetWriter, run: BackupRun): Promise<StreamB
   return await new BackupLanes(set, server, api, request, pool, emit, signal).run(saved);
 }
 
-/** Says what the snapshot holds back on this server, and whether the disk looks too small; both before it starts. */
+/**
+ * Reports what a snapshot blocks on this server version, and warns if the disk may be too small. Runs before any
+ * transfer.
+ */
 async function announce(api: JetStreamApi, streams: StreamInfo[], request: BackupRequest, emit: Emit): Promise<void> {
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotHoldsBack}` });
   const bytes = streams.reduce((sum, stream) => sum + stream.state.bytes, 0);
@@ -170,7 +175,10 @@ async function announce(api: JetStreamApi, streams: StreamInfo[], request: Backu
   });
 }
 
-/** Messages that one stream held when another was saved may be in both backups, or in none. */
+/**
+ * Reports that the streams were saved at different times. A message that moved between two streams may be in both
+ * archives or in neither.
+ */
 function tellTimes(backups: StreamBackup[], emit: Emit): void {
   const times = backups.flatMap(({ result }) => result.takenAt ?? []).sort();
   if (times.length < 2) return;
@@ -180,7 +188,7 @@ function tellTimes(backups: StreamBackup[], emit: Emit): void {
   emit({ kind: 'message', level: 'info', text });
 }
 
-/** Keeps the set or removes it, by the rule of {@link backup}. */
+/** Keeps or discards the set as described in {@link backup}. */
 async function finish(
   set: BackupSetWriter,
   { request, api, startedAt, unsure, signal }: BackupRun,

@@ -7,8 +7,8 @@ import { backup } from './backup';
 import type { BackupRequest } from './backupRequest';
 
 /**
- * Backs up one account after the other, each into a set of its own, as one run with one result. An account that cannot be
- * backed up does not stop the others: it stands in the result with its error. A cancel ends the whole run.
+ * Backs up accounts sequentially, each into its own set, as one run with one result. An account that fails is reported
+ * in the result and does not stop the others. Cancellation ends the entire run.
  */
 export function backupAccounts(
   requests: readonly BackupRequest[],
@@ -40,12 +40,12 @@ export function backupAccounts(
   });
 }
 
-/** Among several accounts an error says which one it is of. */
+/** Prefixes an error message with the context name, unless it already contains the name. */
 function ofContext(context: string, error: PlainError): PlainError {
   return error.message.includes(`"${context}"`) ? error : { ...error, message: `${context}: ${error.message}` };
 }
 
-/** The same, of one account among several. */
+/** Adds the context name to a message or progress event. */
 function ofAccount(context: string, event: Told): Told {
   if (event.kind === 'message') return { ...event, text: `${context}: ${event.text}` };
   const active = event.progress.active.map((stream) => `${stream} of ${context}`);

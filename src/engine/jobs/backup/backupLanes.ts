@@ -26,20 +26,20 @@ import { withErrors } from './incompleteBackup';
 import { readersFirst } from './readersFirst';
 import { isConsumerUnreachable, isWorthAnother } from './worthAnother';
 
-/** Between two chunks; a slow disk under the server may need more than 5 s. */
+/** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
 const defaultIdleTimeoutMs = 30_000;
 const defaultChunkSize = 128 * 1024;
 
 /**
- * What a small stream has at most: bytes of messages, and consumers, which may be large. Of these streams many are under
- * way at once, else most of the time is spent waiting.
+ * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up
+ * concurrently, because latency would otherwise dominate.
  */
 const small = { bytes: smallBytes, consumers: 50 };
-/** What these have on their way together at most; they wait in memory for the disk. */
+/** Maximum total bytes in flight for small streams. They are buffered in memory until they are written. */
 const onTheWayBytes = 4 * 1024 * 1024;
 const tailsAtOnce = 2;
 
-/** What a snapshot may end with when its stream is deleted. */
+/** Error codes that a snapshot can fail with if its stream is deleted. */
 const mayBeDeleted = new Set<ErrorCode>([
   'stalled',
   'archiveTruncated',
@@ -48,22 +48,25 @@ const mayBeDeleted = new Set<ErrorCode>([
   'serverError',
 ]);
 
-/** How often is looked whether the snapshot of another run has ended, and for how long: a server may never let go of one. */
+/** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
 const [lookMs, othersEndMs] = [1000, 15 * 60_000];
 
-/** The data part of a run: several streams at once, big ones first but for {@link readersFirst}, each checked against the live server at its end. */
+/**
+ * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by
+ * {@link readersFirst}. Each is compared with the live server when it finishes.
+ */
 export class BackupLanes {
   private meter = new RunMeter('backup', []);
   private imported = false;
-  /** Data of another account's streams does not come through: what is found at one holds for all. */
+  /** Whether snapshot data from the exporting account is blocked. Once detected for one stream, this applies to all. */
   private lacksExports = false;
   private readonly big: AtMost;
-  /** Twice as many as are received at once: others are compared meanwhile. */
+  /** Limit for small streams. It is twice the transfer limit, so that some are compared while others are received. */
   private readonly small = new AtMost(2 * smallAtOnce);
   private readonly link = new SharedLink({ streams: smallAtOnce, bytes: onTheWayBytes });
-  /** Streams whose files are written, and not flushed yet. */
+  /** Streams whose files are written but not yet flushed. */
   private readonly unflushed = new Map<string, ListedStream>();
-  /** After a cancel thousands end one after the other, and none waits for anything. */
+  /** Yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O. */
   private readonly thread = new Turns();
   private readonly context: AcceptContext;
 
@@ -82,7 +85,10 @@ export class BackupLanes {
     this.context = { set, server, api, pool, settings, withConsumers, tails: new AtMost(tailsAtOnce), log, signal };
   }
 
-  /** Every stream given is in what is returned, in the same order; one that failed before is passed on. */
+  /**
+   * Backs up the streams and returns one entry for each, in the same order. Streams that already failed are passed
+   * through.
+   */
   async run(backups: StreamBackup[]): Promise<StreamBackup[]> {
     const done = new Map<string, StreamBackup>();
     const readable = backups.filter(
@@ -121,7 +127,8 @@ export class BackupLanes {
     } catch (thrown) {
       const error = await this.explain(backup, toBackupError(thrown));
       this.lacksExports ||= this.imported && error.code === 'notSupported';
-      // After a cancel the end of the set removes it: a disk that hangs would be asked once for each stream.
+      // After cancellation, leave the cleanup to the set. Otherwise an unresponsive disk would be accessed once per
+      // stream.
       if (error.code !== 'cancelled') await this.set.discardStream(name);
       if (this.mayBeRefused(backup) && error.serverCode === serverCodes.snapshotFailed) return this.memoryOnly(backup);
       return this.failed(backup, error);
@@ -134,10 +141,10 @@ export class BackupLanes {
   }
 
   /**
-   * Small streams are flushed when all are written: a disk takes many at once for hardly more than one. After a cancel only if
-   * they are kept.
+   * Flushes a small stream. This is deferred until all streams are written, because flushing many files together costs
+   * little more than flushing one. After cancellation, flushes only if the streams are kept.
    *
-   * @returns the failure, if it is one
+   * @returns The failed backup, or undefined if there was no error.
    */
   private async flush(backup: ListedStream): Promise<StreamBackup | undefined> {
     if (this.signal.aborted && !this.request.keepPartial) return undefined;
@@ -151,12 +158,18 @@ export class BackupLanes {
     }
   }
 
-  /** In a cluster only the stream's leader knows: others may be older. */
+  /**
+   * Returns whether the server may reject a snapshot of a memory stream. In a cluster this depends on the stream's
+   * leader, which may be newer than the connected server.
+   */
   private mayBeRefused({ info }: ListedStream): boolean {
     return info.config.storage === 'memory' && !this.api.rules.memorySnapshots;
   }
 
-  /** The snapshot of a stream that is deleted meanwhile just stops, or is cut short: then its absence is the cause. */
+  /**
+   * Returns a `streamNotFound` error if the snapshot stalled or was truncated because the stream was deleted. Otherwise
+   * returns the original error.
+   */
   private async explain({ info }: ListedStream, error: BackupError): Promise<BackupError> {
     if (!mayBeDeleted.has(error.code)) return error;
     const name = info.config.name;
@@ -166,7 +179,7 @@ export class BackupLanes {
     return new BackupError('streamNotFound', text, { cause: error });
   }
 
-  /** What breaks one snapshot of a stream in use rarely happens again. */
+  /** Takes a snapshot and retries it, because the failure of a snapshot of an active stream is usually transient. */
   private async attemptTwice(backup: ListedStream): Promise<StreamBackup> {
     const name = backup.info.config.name;
     const { consumers } = this.request;
@@ -188,7 +201,12 @@ export class BackupLanes {
     return await this.attempt(backup, false);
   }
 
-  /** @param consumers whether the snapshot includes them. If the request wants them and it does not, they go into the manifest. */
+  /**
+   * Takes one snapshot and adds it to the set.
+   *
+   * @param consumers Whether the snapshot includes consumers. If they were requested but are excluded, they are stored
+   * in the manifest.
+   */
   private async attempt(backup: ListedStream, consumers: boolean): Promise<StreamBackup> {
     const name = backup.info.config.name;
     const snapshot = await this.afterOthers(name, () => this.transfer(backup.info, consumers));
@@ -197,7 +215,10 @@ export class BackupLanes {
     return accepted;
   }
 
-  /** Below 2.15 a stream has one snapshot at a time: that of another run, or of another client, is waited for. */
+  /**
+   * Runs the transfer, waiting for any snapshot by another run or client to finish. Servers before 2.15 allow only one
+   * snapshot per stream at a time.
+   */
   private async afterOthers<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
     const since = performance.now();
     for (let waits = false; ; waits = true) {
@@ -219,7 +240,7 @@ export class BackupLanes {
     const { settings, checkMessages, chunkSize, windowSize, idleTimeoutMs } = this.request;
     const stream = info.config.name;
     const folder = await this.set.makeStreamFolder(stream);
-    // The first chunk follows the announcement at once.
+    // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
     let takenAt: Date | undefined;
     const task: BackupTask = {
       kind: 'backup',
@@ -246,7 +267,7 @@ export class BackupLanes {
     const result = await (isSmall(info) ? this.link.carry(info.state.bytes, receive, carried) : receive());
     const { chunks, summary } = result;
     const { archiveBytes, uncompressedBytes: bytes } = summary;
-    // A small one tells nothing between its beginning and its end.
+    // A small stream reports no intermediate progress.
     this.meter.report({ stream, phase: 'backup', bytes, total: info.state.bytes, archiveBytes, chunks });
     return { ...result, folder, takenAt: takenAt ?? new Date() };
   }

@@ -4,14 +4,14 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results';
 import type { BackupRequest } from './backupRequest';
 
-/** One stream of a run: its result, and what the manifest says beyond it. */
+/** One stream of a run: its result and the additional data for the manifest. */
 export interface StreamBackup {
   result: StreamBackupResult;
-  /** Absent for a stream that could not be read. */
+  /** Stream information. Absent if the stream could not be read. */
   info?: StreamInfo;
   /** Live consumers before the snapshot. */
   consumers?: ConsumerInfo[];
-  /** Names of the consumers that did not answer before the snapshot. */
+  /** Names of the consumers that did not respond before the snapshot. */
   offlineConsumers?: string[];
   summary?: ArchiveSummary;
   /** The stream's state at the start of the snapshot, as the catalog stores it. */
@@ -22,7 +22,7 @@ export interface StreamBackup {
 /** A stream whose configuration and consumers were read. */
 export type ListedStream = StreamBackup & { info: StreamInfo };
 
-/** What the manifest of a run says. Never a credential: of the server only its name and version. */
+/** Builds the manifest of a run. It contains no credentials and identifies the server only by name and version. */
 export function backupManifest(
   api: JetStreamApi,
   backups: StreamBackup[],
@@ -30,7 +30,7 @@ export function backupManifest(
   startedAt: Date,
 ): ManifestContent {
   const { serverName, clusterName } = api.server;
-  // Another server than the connected one is known only by where it answers.
+  // If a server other than the connected one handles the API, only its API prefix is known.
   const name = api.answersItself ? serverName : api.connection.settings.apiPrefix;
   const cluster = api.answersItself && api.clustered && clusterName !== undefined ? { cluster: clusterName } : {};
   const { data, consumers, checkMessages, streams, safety } = request;

@@ -3,27 +3,30 @@ import type { SafetyReason } from '../../recoveryResults';
 
 export interface BackupRequest {
   settings: ConnectionSettings;
-  /** All streams of the account when absent. */
+  /** Streams to back up. Default: all streams of the account. */
   streams?: string[];
-  /** Absolute; the set becomes `<backupFolder>/<context>/<UTC time>`. */
+  /** Absolute path of the backup location. The set is created in `<backupFolder>/<context>/<UTC time>`. */
   backupFolder: string;
-  /** With every stream's messages, not only the configuration. */
+  /** Whether to back up messages in addition to the configuration. */
   data: boolean;
   consumers: boolean;
-  /** The server proves every record before it sends the first. */
+  /** Whether the server verifies every record before it starts sending. */
   checkMessages: boolean;
-  /** Bytes. */
+  /** Chunk size in bytes. */
   chunkSize?: number;
-  /** Bytes; only for servers from 2.12.5 on. */
+  /** Window size in bytes. Requires server 2.12.5 or later. */
   windowSize?: number;
-  /** After a cancel: keep the streams that are whole. */
+  /** Whether to keep the completed streams after cancellation. */
   keepPartial: boolean;
-  /** Streams under way at once, from 1; small ones go beside them. */
+  /** Maximum number of concurrent streams, at least 1. Small streams do not count toward this limit. */
   parallel: number;
   workerFile: string;
-  /** How long a server may be silent in the middle of a snapshot, in ms; 30 s. Only tests have a reason to set it. */
+  /** Idle timeout during a snapshot, in milliseconds. Default: 30,000. Intended for tests. */
   idleTimeoutMs?: number;
-  /** How long the server may give no sign before the run gives it up, in ms; 20 s. Only tests have a reason to set it. */
+  /**
+   * Time without a response after which the server is considered unreachable, in milliseconds. Default: 20,000.
+   * Intended for tests.
+   */
   serverAwayMs?: number;
   toolVersion: string;
   /** Labels the set as a safety backup that was taken for this operation. */

@@ -13,13 +13,13 @@ import { unanswered } from '../run/unanswered';
 
 export interface SelectedStreams {
   streams: StreamInfo[];
-  /** Streams asked for, or known to the account, that could not be read; each with its failure. */
+  /** Failed results for the requested or listed streams that could not be read. */
   unreachable: StreamBackupResult[];
-  /** Others may have been left out, because streams came and went while they were listed. */
+  /** True if streams may have been omitted, because streams were created or deleted during the listing. */
   unsure?: true;
 }
 
-/** The streams of a run, sorted by name: those asked for, else all of the account. */
+/** Returns the requested streams, or all streams of the account, sorted by name. */
 export async function selectStreams(api: JetStreamApi, asked: string[] | undefined): Promise<SelectedStreams> {
   if (asked === undefined) {
     const listing = await api.listStreams();
@@ -40,10 +40,10 @@ export async function selectStreams(api: JetStreamApi, asked: string[] | undefin
   return { streams, unreachable: unreachable.sort((a, b) => byName(a.name, b.name)) };
 }
 
-/** Most of the time of these goes by on the way to the server. */
+/** Maximum number of streams read concurrently. Network latency dominates these requests. */
 const streamsAtOnce = 64;
 
-/** Writes the configuration files of every stream. What cannot be read of one stream is that stream's failure. */
+/** Writes the configuration files of every stream. An error while reading a stream fails only that stream. */
 export async function writeConfigurations(
   set: BackupSetWriter,
   api: JetStreamApi,
@@ -69,7 +69,7 @@ export async function writeConfigurations(
   });
 }
 
-/** A result before any message was read. */
+/** Returns the result of a stream before any message has been read. */
 export function emptyResult(name: string): StreamBackupResult {
   return {
     name,
@@ -89,7 +89,7 @@ export function failedStream(name: string, error: BackupError): StreamBackupResu
   return { ...emptyResult(name), outcome, error: toPlainError(error) };
 }
 
-/** Ephemeral consumers are a client's own affair: they have no file. */
+/** Returns the configurations of the durable consumers. Ephemeral consumers belong to their clients and get no file. */
 export function durableConfigs(consumers: readonly ConsumerSnapshot[]): ConsumerConfig[] {
   return consumers.map((consumer) => consumer.config).filter((config) => config.durable_name !== undefined);
 }

@@ -7,8 +7,8 @@ import type { BackupRequest } from './backupRequest';
 type Findings = Pick<BackupResult, 'resets' | 'missingStreams'>;
 
 /**
- * Compares a finished backup with the earlier ones in its location. Returns the resets that it is the first to see, and
- * the streams that have disappeared from the account since the previous backup of it.
+ * Compares a finished backup with the earlier ones in its location. Returns newly detected resets and the streams that
+ * have disappeared from the account since its previous backup.
  *
  * @throws BackupError `cancelled`
  */

@@ -14,12 +14,13 @@ import { groupDigits } from '../../util/groupDigits';
 /** What the server reports about a stream after its snapshot. */
 interface Comparison extends OmittedConsumers {
   compared: ComparedArchive;
-  /** Absent if the stream was deleted or the server did not answer. */
+  /** The live stream. Absent if it was deleted or the server did not respond. */
   live?: StreamInfo;
 }
 
 /**
- * Compares a verified archive with the live stream. If the server does not answer, the archive is kept as "not compared".
+ * Compares a verified archive with the live stream. If the server does not respond, the archive is kept as "not
+ * compared".
  *
  * @throws BackupError `archiveMismatch`
  */
@@ -57,7 +58,10 @@ export async function compareWithServer(
   return { ...found, compared: { ...figures, compared: 'differs', differsBecause } };
 }
 
-/** Undefined where an archive has as many messages as were announced, and goes on after the same sequence. */
+/**
+ * Explains how an archive differs from the announced state. Returns undefined if it has the same message count and
+ * continues from the same sequence.
+ */
 function whyDifferent(config: StreamConfig, summary: ArchiveSummary, announced: StreamState): string | undefined {
   const more = summary.messages + (summary.uncounted ?? 0) - announced.messages;
   if (more < 0) return whyFewer(config, -more);

@@ -10,9 +10,15 @@ import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
 import { countSubjectsAtRisk, wereExpiredOrConsumed } from './omittedSubjects';
 
-/** A longer snapshot leaves a longer tail, so the limit is twice its duration if that is more. */
+/**
+ * Minimum time limit for reading the tail. A longer snapshot leaves a longer tail, so the limit is twice the snapshot's
+ * duration if that is greater.
+ */
 const minTimeLimitMs = 60_000;
-/** Room in a `STREAM.MSG.GET` reply for the subject, which may be 4 KiB of escaped characters, and the other fields. */
+/**
+ * Space reserved in a `STREAM.MSG.GET` reply for the subject, which may be 4 KiB of escaped characters, and the other
+ * fields.
+ */
 const replyOverheadBytes = 32 * 1024;
 
 const cannotExtendV1: PlainError = {
@@ -30,18 +36,18 @@ export interface TailContext {
   api: JetStreamApi;
   pool: WorkerPool;
   settings: ConnectionSettings;
-  /** Limits how many streams are read on at once, since each has many requests in the server's queue. */
+  /** Limit on concurrent tail reads, because each one queues many requests on the server. */
   tails: AtMost;
   log: (level: 'info' | 'warning' | 'error', text: string) => void;
   signal: AbortSignal;
 }
 
 /**
- * Adds the messages that were published during a snapshot to its archive, if it may lack subjects. If they cannot be added,
- * the snapshot stays as it is, and `error` says how many subjects may be missing.
+ * Appends the messages published during a snapshot to its archive, if the archive may lack subjects. If they cannot be
+ * appended, the snapshot is unchanged and `error` reports how many subjects may be missing.
  *
- * @param after the stream's state after the snapshot, if it is known
- * @throws BackupError as `appendTail`
+ * @param after The stream's state after the snapshot, if known.
+ * @throws BackupError in the same cases as `appendTail`.
  */
 export async function completeSnapshot(
   context: TailContext,
@@ -84,7 +90,10 @@ async function runTailTask(
   return await tails.run(() => pool.run(task, () => undefined, signal));
 }
 
-/** A reply above `max_payload` closes a leaf node connection for all its clients, and base64 makes a message a third larger. */
+/**
+ * Returns an error if reading a message could close a leaf node connection for all its clients. That happens if a reply
+ * exceeds `max_payload`, and base64 makes a message a third larger.
+ */
 function leafLinkRisk(api: JetStreamApi, { cluster }: StreamInfo, config: StreamConfig): PlainError | undefined {
   const { clusterName, maxPayload } = api.server;
   if (api.answersItself && (!cluster?.name || cluster.name === clusterName)) return undefined;
