@@ -48,7 +48,7 @@ import { t } from './ui/l10n';
 import { Log } from './ui/log';
 import { Notifier } from './ui/notify';
 
-/** What lives as long as the window: what commands work with, and what only views and editors show. */
+/** All services that live as long as the window: those that commands use, and those that only views and editors use. */
 export interface Services extends CommandServices {
   backupDocuments: BackupDocuments;
   drift: Drift;
@@ -60,7 +60,10 @@ export interface Services extends CommandServices {
   schedules: Schedules;
 }
 
-/** Builds all services, each from those that it needs. Those that hold something belong to the context's subscriptions. */
+/**
+ * Creates all services and injects their dependencies. Services that hold resources are added to the extension
+ * context's subscriptions.
+ */
 export function createServices(context: ExtensionContext): Services {
   const log = new Log();
   const notifier = new Notifier(log);
@@ -86,7 +89,7 @@ export function createServices(context: ExtensionContext): Services {
   const operations = new Operations(settings, runner, requests, settingsOf, installation, undoPlaces);
   const copies = new Copies(transfers, undoPlaces);
   const promotions = new Promotions(runner, transfers, copies, requests, settingsOf, context.globalState);
-  // What a window without a folder remembers is gone with it.
+  // The workspace state of a window without a folder is lost when the window closes.
   const isEmptyWindow = workspace.workspaceFolders === undefined;
   const openedFolders = new OpenedFolders(isEmptyWindow ? context.globalState : context.workspaceState);
   const backupSets = new BackupSets(settings, openedFolders, requests);
@@ -117,7 +120,7 @@ export function createServices(context: ExtensionContext): Services {
     undoPlaces,
     settings,
   );
-  // Windows without a folder have one place together.
+  // Windows without a folder share one storage location.
   const { fsPath: memory } = context.storageUri ?? context.globalStorageUri;
   const drafts = new Drafts(
     new KeptText(join(memory, 'drafts.json'), (error) => log.error(t('Drafts are not kept'), error)),

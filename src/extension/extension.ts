@@ -5,7 +5,10 @@ import type { Wired } from './wire';
 
 let wired: Wired | undefined;
 
-/** Reads the engine, reads the rest, and wires. Each is about a third of the time; other extensions have their turn in between. */
+/**
+ * Loads the engine, loads the rest of the extension, and wires the services. Each step takes about a third of the
+ * activation time, so this yields to other extensions between steps.
+ */
 export async function activate(context: ExtensionContext): Promise<JetStreamBackupApi> {
   await import('../engine/index.js');
   await othersTurn();
@@ -15,7 +18,7 @@ export async function activate(context: ExtensionContext): Promise<JetStreamBack
   return wired.api;
 }
 
-/** VS Code waits for this for 5 s when a window closes or is loaded anew. */
+/** Shuts the extension down. VS Code waits up to 5 s for this when a window closes or reloads. */
 export async function deactivate(): Promise<void> {
   await wired?.end();
 }

@@ -1,13 +1,13 @@
-/** Names that the manifest and the code share, with the types that go with them. */
+/** Name of an API method and of its command. This file holds the identifiers that `package.json` and the code share. */
 import type { JetStreamVerbs } from './api';
 
 export type Verb = keyof JetStreamVerbs;
 
-/** The options object of a verb's command, and what it resolves to. */
+/** The options object of a command. */
 export type OptionsOf<V extends Verb> = Parameters<JetStreamVerbs[V]>[0];
 export type ResultOf<V extends Verb> = Awaited<ReturnType<JetStreamVerbs[V]>>;
 
-/** Commands on what a row of a view stands for; they are not in the API. */
+/** Commands that act on a row of a view. They are not part of the API. */
 export type RowVerb =
   | 'allowProgram'
   | 'connectContext'
@@ -18,14 +18,16 @@ export type RowVerb =
   | BackupRowVerb
   | RecoveryRowVerb;
 
-/** The command for interrupted operations. It works on a row of the Recovery view and from the palette. */
+/** The command for interrupted operations. It is available on a row of the Recovery view and in the Command Palette. */
 export type OperationVerb = 'resolveOperation';
 
-/** What is done on the page of a plan. */
+/** Commands of a plan document. */
 export type PlanVerb =
   'applyPlan' | 'applyPlanCreations' | 'cancelPlan' | 'showPlanDifferences' | 'togglePlanUpdates' | 'undoPlan';
 
-/** What is done on a document with messages: by what stands above them, and in the palette for the one that is being read. */
+/**
+ * Commands of a messages document. They appear above the messages, and in the Command Palette for the active document.
+ */
 export const messagesVerbs = [
   'filterMessages',
   'goToMessage',
@@ -36,7 +38,10 @@ export const messagesVerbs = [
 ] as const;
 export type MessagesVerb = (typeof messagesVerbs)[number];
 
-/** What is done with the account's row of the Recovery view. As there is one at most, the palette has these too. */
+/**
+ * Commands of the account row in the Recovery view. There is at most one such row, so they are also in the Command
+ * Palette.
+ */
 export const recoveryRowVerbs = [
   'chooseSystemContext',
   'endSupposition',
@@ -46,7 +51,7 @@ export const recoveryRowVerbs = [
 ] as const;
 export type RecoveryRowVerb = (typeof recoveryRowVerbs)[number];
 
-/** What is done with a row of the Backups view. */
+/** Commands of the rows in the Backups view. */
 export type BackupRowVerb =
   | 'closeBackupFolder'
   | 'copyBackupPath'
@@ -56,9 +61,9 @@ export type BackupRowVerb =
   | 'revealBackupInOS';
 
 /**
- * What a command does to a context's server: it only *reads*; it *writes* there; it may also *destroy* something, and then
- * only what its caller names; or it is *local* and does nothing there. Those that write are kept from read-only contexts,
- * and want the name of a protected one.
+ * The effect of a command on a context's server. `reads` only reads, `writes` changes something, `destroys` can also
+ * delete data that the caller names, and `local` does not use the server. Commands that write are blocked for read-only
+ * contexts and require the name of a protected context as confirmation.
  */
 export type Effect = 'reads' | 'writes' | 'destroys' | 'local';
 
@@ -140,7 +145,7 @@ export function commandId(verb: Verb | RowVerb | OperationVerb): CommandId {
   return `jetstream.${verb}`;
 }
 
-/** The verbs that have a button in the title bar of a view. */
+/** The commands that have a button in a view's title bar. */
 export const titleVerbs = [
   'addContext',
   'assessRecovery',
@@ -151,53 +156,56 @@ export const titleVerbs = [
 ] as const satisfies readonly Verb[];
 
 /**
- * What such a button runs: a command of its own, for VS Code passes the focused row to it just as it passes a clicked row to
- * a menu, so that nobody could tell one from the other.
+ * Returns the command ID for a title bar button. The button needs a separate command because VS Code passes it the
+ * focused row just as it passes the clicked row to a context menu command, so the two cannot be distinguished.
  */
 export function titleCommandId(verb: (typeof titleVerbs)[number]): `${CommandId}.inTitle` {
   return `${commandId(verb)}.inTitle`;
 }
 
 /**
- * What a row of a view, or a file of the Explorer, already says of what a command is to work on. Rows are objects of
- * classes that implement it; that they are not plain objects tells them from an options object.
+ * The command target that a view row or an Explorer file specifies. Rows are class instances that implement this
+ * interface, which distinguishes them from plain options objects.
  */
 export interface CommandTarget {
   readonly context?: string;
   readonly stream?: string;
   readonly consumer?: string;
-  /** A server of the context's cluster, by its name. */
+  /** Name of a server in the context's cluster. */
   readonly server?: string;
-  /** A file or folder that holds a backup: an absolute path. */
+  /** Absolute path of a file or folder that contains a backup. */
   readonly source?: string;
-  /** What the row stands for on this machine's disk: an absolute path. */
+  /** Absolute path of the local file or folder that the row represents. */
   readonly path?: string;
-  /** The address of a plan's page. */
+  /** URI of a plan document. */
   readonly plan?: string;
-  /** The address of a document in which somebody writes down what they want. */
+  /** URI of a draft document, in which the user edits a requested configuration. */
   readonly draft?: string;
-  /** The address of a document with messages. */
+  /** URI of a messages document. */
   readonly messages?: string;
-  /** What is selected in the view of the row. A menu passes that too; a key passes the focused row alone. */
+  /**
+   * Returns the selection of the row's view. A menu passes the selection itself, but a key binding passes only the
+   * focused row.
+   */
   readonly selectedWith?: () => readonly CommandTarget[];
-  /** Ends the work that it stands for. */
+  /** Cancels the operation that the row represents. */
   readonly cancel?: () => void;
 }
 
-/** Schemes of documents that only this extension can show. */
+/** URI schemes of the documents that this extension provides. */
 export const uriSchemes = {
-  /** A plan of configuration, open to be decided on. */
+  /** A configuration plan that awaits a decision. */
   plan: 'jetstream-plan',
   result: 'jetstream-result',
-  /** Messages of a stream, a page at a time. */
+  /** One page of a stream's messages. */
   messages: 'jetstream-messages',
-  /** A document in which somebody writes down what they want. Its name is in the manifest too. */
+  /** A draft, in which the user edits a requested configuration. This scheme also appears in `package.json`. */
   draft: 'jetstream-draft',
-  /** What to do with an account that has lost a server. */
+  /** The recovery steps for an account that has lost a server. */
   runbook: 'jetstream-runbook',
-  /** A configuration as the server has it now. */
+  /** The current configuration on the server. */
   live: 'jetstream-live',
-  /** A configuration that is inside something, or in another form than its file has. */
+  /** A configuration that is embedded in a backup, or shown in a different format than its file has. */
   backup: 'jetstream-backup',
 } as const;
 
@@ -207,29 +215,29 @@ export const viewIds = {
   recovery: 'jetstream.recovery',
 } as const;
 
-/** What `when` clauses of the manifest ask. */
+/** Context keys that the `when` clauses in `package.json` use. */
 export const contextKeys = {
-  /** Whether a transfer is under way. */
+  /** Whether a transfer is in progress. */
   running: 'jetstream.running',
-  /** What the Recovery view shows of a context: what `is`, or what is `supposed`. */
+  /** Mode of the Recovery view: `is` for the actual state, or `supposed` for a simulation. */
   recovery: 'jetstream.recoveryShown',
-  /** The addresses of the plans that wait for a decision. */
+  /** URIs of the plans that await a decision. */
   openPlans: 'jetstream.openPlans',
-  /** Those of them that have something to apply. */
+  /** URIs of the open plans that have changes to apply. */
   applicablePlans: 'jetstream.applicablePlans',
-  /** The addresses of the documents that can be planned. */
+  /** URIs of the drafts that can be planned. */
   drafts: 'jetstream.drafts',
-  /** The paths of backups with data that are known. */
+  /** Paths of the known backups that contain messages. */
   backupFolders: 'jetstream.backupFolders',
-  /** The paths of known folders with configuration files. */
+  /** Paths of the known folders that contain configuration files. */
   configurationFolders: 'jetstream.configurationFolders',
 } as const;
 
-/** The steps of the walkthrough, in their order. */
+/** The steps of the walkthrough, in order. */
 export const walkthroughSteps = ['context', 'backup', 'review', 'restore', 'recovery'] as const;
 export type WalkthroughStep = (typeof walkthroughSteps)[number];
 
-/** The context key that a step's completion event waits for. */
+/** Returns the context key that triggers a step's completion event. */
 export function stepDoneKey(step: WalkthroughStep): string {
   return `jetstream.done.${step}`;
 }

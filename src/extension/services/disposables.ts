@@ -1,6 +1,6 @@
 import type { Disposable } from 'vscode';
 
-/** Owns what it is given. What arrives after its own end is disposed at once. */
+/** A collection that owns disposables. An item that is added after disposal is disposed immediately. */
 export class Disposables implements Disposable {
   private readonly items: Disposable[] = [];
   private ended = false;
@@ -11,7 +11,7 @@ export class Disposables implements Disposable {
     return item;
   }
 
-  /** Last in, first out, as later ones may use earlier ones. */
+  /** Disposes the items in reverse order, because later items may depend on earlier ones. */
   dispose(): void {
     this.ended = true;
     for (const item of this.items.splice(0).reverse()) item.dispose();

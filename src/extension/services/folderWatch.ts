@@ -3,41 +3,44 @@ import { dirname, join } from 'node:path';
 import { EventEmitter, RelativePattern, Uri, workspace, type Disposable, type Event } from 'vscode';
 import { Disposables } from './disposables';
 
-/** Changes come in bursts: one event tells of all that happened within this. */
+/** Debounce delay. Changes arrive in bursts, and one event reports a whole burst. */
 const settleMs = 150;
-/** While changes go on and on they are told at least this often. */
+/** Maximum delay before an event fires during continuous changes. */
 const longestMs = 1000;
 
 /**
- * Files of a backup that is being written; they change all the time and say nothing until it has its name. And what says beside
- * a set that it is being read.
+ * Matches paths to ignore: the files of a partial backup, which change constantly and are irrelevant until it gets its
+ * final name, and the read locks next to a set.
  */
 const ofRun = /\.partial-[0-9a-f]{8}[\\/]|\.read-[0-9a-f]{8}([\\/]|$)/;
 
-/** Nobody keeps so many backups in sight; a folder that holds other things besides is not watched to its last corner. */
+/**
+ * Maximum number of directly watched folders. This is more than a view of backups needs, and it limits the cost of a
+ * folder that also has unrelated content.
+ */
 const mostVisited = 2000;
 
 /**
- * Watches folders and all below them, in the workspace and outside of it. They need not exist yet.
+ * Watches folders recursively, inside or outside the workspace. The folders do not need to exist yet.
  *
- * VS Code's watcher does so everywhere, but on Linux it may miss what is made inside a new folder right after it, and is
- * then blind to that folder for good. There those that list folders say so first ({@link visit}), and each is watched by
- * itself: what happens after its list was read is never missed.
+ * VS Code's watcher is used on all platforms, but on Linux it can miss entries that are created in a new folder
+ * immediately after the folder itself, and then never reports changes in that folder. On Linux, callers therefore call
+ * {@link visit} before they list a folder. That watches the folder directly, so no change after the listing is missed.
  */
 export class FolderWatch implements Disposable {
   private readonly emitter = new EventEmitter<readonly string[]>();
-  /** Something may have changed at these places in the folders: absolute paths. */
+  /** Fires with the absolute paths that may have changed. */
   readonly onDidChange: Event<readonly string[]> = this.emitter.event;
   private watchers = new Disposables();
   private watched: readonly string[] = [];
-  /** By whoever lists them. */
+  /** Direct watchers, keyed by visitor. */
   private readonly visited = new Map<string, FSWatcher[]>();
   private visits = 0;
   private readonly changes = new Set<string>();
   private timer: NodeJS.Timeout | undefined;
   private firstOfBurst = 0;
 
-  /** Watches these folders instead of those before. */
+  /** Replaces the watched folders. */
   watch(folders: readonly string[]): void {
     if (folders.join('\0') === this.watched.join('\0')) return;
     this.watched = [...folders];
@@ -46,7 +49,7 @@ export class FolderWatch implements Disposable {
     for (const folder of folders) this.watchOne(folder);
   }
 
-  /** Everything that `visitor` listed is about to be listed anew: earlier visits end. */
+  /** Closes the direct watchers of `visitor`. Call this before the visitor lists its folders again. */
   forgetVisits(visitor = ''): void {
     const own = this.visited.get(visitor) ?? [];
     for (const watcher of own) watcher.close();
@@ -55,10 +58,11 @@ export class FolderWatch implements Disposable {
   }
 
   /**
-   * To be called before a folder is listed.
+   * Watches a folder directly on Linux. Call this before listing the folder.
    *
-   * @param visitor whose visits are forgotten together; those without a name have half of the room for themselves
-   * @returns whether it is watched by itself now
+   * @param visitor Key for watchers that are closed together. Half of the watcher limit is reserved for the default
+   * visitor.
+   * @returns Whether the folder is watched directly.
    */
   visit(folder: string, visitor = ''): boolean {
     const room = visitor === '' ? mostVisited : mostVisited / 2;
@@ -80,7 +84,7 @@ export class FolderWatch implements Disposable {
       this.visits += 1;
       return true;
     } catch {
-      // It is gone or may not be read; whoever lists it hears of it.
+      // The folder is missing or unreadable. The caller gets that error when it lists the folder.
       return false;
     }
   }
@@ -100,8 +104,8 @@ export class FolderWatch implements Disposable {
   }
 
   /**
-   * All names below, because VS Code tells of a folder that was renamed into place, but not of what is in it. Inside the
-   * workspace the folder itself is asked for too: it may come or go as a whole.
+   * Watches every path below a folder, because VS Code reports a folder that is renamed into place but not its
+   * contents. Inside the workspace it also watches the folder itself, which can be created or deleted as a whole.
    */
   private watchOne(folder: string): void {
     const around = workspace.getWorkspaceFolder(Uri.file(folder));
@@ -134,7 +138,7 @@ export class FolderWatch implements Disposable {
   }
 }
 
-/** A path as a pattern that matches nothing else. */
+/** Escapes a path as a glob pattern that matches only that path. */
 function globOf(path: string): string {
   return path.replaceAll('\\', '/').replaceAll(/[[\]{}*?]/g, '[$&]');
 }

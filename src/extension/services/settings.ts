@@ -1,12 +1,12 @@
 import { ConfigurationTarget, workspace, type ConfigurationScope, type WorkspaceConfiguration } from 'vscode';
 import type { ProgressStyle } from '../ui/progress';
 
-/** The user's settings, read anew each time: what is changed counts from the next use on. */
+/** The user's settings. They are read on every access, so a change takes effect at the next use. */
 export class Settings {
   /**
-   * The folder that backup sets are written to: relative to the workspace folder that it belongs to, or absolute.
+   * Returns the folder that backup sets are written to, absolute or relative to its workspace folder.
    *
-   * @param scope a file or folder of that workspace folder
+   * @param scope A file or folder in that workspace folder.
    */
   backupFolder(scope?: ConfigurationScope): string {
     return section(scope).get<string>('backupFolder', '').trim() || 'jetstream-backups';
@@ -16,60 +16,63 @@ export class Settings {
     return section().get<string>('progress') === 'log' ? 'log' : 'notification';
   }
 
-  /** Whether plans have the server check what they would make and change. */
+  /** Returns whether plans have the server validate their creations and updates. */
   askServer(): boolean {
     return section().get<boolean>('askServer') !== false;
   }
 
-  /** Names and patterns (`prod*`) of contexts that connect only when asked, and are named for every write. */
+  /**
+   * Returns the names and patterns (`prod*`) of the contexts that connect only on request and require their name to
+   * confirm every write.
+   */
   protectedContexts(): string[] {
     return textsOf('protectedContexts');
   }
 
-  /** The same of contexts that are never written to. */
+  /** Returns the names and patterns of the contexts that are never written to. */
   readOnlyContexts(): string[] {
     return textsOf('readOnlyContexts');
   }
 
-  /** By the name of a context that of one of the system account of the same servers. */
+  /** Returns a map from each context to a system account context on the same servers. */
   systemContexts(): Readonly<Record<string, string>> {
     const value = section().get<unknown>('systemContexts');
     const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
     return Object.fromEntries(entries.filter((entry): entry is [string, string] => typeof entry[1] === 'string'));
   }
 
-  /** The one of these that belongs to a context. */
+  /** Returns the system account context that is configured for a context. */
   systemContextOf(context: string): string | undefined {
     const pairs = this.systemContexts();
     return Object.hasOwn(pairs, context) ? pairs[context] : undefined;
   }
 
-  /** Keeps such a pair in the user's settings. */
+  /** Saves the system account context for a context in the user settings. */
   async setSystemContext(context: string, system: string): Promise<void> {
     const pairs = { ...this.systemContexts(), [context]: system };
     await section().update('systemContexts', pairs, ConfigurationTarget.Global);
   }
 
-  /** Days after which a stream is overdue for a backup; 0 for never. */
+  /** Returns the number of days after which a stream is overdue for a backup. 0 disables the reminder. */
   backupReminderDays(): number {
     const value = section().get<unknown>('backupReminderDays');
     return typeof value === 'number' && value > 0 ? value : 0;
   }
 
-  /** Seconds after which what is open in the Contexts view is read again; 0 for never. */
+  /** Returns the refresh interval, in seconds, for expanded items in the Contexts view. 0 disables the refresh. */
   liveRefreshSeconds(): number {
     const value = section().get<unknown>('liveRefreshSeconds');
     return typeof value === 'number' && value > 0 ? Math.max(value, 1) : 0;
   }
 
-  /** How many streams are transferred at once: 1 to 8. */
+  /** Returns the maximum number of streams that are transferred concurrently, from 1 to 8. */
   maxParallelTransfers(): number {
     const value = section().get<number>('maxParallelTransfers', 2);
     return Number.isInteger(value) ? Math.min(Math.max(value, 1), 8) : 2;
   }
 }
 
-/** Of a list that a person typed: what is no text, or an empty one, names nothing. */
+/** Returns the trimmed strings of a list setting. Ignores entries that are empty or not strings. */
 function textsOf(setting: string): string[] {
   const value = section().get<unknown>(setting);
   const list: unknown[] = Array.isArray(value) ? value : [];

@@ -5,14 +5,17 @@ import { shown } from '../ui/shown';
 
 export type Line = readonly [name: string, value: string | undefined];
 
-/** A sentence that stands above the lines. */
+/** A sentence that is shown above the lines. */
 export interface Note {
   text: string;
-  /** A codicon; a warning sign unless told. */
+  /** Codicon name. Default: `warning`. */
   icon?: string;
 }
 
-/** A tooltip of names and values. They come from servers and files of others: they are text, never Markdown. */
+/**
+ * Builds a tooltip of names and values. They come from servers and third-party files, so they are rendered as text,
+ * never as Markdown.
+ */
 export function linesOf(title: string, lines: readonly Line[], ...notes: (Note | undefined)[]): MarkdownString {
   const text = new CleanMarkdown('', true).appendMarkdown('**').appendText(shown(title)).appendMarkdown('**');
   for (const note of notes) {
@@ -30,7 +33,7 @@ export function linesOf(title: string, lines: readonly Line[], ...notes: (Note |
   return text;
 }
 
-/** Text that may be broken between words, as `appendText` alone does not let it be. */
+/** Escapes text but lets it wrap between words, which `appendText` alone prevents. */
 function sentence(text: string): string {
   return new CleanMarkdown().appendText(withLocalTimes(text)).value.replaceAll('&nbsp;', ' ');
 }

@@ -6,7 +6,7 @@ import { t } from '../ui/l10n';
 import { CleanMarkdown } from '../ui/markdown';
 import { Row } from './row';
 
-/** What failed, in the words of a row. */
+/** Row title for each error code. */
 const titles: Partial<Record<ErrorCode, string>> = {
   connectionRefused: t('Connection refused'),
   connectionLost: t('Connection lost'),
@@ -24,7 +24,7 @@ const titles: Partial<Record<ErrorCode, string>> = {
   notABackup: t('Not a backup'),
 };
 
-/** A branch that could not be had: says why, and offers to try again. */
+/** A row for a branch that failed to load. It shows the reason and offers a retry. */
 export class ErrorRow extends Row {
   constructor(
     parent: Row | undefined,
@@ -35,7 +35,7 @@ export class ErrorRow extends Row {
     Object.assign(this, target);
   }
 
-  /** Whether all that is missing is the user's yes to running a program. */
+  /** Whether the only obstacle is the user's consent to run a credential program. */
   get needsConsent(): boolean {
     return this.error.option === 'allowPrograms';
   }
@@ -59,14 +59,14 @@ export class ErrorRow extends Row {
   }
 }
 
-/** What an error says, where it is plain which context it is about. */
+/** Removes the context prefix from an error message, for places that already show the context. */
 export function withoutContext(message: string, context: string | undefined): string {
-  // Not translated: the engine begins its errors so.
+  // Not translated: the engine's error messages start with this prefix.
   const prefix = `Context "${context}": `;
   return message.startsWith(prefix) ? message.slice(prefix.length) : message;
 }
 
-/** A branch with nothing in it, or something worth saying in it. */
+/** A row that marks an empty branch or shows a note. */
 export class InfoRow extends Row {
   constructor(
     parent: Row | undefined,

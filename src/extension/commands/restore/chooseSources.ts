@@ -10,7 +10,7 @@ import { withWaiting } from '../../ui/progress';
 import { chooseAroundResets, recommendSets } from './chooseRestorePoint';
 import type { RestoreSource } from './restoreSource';
 
-/** The questions, by what the streams are chosen for. */
+/** Prompt texts for each purpose. */
 const questions = {
   restore: {
     whichBackup: (streams: string) => t('Restore {0} from which backup?', streams),
@@ -29,10 +29,12 @@ const questions = {
 type Purpose = keyof typeof questions;
 
 /**
- * What is to be restored, and from where: as it is selected, else as a person answers. Undefined where they gave up.
+ * Returns the streams to restore and their backups, from the selection or by prompting. Returns undefined if the user
+ * cancels.
  *
- * @throws BackupError `invalidOption` where a stream is selected in several backups; `fileAccess` where one is gone;
- *   `notABackup` where it has configuration only; `streamNotFound` where it has not the streams of a context that are selected
+ * @throws BackupError `invalidOption` if a stream is selected in several backups; `fileAccess` if a backup no longer
+ * exists; `notABackup` if a backup contains only configuration; `streamNotFound` if it lacks streams that were selected
+ * in a context.
  */
 export async function chooseRestoreSources(
   selection: Selection,
@@ -41,7 +43,7 @@ export async function chooseRestoreSources(
 ): Promise<RestoreSource[] | undefined> {
   const chosen = await chooseSources(selection, sets, purpose);
   const [into] = selection.contexts;
-  // Only Recovery and the runbook select a context together with a backup.
+  // Only the Recovery view and the runbook select a context together with a backup.
   const isProposed = selection.sources.length > 0 && into !== undefined;
   return chosen !== undefined && isProposed ? await chooseAroundResets(sets, into.context, chosen) : chosen;
 }
@@ -77,9 +79,11 @@ async function chooseSources(
 }
 
 /**
- * The same for files that a stopped server reads. What a manifest tells is said before a folder is asked for.
+ * Returns the streams to extract as server data files, like {@link chooseRestoreSources}. Reports an unsupported
+ * archive format from the manifest before the user is prompted for a folder.
  *
- * @throws BackupError also `notSupported`, where none of the streams can be had as such files
+ * @throws BackupError The errors of {@link chooseRestoreSources}, or `notSupported` if none of the streams can be
+ * extracted.
  */
 export async function chooseExtractSources(
   selection: Selection,
@@ -99,7 +103,7 @@ export async function chooseExtractSources(
   throw new BackupError('notSupported', t('Stream {0}: {1}', first.name, onNoDisk));
 }
 
-/** Whoever wants a stream back is not given another one. */
+/** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */
 function assertHeld(wanted: readonly string[], streams: readonly SourceStream[], backup: string): void {
   const held = new Set(streams.map(({ name }) => name));
   const missing = wanted.filter((name) => !held.has(name));
@@ -108,14 +112,17 @@ function assertHeld(wanted: readonly string[], streams: readonly SourceStream[],
   throw new BackupError('streamNotFound', text);
 }
 
-/** Of several backups each gives what is selected of it, without a question for each. */
+/**
+ * Returns the selected streams of one backup, or all of its streams. Does not prompt, because several backups are
+ * selected.
+ */
 async function readSelected({ source, streams }: Selection['sources'][number]): Promise<RestoreSource> {
   const held = await inspectSource(source);
   const names = new Set((streams ?? held.streams).map(({ name }) => name));
   return { source, name: await nameOfSource(source), streams: [...names] };
 }
 
-/** Nobody can say which of two backups of a stream is meant. */
+/** Throws if a stream is selected in more than one backup, because the choice is ambiguous. */
 function withoutDoubles(chosen: RestoreSource[]): RestoreSource[] {
   const found = new Map<string, string>();
   for (const { name, streams } of chosen) {
@@ -131,7 +138,7 @@ function withoutDoubles(chosen: RestoreSource[]): RestoreSource[] {
   return chosen;
 }
 
-/** All streams of the source; where there are several a person leaves out some. */
+/** Returns the streams of the source. If there are several, the user can deselect some. */
 async function chooseStreams(
   from: string,
   streams: readonly SourceStream[],
@@ -149,7 +156,9 @@ async function chooseStreams(
   return picked && [...new Set(picked)];
 }
 
-/** As the stream was, where a manifest tells; the size of an archive says little about it. */
+/**
+ * Describes a stream's size from the manifest if there is one, because the archive size says little about the stream.
+ */
 function describeHeld({ manifestEntry, archiveBytes }: SourceStream): string {
   if (manifestEntry === undefined) return t('archive of {0}', formatBytes(archiveBytes));
   return phrase(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));

@@ -8,20 +8,20 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { RestoreSource } from './restoreSource';
 
 /**
- * They are left as they are, their configuration is brought to the backup's, or the backup's streams replace them. A single
- * one can be restored beside, under another name.
+ * How to handle existing streams: leave them unchanged, update their configuration from the backup, or replace them. A
+ * single stream can also be restored under a new name (`beside`).
  */
 type ThenExisting = 'leave' | 'update' | 'replace' | 'beside';
 
-/** What a person wants with streams of a backup that the server has already. */
+/** The user's decision about the streams of a backup that already exist on the server. */
 export interface ExistingChoice extends RestoreSource {
   missing: string[];
   existing: string[];
-  /** What becomes of those that exist. */
+  /** How to handle the existing streams. */
   then: ThenExisting;
 }
 
-/** What a person is asked about streams that exist, before a restore. */
+/** Prompts the user about existing streams before a restore. */
 export class ExistingStreams {
   constructor(
     private readonly contexts: ContextPrompts,
@@ -29,8 +29,8 @@ export class ExistingStreams {
   ) {}
 
   /**
-   * Asks of each backup where some of its streams exist. Undefined where the person gave up, or wants to see the
-   * differences before anything is restored.
+   * Prompts once for each backup that contains existing streams. Returns undefined if the user cancels or chooses to
+   * compare first.
    */
   async choose(context: string, sources: readonly RestoreSource[]): Promise<ExistingChoice[] | undefined> {
     const { streams, missing: unanswered } = await this.contexts.listAll(context);
@@ -67,7 +67,9 @@ export class ExistingStreams {
     return answer === undefined ? undefined : { ...from, missing, existing, then: answer };
   }
 
-  /** Plans, shows and, where it is decided so, applies the backup's configuration to streams that exist. */
+  /**
+   * Plans and shows an update of existing streams to the backup's configuration, and applies it if the user confirms.
+   */
   async update(context: string, source: string, streams: string[]): Promise<undefined> {
     await this.configurations.review({ context, source, streams, updateStreams: true, confirmed: [] });
   }

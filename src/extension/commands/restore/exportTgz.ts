@@ -12,7 +12,7 @@ import { chooseExtractSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { extractInTurn } from './extractInTurn';
 
-/** Writes streams of a backup as files for the data directory of a stopped server. */
+/** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
 export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: Notifier): Command<'exportTgz'> {
   return {
     run: async (options) => {

@@ -7,13 +7,15 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { RestoreSource } from './restoreSource';
 
-/** Says that it is done: of `ORDERS`, and of `3 streams`. */
+/** Success messages for one stream (`ORDERS`) and for several (`3 streams`). */
 interface DoneText {
   one(stream: string): string;
   several(streams: string): string;
 }
 
-/** Has files made of one source after the other. What was done is told, whatever became of the rest. */
+/**
+ * Extracts the sources sequentially. Reports the streams processed so far even if a later source fails or is canceled.
+ */
 export async function extractInTurn(
   verb: Verb,
   sources: readonly RestoreSource[],
@@ -31,7 +33,7 @@ export async function extractInTurn(
   }
 }
 
-/** Says what became of streams whose files were wanted. */
+/** Reports the outcome of an extraction or export. */
 function tellExtracted(verb: Verb, streams: readonly ExtractedStream[], done: DoneText, notifier: Notifier): void {
   const failed = streams.flatMap(({ outcome, error }) => (outcome === 'failed' && error !== undefined ? [error] : []));
   const extracted = streams.filter(({ outcome }) => outcome === 'extracted');

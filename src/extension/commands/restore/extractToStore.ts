@@ -19,7 +19,7 @@ import { extractInTurn } from './extractInTurn';
 const known = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
 const title = t('Extract into a Stopped Server');
 
-/** Lays streams of a backup into the data directory of a stopped server. */
+/** Creates the command that extracts streams from a backup into a stopped server's data directory. */
 export function extractToStore(
   extractions: Extractions,
   sets: BackupSets,
@@ -70,7 +70,10 @@ async function promptFor(
   await extractInTurn('extractToStore', sources, extract, done, notifier);
 }
 
-/** Where no account has a stream yet, nothing tells which there are. */
+/**
+ * Returns the target account. If no account has a stream yet, the data directory lists no accounts, so the user must
+ * type one.
+ */
 async function chooseAccount({ accounts }: ServerStore): Promise<string | undefined> {
   if (accounts.length === 1) return accounts[0];
   if (accounts.length > 1) {
@@ -88,7 +91,10 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
   return account;
 }
 
-/** Asks only where the system does not show it. What it shows is said by the run. */
+/**
+ * Asks the user to confirm that the server is stopped, but only if the operating system cannot establish it. The
+ * extraction itself reports a directory that is in use.
+ */
 async function isStopped({ path }: ServerStore): Promise<boolean> {
   const { openBy, doubt } = await whoUses(path);
   if (doubt === undefined || openBy.length > 0) return true;

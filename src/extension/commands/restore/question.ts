@@ -2,14 +2,14 @@ import { formatBytes, visible, type PlannedStream } from '../../../engine';
 import { countOf, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** What is restored of one backup. */
+/** The part of a restore that comes from one backup. */
 export interface RestorePart {
-  /** What people call the backup: see `sourceNames.ts`. */
+  /** Display name of the backup; see `sourceNames.ts`. */
   from: string;
   streams: readonly PlannedStream[];
 }
 
-/** What a dialog asks, or says where nothing can be restored. */
+/** Content of the confirmation dialog, or of the message shown if nothing can be restored. */
 export interface RestoreQuestion {
   text: string;
   detail: string;
@@ -18,10 +18,10 @@ export interface RestoreQuestion {
   deletes: boolean;
 }
 
-/** Lines of a plan that a dialog can hold; the rest is counted. */
+/** Maximum number of plan lines in the dialog. The rest are only counted. */
 const linesInDialog = 12;
 
-/** Names what is restored, into which context, and each backup that it comes from. */
+/** Builds the confirmation, which names the streams, the target context and each source backup. */
 export function restoreQuestion(context: string, parts: readonly RestorePart[]): RestoreQuestion {
   const detail = parts.map((part) => describePart(part, Math.ceil(linesInDialog / parts.length))).join('\n\n');
   const restorable = parts.flatMap(({ streams }) =>
@@ -45,7 +45,7 @@ export function restoreQuestion(context: string, parts: readonly RestorePart[]):
   return { text: [text, ...deletions].join(' '), detail, restorable: true, deletes: deletions.length > 0 };
 }
 
-/** The dialog's detail may leave streams out, so its question names every deletion. */
+/** Describes every deletion for the dialog's main text, because its detail may omit streams. */
 function describeDeletions(streams: readonly PlannedStream[]): string[] {
   const replaced = streams.filter(({ action }) => action === 'replace');
   const saved = replaced.filter(({ unanswered }) => unanswered !== true).map(({ name }) => name);
@@ -65,23 +65,31 @@ function describePart({ from, streams }: RestorePart, most: number): string {
   return [t('From {0}:', from), ...shown.slice(0, most).map(describePlanned), ...more].map(visible).join('\n');
 }
 
-/** Losses and warnings must not be among the streams that the dialog only counts. Every replace has a warning. */
+/**
+ * Ranks losses and warnings first, so that they are not among the streams that the dialog only counts. Every replace
+ * has a warning.
+ */
 function importanceOf({ action, warnings, hasCosts, unanswered }: PlannedStream): number {
   if (hasCosts === true || unanswered === true) return 2;
   return action === 'refused' || warnings.length > 0 ? 1 : 0;
 }
 
-/** `ORDERS`, or `ORDERS as COPY` where it gets another name. */
+/** Returns `ORDERS`, or `ORDERS as COPY` if the stream is renamed. */
 function nameOf({ name, renamedFrom }: PlannedStream): string {
   return renamedFrom === undefined ? name : t('{0} as {1}', renamedFrom, name);
 }
 
-/** Whether a restore that deletes nothing can still surprise: its outputs act on the application, or data is missing. */
+/**
+ * Returns whether a restore that deletes nothing is still risky: its outputs affect applications, or data is missing.
+ */
 function isRisky({ outputs, unfinished, upload }: PlannedStream): boolean {
   return outputs === 'active' || unfinished !== undefined || upload?.source.manifestEntry?.error !== undefined;
 }
 
-/** One line of the plan: `✓ ORDERS: 500 messages, 143 KiB`, with what to know or why not. */
+/**
+ * Formats one line of the plan, such as `✓ ORDERS: 500 messages, 143 KiB`, with any warnings or the reason for
+ * rejection.
+ */
 function describePlanned(planned: PlannedStream): string {
   const { action, expected, warnings, unfinished = [], error } = planned;
   const name = nameOf(planned);

@@ -22,12 +22,12 @@ import type { PlanDraft } from '../plan/planChange';
 import type { ExistingChoice } from './existingStreams';
 import { changeOf, withOutputs } from './restoreDraft';
 
-/** What is restored otherwise than the backup has it. */
+/** The ways in which a restore deviates from the backup. */
 export interface RestoreChange {
   overrides: RestoreOverrides;
-  /** Of the only stream. */
+  /** New name of the stream, if only one is restored. */
   renameTo?: string;
-  /** Whether outputs are disabled. By default they are for a copy in the account that it came from. */
+  /** Whether outputs are disabled. By default, they are disabled for a copy in the original account. */
   inactive?: boolean;
 }
 
@@ -35,22 +35,24 @@ export const unchanged: RestoreChange = { overrides: {} };
 
 type What = 'name' | 'placement' | 'configuration' | 'disableOutputs';
 
-/** Where a restore would go, and of what. */
+/** The target and contents of a restore that the user can still change. */
 export interface ChangeableRestore {
   context: string;
   /** Absolute path of the backup. */
   source: string;
-  /** As planned so far. */
+  /** The streams of the current plan. */
   streams: readonly PlannedStream[];
   change: RestoreChange;
-  /** What it is planned anew from, once its configuration is written in an editor; it may be in a later window. */
+  /**
+   * The choices from which the restore is planned again after its configuration is edited, possibly in a later window.
+   */
   choices: readonly ExistingChoice[];
 }
 
-/** What a draft of a stream's configuration belongs to. */
+/** The restore that a stream configuration draft belongs to. */
 type EditedRestore = Pick<ChangeableRestore, 'context' | 'choices' | 'change'> & { backedUp: StreamConfig };
 
-/** Asks what is to be otherwise than in the backup: a stream's name, where it is put, or any of its configuration. */
+/** Prompts for changes to a restore: the stream's name, its placement, or any part of its configuration. */
 export class RestoreChanges {
   constructor(
     private readonly contexts: ContextPrompts,
@@ -58,7 +60,11 @@ export class RestoreChanges {
     private readonly notifier: Notifier,
   ) {}
 
-  /** @returns undefined where a person gave up, or writes the configuration in an editor first */
+  /**
+   * Prompts for one change.
+   *
+   * @returns Undefined if the user cancels or chooses to edit the configuration in an editor.
+   */
   async ask(restore: ChangeableRestore): Promise<RestoreChange | undefined> {
     const [only, ...others] = restore.streams;
     const single = only !== undefined && others.length === 0 ? only : undefined;
@@ -81,7 +87,7 @@ export class RestoreChanges {
     return undefined;
   }
 
-  /** A new name, and the subjects that go with it. */
+  /** Prompts for a new stream name and its subjects. */
   async askName(
     context: string,
     config: StreamConfig,
@@ -151,7 +157,10 @@ export class RestoreChanges {
       : undefined;
   }
 
-  /** Opens the configuration beside that of the backup; what is written there is planned by a click. */
+  /**
+   * Opens an editable diff of the configuration against the backup's. The user then plans the restore from the edited
+   * draft.
+   */
   private async edit(
     { context, source, change, choices }: ChangeableRestore,
     backedUp: StreamConfig,
@@ -182,7 +191,7 @@ export class RestoreChanges {
   }
 }
 
-/** Plans a restore anew with what a draft says. */
+/** Returns a callback that plans a restore again from an edited draft. */
 export function planEditedRestore(
   restore: (
     context: string,
@@ -238,7 +247,7 @@ function subjectsStep(
   return { kind: 'pick', prompt, choices, active: isTaken ? before : subjects, apply };
 }
 
-/** Has a person write the subjects of a stream. */
+/** Returns a step that prompts for a stream's subjects. */
 export function otherSubjectsStep(
   subjects: readonly string[],
   apply: (subjects: string[]) => void,
@@ -273,7 +282,10 @@ function clustersOf(streams: readonly StreamInfo[]): string[] {
   return [...new Set(streams.flatMap(({ cluster }) => cluster?.name ?? []))].sort();
 }
 
-/** No client may ask a cluster for the tags of its servers: those of streams are known to be there. */
+/**
+ * Returns the placement tags that streams use. These are known to exist, and a regular client cannot query a cluster
+ * for its server tags.
+ */
 function tagsOf(configs: readonly StreamConfig[]): string[] {
   return [...new Set(configs.flatMap(({ placement }) => placement?.tags ?? []))].sort();
 }

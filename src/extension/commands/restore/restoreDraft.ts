@@ -4,8 +4,8 @@ import type { JsonObject, RestoreOverrides, StreamConfig } from '../../../engine
 const outputFields = ['republish', 'allow_msg_schedules', 'mirror', 'mirror_direct', 'sources'];
 
 /**
- * Returns the planned configuration of an inactive copy with its outputs put back. A field that is missing from a draft
- * counts as removed by the user, so the next plan could not offer to keep it active.
+ * Returns the planned configuration of an inactive copy with its outputs restored. Without them, a field that is
+ * missing from the draft would count as removed by the user, and the next plan could not offer to keep it active.
  */
 export function withOutputs(planned: StreamConfig, backedUp: StreamConfig, overrides: RestoreOverrides): StreamConfig {
   const requested: JsonObject = { ...backedUp, ...overrides.config };

@@ -33,7 +33,7 @@ import { onlyContext, type Selection } from '../options/selection';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 import { chooseAroundResets } from './chooseRestorePoint';
 
-/** What a person is asked before a restore, shows the plan, and tells the result. */
+/** Prompts the user before a restore, shows the plan, and reports the result. */
 export class RestorePrompts {
   constructor(
     private readonly transfers: Transfers,
@@ -53,23 +53,27 @@ export class RestorePrompts {
     const [first] = sources ?? [];
     if (sources === undefined || first === undefined) return;
     const title = t('Restore from {0}', joinWithAnd(sources.map(({ name }) => name)));
-    // What a manifest says was chosen by others, where the workspace is not trusted.
+    // Do not suggest the manifest's context in an untrusted workspace, because a third party may have written the
+    // manifest.
     const likely = workspace.isTrusted ? (await knownSource(first.source)).set?.context : undefined;
     const context = await this.contexts.contextToUse(selected, title, t('Into which context?'), likely);
     if (context === undefined) return;
     await this.restoreInto(context, sources);
   }
 
-  /** Restores the backups that Recovery proposes, after asking which side of an open reset the user wants. */
+  /**
+   * Restores the backups that the Recovery view proposes. If a stream has an open reset, first prompts for the backup
+   * from before or after the reset.
+   */
   async restoreProposed(context: string, proposed: RestoreSource[]): Promise<void> {
     const sources = await chooseAroundResets(this.sets, context, proposed);
     if (sources !== undefined) await this.restoreInto(context, sources);
   }
 
   /**
-   * Asks what becomes of streams that exist, shows the plan, and carries it out as a person wants it.
+   * Prompts for how to handle existing streams, shows the plan, and runs it if the user confirms.
    *
-   * @returns undefined where no stream was restored
+   * @returns Undefined if no restore ran.
    */
   async restoreInto(context: string, sources: readonly RestoreSource[]): Promise<RestoreResult | undefined> {
     this.writes.assertWritable(context);
@@ -85,8 +89,8 @@ export class RestorePrompts {
   }
 
   /**
-   * The same of one stream where all is decided but whether: it gets the name and the fields of `change`, in the place of a
-   * stream of that name if there is one.
+   * Restores one stream with the name and fields of `change`, and replaces any existing stream of that name. The user
+   * only confirms the plan.
    */
   async restoreAs(
     context: string,
@@ -104,7 +108,11 @@ export class RestorePrompts {
     });
   }
 
-  /** @returns undefined where a person did not want it */
+  /**
+   * Restores the chosen streams, after prompting for a new name if the user asked for one.
+   *
+   * @returns Undefined if the user cancels.
+   */
   private async restoreChosen(context: string, choices: readonly ExistingChoice[]): Promise<RestoreResult | undefined> {
     const [only] = choices;
     if (only?.then !== 'beside') return await this.restoreFrom(context, choices);
@@ -116,11 +124,11 @@ export class RestorePrompts {
   }
 
   /**
-   * Plans each backup by itself, asks once, and carries all out as one. A person may change what is restored as often as they
-   * like: each time there is a new plan.
+   * Plans each backup separately, asks for one confirmation, and runs all plans as one restore. The user can change the
+   * restore repeatedly, and each change creates a new plan.
    *
-   * @param isWanted whether the plan is still to be shown once it is made
-   * @returns undefined where a person did not want it
+   * @param isWanted Returns whether the plan should still be shown when it is ready.
+   * @returns Undefined if the user cancels.
    */
   async restoreFrom(
     context: string,
@@ -169,7 +177,7 @@ export class RestorePrompts {
         existing: then === 'replace' ? 'replace' : then === 'beside' ? 'fail' : 'skip',
         overrides,
         cleanUp: then === 'replace' ? existing : [],
-        // The user is asked once the plan shows which streams need it; see `confirmAssumedLost`.
+        // The user is prompted after the plan shows which streams need this; see `confirmAssumedLost`.
         assumeLost: existing,
         inactive: inactive ?? 'copiesInSameAccount',
         ...(renameTo === undefined ? {} : { renameTo }),
@@ -191,12 +199,12 @@ export class RestorePrompts {
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
     if (trouble.length === 0) this.notifier.info(summary, ...show, this.notifier.showLog());
     else this.notifier.warn(summary, ...show, this.notifier.showLog());
-    // What came of the restore is said by now, whether or not there is a page of it.
+    // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
   }
 }
 
-/** Shows the plan; nothing has been sent yet. */
+/** Shows the plan and returns the user's decision. Nothing has been sent to the server yet. */
 async function decide(
   context: string,
   parts: readonly RestorePart[],
@@ -208,7 +216,7 @@ async function decide(
   const [restoreIt, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
   const keepOutputs = t('Keep Outputs Active…');
   const isInactive = parts.some(({ streams }) => streams.some(({ outputs }) => outputs === 'inactive'));
-  // Of what cannot be read nothing can be changed either.
+  // A stream whose backup cannot be read cannot be changed either.
   const isChangeable = parts.some(({ streams }) => streams.some(({ upload }) => upload !== undefined));
   const resolve = t('Resolve Unfinished Operation…');
   const isUnfinished = parts.some(({ streams }) => streams.some(({ unfinished }) => unfinished !== undefined));
@@ -231,7 +239,11 @@ function assumedLost(streams: readonly PlannedStream[]): string[] {
   );
 }
 
-/** Has a person type the names of the streams that are deleted on the way, or their number. @returns whether they did */
+/**
+ * Prompts the user to type the names of the streams that will be replaced, or their count.
+ *
+ * @returns Whether the user confirmed.
+ */
 async function confirmReplaced(context: string, streams: readonly PlannedStream[]): Promise<boolean> {
   const replaced = streams.flatMap(({ name, action }) => (action === 'replace' ? [name] : []));
   const isUnsaved = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);

@@ -6,7 +6,7 @@ import { readPermit } from '../options/readPermit';
 import { readRestoreOptions } from '../options/restoreOptions';
 import type { RestorePrompts } from './restorePrompts';
 
-/** Restores every stream found in a folder, or the chosen ones, after all of them were verified. */
+/** Creates the command that verifies and then restores all streams in a backup, or the selected ones. */
 export function restoreStream(
   transfers: Transfers,
   guard: ContextGuard,

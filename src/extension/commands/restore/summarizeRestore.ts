@@ -2,14 +2,17 @@ import { describeLeft, type ReplacedStream, type RestoreResult, type StreamResto
 import { countOf, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** A path as a person of this workspace reads it. */
+/** Formats a path for display in this workspace. */
 type AsRead = (path: string) => string;
 
-/** What came back, of how much, and each stream that did not or that differs, by name and cause: the gravest first. */
+/**
+ * Summarizes how much was restored, then names each stream that failed or differs, with the cause and the most severe
+ * first.
+ */
 export function summarizeRestore(context: string, result: RestoreResult, asRead: AsRead): string {
   const { streams } = result;
   const cancelled = streams.filter(({ outcome }) => outcome === 'cancelled');
-  // Of many that were cancelled their number tells.
+  // If several streams were canceled, only their count is reported.
   const hasCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
   const whatWasThere = ({ restoredAs, replaced }: StreamRestoreResult) =>
     replaced === undefined ? '' : describeReplaced(restoredAs, replaced, asRead);
@@ -47,18 +50,26 @@ function outcomeOf(context: string, { streams, seconds }: RestoreResult): string
   ];
 }
 
-/** The stream that was there is not, unless a person brings it back: that is said before any cause, however long these are. */
+/**
+ * Returns whether the original stream may be missing until the user restores it. This is reported before any error
+ * messages, which can be long.
+ */
 function mayBeLost({ replaced }: StreamRestoreResult): boolean {
   return replaced?.now === 'onlyInBackup' || replaced?.now === 'unknown';
 }
 
-/** What a person has to see to comes before what went wrong, and that before notes. */
+/**
+ * Returns a sort weight: leftovers that need the user's action rank highest, then failures and differences, then notes.
+ */
 function gravityOf(stream: StreamRestoreResult): number {
   if (isLeftBehind(stream)) return 2;
   return stream.outcome === 'failed' || stream.differences.length > 0 ? 1 : 0;
 }
 
-/** Of a stream that the server said yes to nobody is told to delete it. */
+/**
+ * Returns whether a failed restore left something to delete. Never true for a stream whose restore the server
+ * confirmed.
+ */
 function isLeftBehind({ leftBehind, actual }: StreamRestoreResult): boolean {
   return leftBehind !== 'nothing' && actual === undefined;
 }

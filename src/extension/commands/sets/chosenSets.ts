@@ -8,10 +8,10 @@ import type { Selection } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
 
 /**
- * The sets that are selected, else one that a person chooses; undefined where they gave up.
+ * Returns the selected backup sets, or prompts for one. Returns undefined if the user cancels.
  *
- * @param question asked where nothing is selected
- * @throws BackupError `invalidOption` where only a part of a set is selected
+ * @param question Prompt to show if nothing is selected.
+ * @throws BackupError `invalidOption` if only part of a set is selected.
  */
 export async function chosenSets(
   { sources, paths }: Selection,
@@ -35,7 +35,7 @@ export async function chosenSets(
   return chosen === undefined ? undefined : [chosen];
 }
 
-/** Whether an option that confirms names a set: by its folder's name, or its whole path. */
+/** Returns whether a `confirm` option names a set, by its folder name or its absolute path. */
 export function isNamed(confirmed: readonly string[], directory: string): boolean {
   return confirmed.includes(directory) || confirmed.includes(basename(directory));
 }

@@ -14,7 +14,7 @@ import { absolutePath } from '../options/restoreOptions';
 import { nameOfSource } from '../options/sourceNames';
 import { chosenSets } from './chosenSets';
 
-/** Copies backup sets into another folder, and proves the copies. */
+/** Creates the command that copies backup sets to another folder and verifies the copies. */
 export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'copyBackup'> {
   return {
     run: async (options) => {

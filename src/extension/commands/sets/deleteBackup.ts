@@ -15,10 +15,10 @@ import type { Selection } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
 import { chosenSets, isNamed } from './chosenSets';
 
-/** What a dialog has room for. */
+/** Maximum numbers of sets and streams that the dialog lists. */
 const [mostSets, mostStreams] = [10, 50];
 
-/** Deletes whole backup sets. */
+/** Creates the command that deletes entire backup sets. */
 export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'deleteBackup'> {
   return {
     run: async (options) => {
@@ -54,15 +54,18 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
   };
 }
 
-/** A key is pressed on whatever row has the focus, also on one of what was never finished. */
+/**
+ * Handles a selection of abandoned partial backups, because the Delete key applies to whichever row has the focus.
+ * Returns whether there were any.
+ */
 async function removedPartials({ sources, paths }: Selection, sets: BackupSets): Promise<boolean> {
   return sources.length === 0 && paths.length > 0 && (await removePartials(sets, paths));
 }
 
 /**
- * Deletes sets that the user agreed to lose. If there is no trash, the user must type a confirmation.
+ * Deletes sets whose deletion the user confirmed. If no trash is available, the user must also type a confirmation.
  *
- * @throws BackupError the first failure, after every set was attempted
+ * @throws BackupError The first failure, after every set was attempted.
  */
 async function removeAsked(keeper: SetKeeper, directories: readonly string[]): Promise<void> {
   const { sets } = await keeper.remove(directories, false);
@@ -72,7 +75,7 @@ async function removeAsked(keeper: SetKeeper, directories: readonly string[]): P
   throwFailures([...others, ...(again?.sets ?? [])]);
 }
 
-/** Throws the first error of these sets, with the number of further ones. */
+/** Throws the first error of these sets, with a count of the other errors. */
 export function throwFailures(sets: readonly Pick<RemovedSet, 'error'>[]): void {
   const errors = sets.flatMap(({ error }) => error ?? []);
   const [first] = errors;
@@ -96,7 +99,9 @@ export async function agreedForGood(directories: readonly string[]): Promise<boo
   return await askSteps(question, () => [typedName(word, `${detail} ${t('Type {0} to confirm.', word)}`)]);
 }
 
-/** What a person is told before: each set with its figures, and the streams of which nothing verified is left. */
+/**
+ * Returns the confirmation text: each set with its statistics, and the streams that would have no verified backup left.
+ */
 export function describeStake(sets: readonly SetAtStake[], now: number): string {
   const lines = sets.slice(0, mostSets).map((set) => describeSet(set, now));
   const more = sets.length > mostSets ? [t('And {0} more.', sets.length - mostSets)] : [];

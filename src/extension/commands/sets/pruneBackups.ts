@@ -30,7 +30,7 @@ import { withWayBack } from '../../ui/questions/wayBack';
 const numbers = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 const bounds = { min: 1, max: 9999 };
 
-/** Removes backup sets that a rule no longer needs. */
+/** Creates the command that removes the backup sets that a retention rule does not keep. */
 export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'pruneBackups'> {
   return {
     run: async (options) => {
@@ -100,14 +100,20 @@ function readNumbers(raw: RawOptions): RetentionRule {
   return Object.fromEntries(given);
 }
 
-/** Those that backups are written to. What the user opened may be the copies that are kept for the worst day. */
+/**
+ * Returns the folders that backups are written to. Excludes folders that the user opened, which may hold disaster
+ * recovery copies.
+ */
 function ownFolders(sets: BackupSets): string[] {
   const own = sets.folders().filter(({ opened }) => !opened);
   if (own.length === 0) throw invalidOption('folder', t('is missing, and no folder is open'));
   return own.map(({ path }) => path);
 }
 
-/** A backup's row stands for those of its context beside it, a folder's row for all in it. */
+/**
+ * Returns the scope to prune. A backup row selects its context's sets in the same folder, and a folder row selects all
+ * sets in it.
+ */
 async function placeOf({ sources, paths }: Selection, sets: BackupSets): Promise<Omit<PruneAsked, 'rule'>> {
   const [source] = sources;
   const path = source?.source ?? paths[0];

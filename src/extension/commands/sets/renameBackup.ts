@@ -10,7 +10,7 @@ import { absolutePath } from '../options/restoreOptions';
 import { nameOfSource } from '../options/sourceNames';
 import { chosenSets } from './chosenSets';
 
-/** Gives a backup set a name of its own. */
+/** Creates the command that gives a backup set a custom name. */
 export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'renameBackup'> {
   return {
     run: async (options) => {

@@ -4,7 +4,7 @@ import { t } from '../../ui/l10n';
 
 const kinds = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 
-/** How each is written: `last 3, daily 7`. */
+/** Keyword for each part of a rule, as in `last 3, daily 7`. */
 const words: Readonly<Record<(typeof kinds)[number], string>> = {
   keepLast: 'last',
   daily: 'daily',
@@ -12,7 +12,7 @@ const words: Readonly<Record<(typeof kinds)[number], string>> = {
   monthly: 'monthly',
 };
 
-// Not translated: a rule is typed in these words.
+// Not translated: the user types a rule with these keywords.
 const examples = { year: 'last 3, daily 7, weekly 4, monthly 12', week: 'last 3, daily 7' };
 
 const usual: readonly Choice<RetentionRule>[] = [
@@ -25,7 +25,7 @@ const usual: readonly Choice<RetentionRule>[] = [
   { label: t('The last 3'), description: `${words.keepLast} 3`, value: { keepLast: 3 } },
 ];
 
-/** Asks how many backups stay; undefined where the person gave up. */
+/** Prompts for a retention rule. Returns undefined if the user cancels. */
 export async function askRule(title: string): Promise<RetentionRule | undefined> {
   let rule: RetentionRule | undefined;
   const other: Choice<undefined> = { label: t('Other…'), value: undefined };
@@ -50,7 +50,7 @@ export async function askRule(title: string): Promise<RetentionRule | undefined>
   return isAnswered ? rule : undefined;
 }
 
-/** `last 3, daily 7` as a rule; undefined where it is none. */
+/** Parses a rule such as `last 3, daily 7`. Returns undefined if the text is invalid. */
 export function readRule(text: string): RetentionRule | undefined {
   const rule: RetentionRule = {};
   for (const part of text.toLowerCase().split(',')) {

@@ -25,45 +25,48 @@ import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
 import { filesAtOnce, Verifications, type Condition } from './verifications';
 
-/** A folder in which backups are looked for. */
+/** A folder that is searched for backups. */
 export interface BackupFolder {
   path: string;
-  /** The workspace folder's name; of one that the user opened its own. */
+  /** Name of the workspace folder or, if the user opened this folder, its own name. */
   name: string;
-  /** The user opened it, and may take it off the list. */
+  /** Whether the user opened the folder, and can therefore close it. */
   opened: boolean;
 }
 
-/** A backup in a folder, with what a row of the view says of it. */
+/** A backup in a folder, with the details that its row shows. */
 export type ListedBackup = FoundBackup & {
-  /** When it was begun, or last written to: milliseconds since 1970. */
+  /** Start time or last modification time, in milliseconds since the Unix epoch. */
   time: number;
-  /** As far as it was looked at. */
+  /** The condition according to the checks that have run so far. */
   condition: Condition;
-  /** How many files were put into a set since. */
+  /** Number of files that were added to a set after the backup. */
   added?: number;
-  /** Of a `streamFolder`: what its files say. */
+  /** For a `streamFolder`, the stream that its files describe. */
   stream?: SourceStream;
 };
 
-/** A backup that was looked into. */
+/** A backup whose contents have been inspected. */
 export interface OpenedBackup {
   source: BackupSource;
-  /** By the stream's archive, or its folder where it has none. */
+  /** Condition of each stream, keyed by its archive path or, if it has no archive, its folder. */
   conditions: ReadonlyMap<string, Condition>;
-  /** What is wrong with it beyond single streams, if anything. */
+  /** A problem of the backup that is not specific to one stream. */
   whole?: string;
-  /** Of a set: what became of its files. */
+  /** For a set, the changes to its files since the backup. */
   changes?: SetChanges;
 }
 
-/** The backups in the workspace and in folders that the user opened. Watches the disk; nothing here blocks. */
+/**
+ * Lists the backups in the workspace and in the folders that the user opened, and watches them for changes. All disk
+ * access is asynchronous.
+ */
 export class BackupSets implements Disposable {
   private readonly emitter = new EventEmitter<void>();
-  /** The folders, or something in them, may be different now. */
+  /** Fires when the folders or their contents may have changed. */
   readonly onDidChange: Event<void> = this.emitter.event;
   private readonly shows = new EventEmitter<string>();
-  /** Somebody wants to see what is at this path. */
+  /** Fires with a path that the view should reveal. */
   readonly onDidAskToShow: Event<string> = this.shows.event;
   readonly verifications = new Verifications();
   private readonly summaries = new KnownSummaries();
@@ -73,12 +76,15 @@ export class BackupSets implements Disposable {
   private readonly watch = this.owned.add(new FolderWatch());
   private readonly checks = this.owned.add(new SetChecks(this.watch));
   private readonly conditions = new Conditions(this.verifications, this.checks, this.catalog);
-  /** What showed when a backup was looked into. It is said until it is looked into again, also of a row that is closed. */
+  /**
+   * Problems found by inspecting a backup, by path. A problem is shown until the next inspection, even on a collapsed
+   * row.
+   */
   private readonly troubles = new Map<string, string>();
-  /** Those of them that may be mended now. */
+  /** Paths of the backups with problems that may have been fixed since. */
   private readonly doubted = new Set<string>();
   private readonly secondLooks = new OneAtATime();
-  /** Of sound sets that were looked into, for as long as their files are found as they were. */
+  /** Cached contents of intact sets that were inspected. An entry is valid while the set's files are unchanged. */
   private readonly contents = new WeakMap<SetChanges, BackupSource>();
   private lists = new Map<string, Promise<ListedBackup[]>>();
 
@@ -115,7 +121,7 @@ export class BackupSets implements Disposable {
     );
   }
 
-  /** Those of the workspace first. No folder is there twice. */
+  /** Returns the backup folders without duplicates, those of the workspace first. */
   folders(): BackupFolder[] {
     const folders = new Map<string, BackupFolder>();
     for (const { uri, name } of workspace.workspaceFolders ?? []) {
@@ -134,7 +140,10 @@ export class BackupSets implements Disposable {
     return [...folders.values()];
   }
 
-  /** The backups in one of {@link folders}: what is being written first, then configuration kept as files, then by age. */
+  /**
+   * Lists the backups in one of the {@link folders}: partial backups first, then configuration folders, then the rest
+   * from newest to oldest.
+   */
   async list(folder: string): Promise<ListedBackup[]> {
     this.watch.watch(this.folders().map(({ path }) => path));
     const known = this.lists.get(folder);
@@ -145,9 +154,9 @@ export class BackupSets implements Disposable {
   }
 
   /**
-   * Looks into a backup.
+   * Inspects a backup.
    *
-   * @throws BackupError `notABackup`, `fileAccess`
+   * @throws BackupError `notABackup` or `fileAccess`.
    */
   async open(path: string): Promise<OpenedBackup> {
     const opened = await this.inspect(path);
@@ -155,7 +164,7 @@ export class BackupSets implements Disposable {
     return opened;
   }
 
-  /** The backups in all {@link folders}. */
+  /** Lists the backups in all {@link folders}. */
   async listAll(): Promise<ListedBackup[]> {
     const lists = await Promise.all(this.folders().map(({ path }) => this.list(path)));
     return lists.flat();
@@ -170,7 +179,11 @@ export class BackupSets implements Disposable {
     );
   }
 
-  /** Has a folder in the view from now on. @returns its path; part of a set stands for the set */
+  /**
+   * Adds a folder to the view permanently. A path inside a set adds the set.
+   *
+   * @returns The path that was added.
+   */
   async openFolder(path: string): Promise<string> {
     const whole = await inspectSource(path).then(
       (source) => source.path,
@@ -180,7 +193,7 @@ export class BackupSets implements Disposable {
     return whole;
   }
 
-  /** Has a folder in the view from now on, unless what it holds is there already. */
+  /** Adds a folder to the view permanently, unless the view already shows it. */
   async keep(path: string): Promise<void> {
     const folders = this.folders().map((folder) => folder.path);
     if (folders.includes(path)) return;
@@ -188,7 +201,7 @@ export class BackupSets implements Disposable {
     if (!found.some((backup) => backup.path === path)) await this.opened.add(path);
   }
 
-  /** Asks the view to show the row of a backup, or of a folder. */
+  /** Asks the view to reveal the row of a backup or folder. */
   show(path: string): void {
     this.shows.fire(path);
   }
@@ -197,12 +210,12 @@ export class BackupSets implements Disposable {
     await this.opened.remove(path);
   }
 
-  /** A folder that the user opened has another name. */
+  /** Updates the path of a folder that the user opened, after it was renamed. */
   async renameFolder(from: string, to: string): Promise<void> {
     if (this.opened.paths.includes(from)) await this.opened.replace(from, to);
   }
 
-  /** Reads the disk again. */
+  /** Reloads the backups from disk. */
   refresh(): void {
     this.lists = new Map();
     this.conditions.forget();
@@ -231,8 +244,8 @@ export class BackupSets implements Disposable {
   }
 
   /**
-   * A set of thousands of streams takes seconds to read, and every new row of the view would wait for that. So it is read once,
-   * and again when its checks have found that a file was written to.
+   * Returns the contents of a backup. A set with thousands of streams takes seconds to read, which would delay every
+   * new row, so the contents are cached until a check finds that a file was modified.
    */
   private async contentOf(path: string): Promise<Pick<OpenedBackup, 'source' | 'changes'>> {
     const last = this.checks.of(path);
@@ -240,11 +253,12 @@ export class BackupSets implements Disposable {
     if (outline !== undefined) return { source: outline, ...(last && { changes: last }) };
     const known = last && this.contents.get(last);
     if (last !== undefined && known !== undefined) return { source: known, changes: last };
-    // Before it is read, so that the next look finds what is written meanwhile. Why there can be none the reading tells.
+    // Check the files before reading the set, so that the next check detects concurrent writes. If the check fails, the
+    // read below reports why.
     const looked = this.checks.follows(path) ? await this.checks.look(path).catch(() => undefined) : undefined;
     const source = await inspectSource(path);
     if (source.kind !== 'set' || source.manifest === undefined) return { source };
-    // What is wrong may pass without a file being written to.
+    // Do not cache a set that has problems, because a problem can disappear without any file being modified.
     const isSound = source.streams.every(({ problem }) => problem === undefined);
     if (looked !== undefined && isSound) this.contents.set(looked, source);
     return { source, changes: looked ?? (await this.checks.look(source.path)) };
@@ -285,7 +299,7 @@ export class BackupSets implements Disposable {
     return await this.conditions.ofWhole(found);
   }
 
-  /** What shows only when a set is looked into is then said of the set too. */
+  /** Records a problem that only an inspection finds, so that the set's own row shows it too. */
   private learn(path: string, trouble: string | undefined): void {
     if (this.troubles.get(path) === trouble) return;
     if (trouble === undefined) this.troubles.delete(path);
@@ -293,7 +307,11 @@ export class BackupSets implements Disposable {
     this.refresh();
   }
 
-  /** Into the backups that had trouble. @param paths where something changed; without any perhaps everywhere */
+  /**
+   * Inspects the backups that had problems again.
+   *
+   * @param paths Paths that changed. If omitted, any backup may have changed.
+   */
   private lookAgain(paths?: readonly string[]): void {
     for (const backup of this.troubles.keys()) {
       if (paths === undefined || mayConcern(paths, backup)) this.doubted.add(backup);
@@ -301,14 +319,14 @@ export class BackupSets implements Disposable {
     void this.secondLooks.run(async () => {
       for (const backup of this.doubted) {
         this.doubted.delete(backup);
-        // Of one that is gone, or cannot be read at all, the listing tells.
+        // The folder listing reports a backup that is missing or unreadable.
         await this.open(backup).catch(() => this.learn(backup, undefined));
       }
     });
   }
 }
 
-/** What has no age of its own stands above what has one. */
+/** Returns a sort rank that puts entries without a backup time above the others. */
 function rankOf({ kind }: FoundBackup): number {
   return { partial: 0, configurationFolder: 1, undoFolder: 2 }[kind as string] ?? 3;
 }

@@ -24,7 +24,7 @@ const notVerified: Condition = { state: 'notVerified', reason: t('Not verified s
 /** Maximum number of problems in a tooltip. */
 const maxReasons = 3;
 
-/** Describes the condition of backups and their streams. For sets, it puts the catalog's assessment into words. */
+/** Describes the condition of backups and their streams. For sets, it formats the catalog's assessment. */
 export class Conditions {
   private readonly healths = new Map<string, { changes: SetChanges; health: Promise<SetHealth> }>();
 
@@ -66,7 +66,7 @@ export class Conditions {
     return stream.manifestEntry?.verified === true ? verifiedAtBackup : notVerified;
   }
 
-  /** Returns the first problem of a backup that belongs to none of its streams. */
+  /** Returns the first problem of a backup that is not specific to one of its streams. */
   async outside({ kind, path, problem }: BackupSource): Promise<string | undefined> {
     if (problem !== undefined) return problem.message;
     if (kind === 'set') return (await this.healthOf(path)).damage.get(undefined)?.[0];
@@ -88,7 +88,11 @@ export function placeOf({ archivePath, folder }: SourceStream): string {
   return archivePath ?? folder;
 }
 
-/** @param time Milliseconds since 1970. */
+/**
+ * Returns the condition of a verified backup.
+ *
+ * @param time Verification time in milliseconds since the Unix epoch.
+ */
 export function verifiedCondition(time: number): Condition {
   return { state: 'verified', reason: t('Verified to the last record, {0}.', describeTime(time)) };
 }

@@ -11,10 +11,10 @@ import { t } from '../../ui/l10n';
 import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 
-/** What a window adds to a request. */
+/** Request fields that this service supplies. */
 type Own = 'parallel' | 'workerFile';
 
-/** Takes streams out of backups as the files that a server has of them, shown while it runs. */
+/** Extracts streams from backups as server data files, and shows progress. */
 export class Extractions {
   constructor(
     private readonly settings: Settings,
@@ -22,13 +22,21 @@ export class Extractions {
     private readonly workerFile: string,
   ) {}
 
-  /** @throws BackupError when the run cannot start */
+  /**
+   * Exports streams as `.tgz` files.
+   *
+   * @throws BackupError If the export cannot start.
+   */
   async exportTgz(asked: Omit<ExportTgzRequest, Own>, token?: CancellationToken): Promise<ExportTgzResult> {
     const request = { ...asked, ...this.own() };
     return await this.runner.run(t('Exporting streams as .tgz'), (signal) => exportTgz(request, signal), token);
   }
 
-  /** @throws BackupError when nothing can be laid there */
+  /**
+   * Extracts streams into a server's data directory.
+   *
+   * @throws BackupError If nothing can be extracted to that directory.
+   */
   async extractToStore(
     asked: Omit<ExtractToStoreRequest, Own>,
     token?: CancellationToken,

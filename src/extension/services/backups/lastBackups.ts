@@ -7,35 +7,35 @@ import type { Settings } from '../settings';
 import type { BackupSets } from './backupSets';
 
 const dayMs = 24 * 60 * 60 * 1000;
-/** How often it is looked whether a backup became too old by time alone. */
+/** Interval between checks for backups that have become overdue through age alone. */
 const lookMs = 60 * 60 * 1000;
 
-/** What the tree has listed of a context. */
+/** The streams of a context that the tree has listed. */
 export interface ListedStreams {
   names: readonly string[];
-  /** Those whose messages their server cannot back up: they are never overdue. */
+  /** Streams whose messages the server cannot back up. They are never overdue. */
   notBackedUp: ReadonlySet<string>;
 }
 
-/** What is to be drawn anew. */
+/** Identifies the rows that need to be rendered again. */
 export interface LastBackupsChange {
   context: string;
-  /** Streams of which something else is said than before. */
+  /** Streams whose backup status changed. */
   streams: readonly string[];
 }
 
 interface Followed {
   listed?: ListedStreams;
-  /** By the stream; undefined until the disk was read. */
+  /** Backups by stream name. Undefined until the disk has been read. */
   backups?: ReadonlyMap<string, VerifiedBackup>;
   overdue: ReadonlySet<string>;
   readonly reads: OneAtATime;
 }
 
 /**
- * The last verified backup of each stream of the contexts that are open, in the workspace and in opened folders, and which
- * streams are overdue for one. It is read once for all streams of a context, and again when the disk changes; rows ask
- * what is known. No server is asked: those that list streams say so here.
+ * Tracks the last verified backup of each stream in the open contexts, and which streams are overdue for a backup.
+ * Covers the workspace and opened folders. Backups are read once per context and again when the disk changes, and rows
+ * use the cached result. It never queries a server: callers that list streams pass their names in.
  */
 export class LastBackups implements Disposable {
   private readonly owned = new Disposables();
@@ -43,7 +43,7 @@ export class LastBackups implements Disposable {
   readonly onDidChange: Event<LastBackupsChange> = this.emitter.event;
   private readonly contexts = new Map<string, Followed>();
   private readonly end = new AbortController();
-  /** Kept, since reading a setting for each of thousands of rows takes long. */
+  /** Cached, because reading a setting for each of thousands of rows is slow. */
   private reminderDays: number;
 
   constructor(
@@ -66,12 +66,12 @@ export class LastBackups implements Disposable {
     this.owned.add({ dispose: () => clearInterval(timer) });
   }
 
-  /** Days after which a stream is overdue for a backup; 0 for never. */
+  /** Number of days after which a stream is overdue for a backup. 0 disables the reminder. */
   get days(): number {
     return this.reminderDays;
   }
 
-  /** Reads the backups of a context, and from now on whenever the disk changes. */
+  /** Reads the backups of a context, and reads them again whenever the disk changes. */
   follow(context: string): void {
     const followed = this.contexts.get(context) ?? newlyFollowed();
     this.contexts.set(context, followed);
@@ -82,32 +82,32 @@ export class LastBackups implements Disposable {
       });
   }
 
-  /** All streams of a context were listed. */
+  /** Records the complete list of a context's streams. */
   streamsListed(context: string, listed: ListedStreams): void {
     const followed = this.contexts.get(context);
     if (followed === undefined) return;
     followed.listed = listed;
     this.judge(followed);
-    // Its rows are about to be drawn.
+    // No stream is named, because the context's rows are about to be rendered anyway.
     this.emitter.fire({ context, streams: [] });
   }
 
-  /** The context was removed, or is another one now. */
+  /** Stops tracking a context that was removed or changed. */
   forget(context: string): void {
     if (this.contexts.delete(context)) this.emitter.fire({ context, streams: [] });
   }
 
-  /** Undefined where there is none, and until the disk was read. */
+  /** Returns a stream's last verified backup, or undefined if there is none or the disk has not been read yet. */
   of(context: string, stream: string): VerifiedBackup | undefined {
     return this.contexts.get(context)?.backups?.get(stream);
   }
 
-  /** Whether its last verified backup is older than the user wants, or there is none. */
+  /** Returns whether a stream has no verified backup within the reminder period. */
   isOverdue(context: string, stream: string): boolean {
     return this.contexts.get(context)?.overdue.has(stream) === true;
   }
 
-  /** The streams that are overdue, by their context. */
+  /** Returns the overdue streams by context. */
   allOverdue(): ReadonlyMap<string, ReadonlySet<string>> {
     return new Map([...this.contexts].map(([context, { overdue }]) => [context, overdue]));
   }
@@ -133,7 +133,11 @@ export class LastBackups implements Disposable {
     for (const [context, followed] of this.contexts) this.emitter.fire({ context, streams: this.judge(followed) });
   }
 
-  /** @returns the streams of which something else is said than before */
+  /**
+   * Recomputes which streams are overdue.
+   *
+   * @returns The streams whose backup status changed.
+   */
   private judge(followed: Followed, backups = followed.backups): string[] {
     if (backups === undefined) return [];
     const { backups: before, overdue: wasOverdue, listed } = followed;
@@ -153,7 +157,7 @@ export class LastBackups implements Disposable {
   }
 }
 
-/** Returns a key that changes whenever the row of the stream may have to. */
+/** Returns a key that changes whenever the stream's row may need to be updated. */
 function keyOf(backup: VerifiedBackup | undefined): string {
   return [backup?.takenAt, latestOf(backup)?.takenAt, backup?.reset?.count, backup?.baseline?.lastSeq].join();
 }

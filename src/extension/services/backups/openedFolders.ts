@@ -2,7 +2,9 @@ import { EventEmitter, type Disposable, type Event, type Memento } from 'vscode'
 
 const key = 'jetstream.openedBackupFolders';
 
-/** Folders that the user opened in the Backups view. They belong to the workspace and are there again next time. */
+/**
+ * The folders that the user opened in the Backups view. They are stored with the workspace and persist across restarts.
+ */
 export class OpenedFolders implements Disposable {
   private readonly emitter = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.emitter.event;
@@ -20,7 +22,7 @@ export class OpenedFolders implements Disposable {
     this.emitter.fire();
   }
 
-  /** Has another folder in the place of one. */
+  /** Replaces a folder with another at the same position in the list. */
   async replace(path: string, other: string): Promise<void> {
     await this.memory.update(
       key,
@@ -29,7 +31,7 @@ export class OpenedFolders implements Disposable {
     this.emitter.fire();
   }
 
-  /** Takes a folder off the list; nothing on the disk is touched. */
+  /** Removes a folder from the list without changing anything on disk. */
   async remove(path: string): Promise<void> {
     await this.memory.update(
       key,

@@ -3,14 +3,14 @@ import { changesOfSet, OneAtATime, toBackupError, type BackupError, type SetChan
 import type { FolderWatch } from '../folderWatch';
 import { mayConcern } from '../isWithin';
 
-/** What nobody said changed is looked at again after this, or later where the look takes long. */
+/** Minimum interval before a set is checked again without a change event. The interval grows if checks are slow. */
 const againMs = 10_000;
-/** At most this part of the time is spent on such looks. */
+/** Maximum fraction of time spent on checks that no change event triggered. */
 const share = 1 / 50;
-/** So many changed paths are taken for a change of everything. */
+/** Maximum number of changed paths that are matched individually. With more, all sets count as changed. */
 const mostPaths = 200;
 
-/** Stands in for a set that has not been checked yet. */
+/** Placeholder for a set that has not been checked yet. */
 export const noChanges: SetChanges = {
   stamp: '',
   problems: [],
@@ -22,13 +22,13 @@ export const noChanges: SetChanges = {
 
 interface Looked {
   changes: SetChanges;
-  /** When the look began, as `performance.now()` tells it: what changed later it may have missed. */
+  /** Start time of the check, from `performance.now()`. The check may have missed later changes. */
   at: number;
 }
 
 /**
- * Looks through the sets of the Backups view for files that were changed, lost or added since the backup, without reading
- * archives. It goes on beside whoever lists the sets, and says so where it finds something else than before.
+ * Checks the sets in the Backups view for files that were changed, removed or added since the backup, without reading
+ * archives. Runs in the background of the listing, and fires an event when a result changes.
  */
 export class SetChecks implements Disposable {
   private readonly emitter = new EventEmitter<void>();
@@ -36,7 +36,7 @@ export class SetChecks implements Disposable {
   private readonly looked = new Map<string, Looked>();
   /** The sets of each folder, the newest first. */
   private readonly sets = new Map<string, readonly string[]>();
-  /** When a change was last told of, by the set. */
+  /** Time of the last change event for each set. */
   private readonly changed = new Map<string, number>();
   private readonly looks = new OneAtATime();
   private roundMs = 0;
@@ -44,17 +44,21 @@ export class SetChecks implements Disposable {
 
   constructor(private readonly watch: FolderWatch) {}
 
-  /** What was found last; undefined until a set was looked at. */
+  /** Returns the latest result, or undefined if the set has not been checked yet. */
   of(set: string): SetChanges | undefined {
     return this.looked.get(set)?.changes;
   }
 
-  /** Whether it is one of the sets that are looked at by themselves. */
+  /** Returns whether a set is checked automatically. */
   follows(set: string): boolean {
     return [...this.sets.values()].some((sets) => sets.includes(set));
   }
 
-  /** Looks at one set now. @throws BackupError where it cannot be read */
+  /**
+   * Checks one set immediately.
+   *
+   * @throws BackupError If the set cannot be read.
+   */
   async look(set: string): Promise<SetChanges> {
     const before = this.of(set);
     try {
@@ -64,20 +68,20 @@ export class SetChecks implements Disposable {
     }
   }
 
-  /** These are the sets of a folder now. Those that may have changed are looked at soon. */
+  /** Updates the list of a folder's sets, and schedules a check of those that may have changed. */
   follow(folder: string, sets: readonly string[]): void {
     this.sets.set(folder, sets);
     void this.looks.run(() => this.lookAtAll());
   }
 
-  /** No other folders are listed any more: their sets are not looked at, nor watched. */
+  /** Stops checking and watching the sets of all other folders. */
   keepOnly(folders: readonly string[]): void {
     const gone = [...this.sets.keys()].filter((folder) => !folders.includes(folder));
     for (const folder of gone) this.sets.delete(folder);
     if (gone.length > 0) void this.looks.run(() => this.lookAtAll());
   }
 
-  /** Something changed at these places; without any perhaps everywhere. */
+  /** Marks the sets at these paths as changed. Without paths, marks all sets. */
   forget(paths?: readonly string[]): void {
     const all = paths === undefined || paths.length > mostPaths;
     for (const set of [...this.sets.values()].flat()) {
@@ -100,7 +104,7 @@ export class SetChecks implements Disposable {
       const known = this.looked.get(set);
       const since = Math.max(this.changed.get(set) ?? -Infinity, began - Math.max(againMs, this.roundMs / share));
       if (known !== undefined && known.at > since) continue;
-      // Why it could not be looked through is kept as what is wrong with it.
+      // The reason for a failed check is stored as the set's problem.
       await this.read(set).catch(() => undefined);
       isOther ||= differ(known?.changes, this.of(set));
     }
@@ -111,7 +115,7 @@ export class SetChecks implements Disposable {
   private async read(set: string): Promise<SetChanges> {
     const at = performance.now();
     const keep = (changes: SetChanges) => {
-      // A look that began later may have ended first.
+      // A check that started later may have finished first.
       if (at >= (this.looked.get(set)?.at ?? at)) this.looked.set(set, { changes, at });
     };
     this.watch.forgetVisits(set);
@@ -132,17 +136,19 @@ export class SetChecks implements Disposable {
   }
 }
 
-/** It is not the stamp of any set: the next look reads all again. */
+/**
+ * Returns the result for an unreadable set. Its stamp matches no real set, so the next check reads everything again.
+ */
 function unreadable(path: string, problem: BackupError): SetChanges {
   return { ...noChanges, problems: [{ path, problem }] };
 }
 
-/** Where a file was written to, the rows of the set's streams may be other ones too. */
+/** Returns whether two results differ. A modified file counts, because it may change the rows of the set's streams. */
 function differ(before: SetChanges | undefined, now: SetChanges | undefined): boolean {
   return (before !== undefined && before.stamp !== now?.stamp) || told(before) !== told(now);
 }
 
-/** All that the row of the set would say. */
+/** Serializes everything that the set's row shows. */
 function told(changes: SetChanges | undefined): string {
   const { problems = [], added = [], unproved = [] } = changes ?? {};
   return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unproved]]);

@@ -24,10 +24,10 @@ import { signalOf } from '../runs/cancellation';
 import type { Runner } from '../runs/runner';
 import type { BackupSets } from './backupSets';
 
-/** What somebody asks for who wants fewer backups. */
+/** The caller's part of a prune request. */
 export type PruneAsked = Pick<PruneRequest, 'folders' | 'context' | 'rule'>;
 
-/** Deletes, names, copies and prunes backup sets, and has the Backups view know. */
+/** Deletes, renames, copies and prunes backup sets, and refreshes the Backups view. */
 export class SetKeeper {
   constructor(
     private readonly sets: BackupSets,
@@ -35,7 +35,11 @@ export class SetKeeper {
     private readonly workerFile: string,
   ) {}
 
-  /** What would be gone with some sets. @throws BackupError where one is no set, or in use */
+  /**
+   * Returns what deleting these sets would lose.
+   *
+   * @throws BackupError If a path is not a set, or a set is in use.
+   */
   async lookAt(directories: readonly string[]): Promise<SetAtStake[]> {
     return await lookAtSets(
       directories,
@@ -45,9 +49,10 @@ export class SetKeeper {
   }
 
   /**
-   * Deletes sets, to the trash where there is one. What becomes of one does not touch the others.
+   * Moves sets to the trash, if one is available. A failure for one set does not affect the others.
    *
-   * @param forGood also where there is no trash; else such a set stays, with the error `confirmationRequired`
+   * @param forGood Whether to delete a set permanently if no trash is available. If false, the set is kept and gets the
+   * error `confirmationRequired`.
    */
   async remove(directories: readonly string[], forGood: boolean): Promise<DeleteBackupResult> {
     const sets: RemovedSet[] = [];
@@ -64,11 +69,15 @@ export class SetKeeper {
     return { sets };
   }
 
-  /** @throws BackupError where it cannot be called so, or is in use */
+  /**
+   * Renames a set.
+   *
+   * @throws BackupError If the name is not allowed or the set is in use.
+   */
   async rename(directory: string, name: string): Promise<RenameBackupResult> {
     const path = await renamedSet(directory, name);
     try {
-      // By VS Code, so that editors of its files stay open.
+      // Rename through VS Code, so that editors for the set's files stay open.
       await workspace.fs.rename(Uri.file(directory), Uri.file(path), { overwrite: false });
     } catch (error) {
       const text = t('Could not rename {0}: {1}', directory, messageOf(error));
@@ -80,7 +89,11 @@ export class SetKeeper {
     return { directory: path };
   }
 
-  /** @throws BackupError where there is no whole copy; nothing of it is left then */
+  /**
+   * Copies a set and verifies the copy.
+   *
+   * @throws BackupError If the copy is not complete and intact. The copy is then deleted.
+   */
   async copy(source: string, target: string, name: string, token?: CancellationToken): Promise<CopyBackupResult> {
     const request = { source, target, workerFile: this.workerFile };
     const result = await this.runner.run(t('Copying {0}', name), (signal) => copySet(request, signal), token);
@@ -88,15 +101,19 @@ export class SetKeeper {
     return result;
   }
 
-  /** Says what would go and what stays; nothing is removed. @throws BackupError `cancelled` */
+  /**
+   * Returns which sets a prune would remove and keep, without removing any.
+   *
+   * @throws BackupError `cancelled`
+   */
   async plan(asked: PruneAsked, token?: CancellationToken): Promise<PrunedSet[]> {
     return await planPruning({ ...asked, reader: this.sets.catalog }, signalOf(token));
   }
 
   /**
-   * Removes the confirmed sets that the rule does not keep, to the trash if there is one.
+   * Removes the confirmed sets that the rule does not keep, using the trash if one is available.
    *
-   * @param mayDelete Called for a set that no trash accepts. Returns whether to delete it permanently.
+   * @param mayDelete Called for a set that cannot be moved to the trash. Returns whether to delete it permanently.
    */
   async prune(
     asked: PruneAsked,

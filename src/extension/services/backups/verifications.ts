@@ -1,33 +1,35 @@
 import { fileStamp, inParallel } from '../../../engine';
 
-/** Of so many the disk is asked together whether they are the same: a backup may have tens of thousands. */
+/** Maximum number of files checked for changes concurrently. A backup can contain tens of thousands. */
 export const filesAtOnce = 16;
 
-/** What is known of a backup, or of one stream's data in it. */
+/** The known condition of a backup, or of one stream's data in it. */
 export interface Condition {
   state: 'verified' | 'notVerified' | 'damaged';
-  /** How it is known, or what is wrong: a sentence. */
+  /** A sentence that explains the state or describes the problem. */
   reason: string;
-  /** Of a whole backup: what is wrong with it beyond its streams' own files. */
+  /** For an entire backup, a problem outside the files of its streams. */
   outside?: string;
 }
 
 interface Remembered {
   condition: Condition;
-  /** The files that it was found of, each with what the file system said of it then. */
+  /** The files that the result applies to, each with its file system stamp at that time. */
   stamps: ReadonlyMap<string, string>;
 }
 
 /**
- * Verification results of backups that are not sets, such as those of the NATS CLI. The catalog stores those of sets. A
- * result lasts until the window closes or one of its files changes.
+ * Verification results of backups that are not sets, such as those written by the NATS CLI. The catalog stores the
+ * results for sets. A result is valid until the window closes or one of its files changes.
  */
 export class Verifications {
   private readonly remembered = new Map<string, Remembered>();
 
   /**
-   * @param what the path of an archive, or of a backup's folder for the whole of it
-   * @param files absolute paths; a file that is not there may be among them
+   * Stores a verification result.
+   *
+   * @param what Path of an archive, or of a backup's folder for a result that covers the entire backup.
+   * @param files Absolute paths of the files that the result depends on. They do not need to exist.
    */
   async remember(what: string, condition: Condition, files: readonly string[]): Promise<void> {
     this.remembered.set(what, { condition, stamps: await stampsOf(files) });
@@ -38,7 +40,7 @@ export class Verifications {
     if (found === undefined) return undefined;
     const now = await stampsOf([...found.stamps.keys()]);
     if ([...found.stamps].every(([file, stamp]) => now.get(file) === stamp)) return found.condition;
-    // Meanwhile another verification may have ended.
+    // Another verification may have stored a newer result during the check.
     if (this.remembered.get(what) === found) this.remembered.delete(what);
     return undefined;
   }

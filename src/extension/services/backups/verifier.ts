@@ -15,7 +15,7 @@ import type { Settings } from '../settings';
 import { verifiedCondition } from './conditions';
 import type { Condition } from './verifications';
 
-/** Proves backups whole, and lets the Backups view know what was found. */
+/** Verifies backups and updates the Backups view with the results. */
 export class BackupVerifier {
   constructor(
     private readonly settings: Settings,
@@ -25,8 +25,10 @@ export class BackupVerifier {
   ) {}
 
   /**
-   * @param source absolute path of a set, a stream's folder, or an account folder of the `nats` command line
-   * @throws BackupError when there is nothing to verify
+   * Verifies a backup.
+   *
+   * @param source Absolute path of a set, a stream folder, or an account folder written by the NATS CLI.
+   * @throws BackupError If there is nothing to verify.
    */
   async verify(source: string, token?: CancellationToken): Promise<VerifyResult> {
     const { verifications } = this.sets.catalog;
@@ -65,7 +67,7 @@ export class BackupVerifier {
   }
 }
 
-/** What is wrong, as against what was not looked at because of a cancel. */
+/** Returns the actual problems, without the entries for files that were skipped because of a cancellation. */
 export function faults(problems: readonly VerifyProblem[]): VerifyProblem[] {
   return problems.filter(({ code }) => code !== 'cancelled');
 }

@@ -3,20 +3,20 @@ import type { Contexts } from '../contexts/contexts';
 import type { LiveUpdates } from '../contexts/liveUpdates';
 import type { Recoveries } from './recoveries';
 
-/** A larger account is looked at less often, in proportion. */
+/** Number of streams per refresh interval. A larger account is assessed proportionally less often. */
 const streamsEachTime = 256;
 
 /**
- * Has the context that the Recovery view is about looked at again and again, while the view can be seen: a stream whose server
- * is gone must not go on being called healthy. What is only supposed stays as it is, and so does a context that is
- * protected or runs programs, as each look opens a connection.
+ * Periodically reassesses the context in the Recovery view while the view is visible, so that a stream whose server is
+ * lost does not still appear healthy. Skips simulations. Also skips contexts that are protected or run credential
+ * programs, because each assessment opens a connection.
  */
 export class FollowedRecovery implements Disposable {
   private readonly listener: Disposable;
   private followed: { context: string; end: Disposable } | undefined;
   private skipped = 0;
 
-  /** @param live of this view alone, as it rests while the view is hidden */
+  /** @param live An instance for this view only, because it pauses while the view is hidden. */
   constructor(
     private readonly recoveries: Recoveries,
     private readonly contexts: Contexts,
@@ -25,7 +25,7 @@ export class FollowedRecovery implements Disposable {
     this.listener = recoveries.onDidChange(() => this.follow());
   }
 
-  /** Whether somebody can see it. */
+  /** Sets whether the view is visible. */
   show(visible: boolean): void {
     this.live.show(visible);
   }

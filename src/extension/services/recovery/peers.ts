@@ -32,7 +32,7 @@ interface ServerRemoval extends Pick<Parameters<typeof planServerRemoval>[0], 'p
   others: readonly string[];
 }
 
-/** What is done with the servers of a cluster: who holds a stream, and who leads. */
+/** Cluster operations: removing peers, stepping down leaders, and waiting for replicas. */
 export class Peers {
   constructor(
     private readonly runner: Runner,
@@ -42,7 +42,7 @@ export class Peers {
     private readonly settings: Settings,
   ) {}
 
-  /** Whether a server can be taken out of these streams. Nothing is changed. */
+  /** Checks whether a server can be removed from these streams, without changing anything. */
   async planStreams(
     { context, system, ...removal }: { context: string; system?: string } & Parameters<typeof planStreamRemoval>[1],
     token?: CancellationToken,
@@ -50,7 +50,7 @@ export class Peers {
     return planStreamRemoval(await this.recoveries.assess(context, system, token), removal);
   }
 
-  /** Takes a server out of streams as planned. */
+  /** Removes a server from streams as planned. */
   async removeFromStreams(
     { context }: WritePermit,
     removal: { peer: string; streams: readonly StreamRemoval[] },
@@ -64,9 +64,10 @@ export class Peers {
   }
 
   /**
-   * What the removal of a server from the cluster would do. Nothing is changed.
+   * Plans the removal of a server from the cluster, without changing anything.
    *
-   * @throws BackupError `invalidOption` without a system account; `notSupported` where it may not be removed
+   * @throws BackupError `invalidOption` if there is no system context; `notSupported` if the server must not be
+   * removed.
    */
   async planServer(
     { context, system, others, ...removal }: ServerRemoval,
@@ -89,8 +90,8 @@ export class Peers {
   /**
    * Removes a server as planned.
    *
-   * @param others permits for the other contexts whose streams lose messages by it: see {@link othersAtStake}
-   * @throws BackupError `confirmationRequired` without one of them
+   * @param others Permits for the other contexts whose streams may lose messages; see {@link othersAtStake}.
+   * @throws BackupError `confirmationRequired` if one of those permits is missing.
    */
   async removeServer(
     { context }: WritePermit,
@@ -132,7 +133,7 @@ export class Peers {
     return result;
   }
 
-  /** Waits until streams have their replicas. */
+  /** Waits until the replicas of the streams are current. */
   async awaitReplicas(
     context: string,
     streams: readonly string[],
@@ -143,7 +144,11 @@ export class Peers {
     return await this.runner.run(title, (signal) => awaitReplicas(request, signal), token);
   }
 
-  /** The context of the system account that belongs to a context. @throws BackupError `invalidOption` where none is known */
+  /**
+   * Returns the system account context for a context.
+   *
+   * @throws BackupError `invalidOption` if none is given or configured.
+   */
   systemOf(context: string, chosen?: string): string {
     const system = chosen ?? this.settings.systemContextOf(context);
     if (system !== undefined) return system;
@@ -155,7 +160,10 @@ export class Peers {
   }
 }
 
-/** The contexts beside that of a removal whose streams lose messages by it: they are written to as well. */
+/**
+ * Returns the other contexts whose streams may lose messages through a server removal. The removal counts as a write to
+ * them too.
+ */
 export function othersAtStake(context: string, { atStake }: ServerRemovalPlan): string[] {
   return [...new Set(atStake.map((stream) => stream.context))].filter((name) => name !== context);
 }

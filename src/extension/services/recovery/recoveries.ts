@@ -17,27 +17,30 @@ import { signalOf } from '../runs/cancellation';
 import type { FailedRestores } from '../runs/failedRestores';
 import type { Settings } from '../settings';
 
-/** What the Recovery view shows of the context that it is about. */
+/** The state that the Recovery view shows for its context. */
 export interface ShownRecovery {
   context: string;
-  /** As it was seen last; with `supposed` what would then be. */
+  /** The latest report or, if `supposed` is not empty, the simulated report. */
   report?: RecoveryReport;
-  /** Servers that are supposed to be lost too. */
+  /** Servers whose loss is simulated. */
   supposed: readonly string[];
-  /** Why there is no newer report. */
+  /** The error that prevented a newer report. */
   error?: BackupError;
 }
 
-/** Whether the streams of a context would survive: asked anew for each report, and kept for the view. */
+/**
+ * Assesses whether the streams of a context would survive a server loss. Queries the servers for each report, and keeps
+ * the latest report for the view.
+ */
 export class Recoveries implements Disposable {
   private readonly changes = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.changes.event;
   private seen: RecoveryReport | undefined;
-  /** What the rows say of it since they were drawn. */
+  /** Fingerprint of the report that the rows were last rendered from. */
   private said = '';
   private looking: { context: string; ended: Promise<void>; again?: Promise<void> } | undefined;
   shown: ShownRecovery | undefined;
-  /** In which the streams stand. */
+  /** Sort order of the streams. */
   order: StreamOrder = 'verdict';
 
   constructor(
@@ -48,10 +51,10 @@ export class Recoveries implements Disposable {
   ) {}
 
   /**
-   * Looks at the streams of a context and at their backups in the workspace and in opened folders.
+   * Assesses the streams of a context and their backups in the workspace and in opened folders.
    *
-   * @param system context of the system account, instead of the one that the user has set
-   * @throws BackupError why the account cannot be looked at
+   * @param system System account context. Default: the one in the user's settings.
+   * @throws BackupError If the account cannot be assessed.
    */
   async assess(context: string, system?: string, token?: CancellationToken): Promise<RecoveryReport> {
     const signal = signalOf(token);
@@ -70,14 +73,17 @@ export class Recoveries implements Disposable {
     return { settings, backups, failures: this.failedRestores.of(context) };
   }
 
-  /** The newest verified backup of each stream of a context, in the workspace and in opened folders. No server is asked. */
+  /**
+   * Returns the newest verified backup of each stream of a context, from the workspace and opened folders. Does not
+   * query a server.
+   */
   async verifiedBackups(context: string, token?: CancellationToken): Promise<ReadonlyMap<string, VerifiedBackup>> {
     return await (await this.sets.readCatalog(context, signalOf(token))).backups();
   }
 
   /**
-   * Looks at a context for the view; what went wrong is shown there. Asked again meanwhile it looks once more, as something
-   * may have changed.
+   * Assesses a context and shows the report, or the error, in the view. A call during an assessment queues one more
+   * assessment, because something may have changed.
    */
   async show(context: string): Promise<void> {
     const { looking } = this;
@@ -92,11 +98,11 @@ export class Recoveries implements Disposable {
     await ended;
   }
 
-  /** Takes what another look has found, where the view is about that context and about what is. */
+  /** Updates the view with a report from another assessment, if the view shows that context and no simulation. */
   update(report: RecoveryReport): void {
     const { shown } = this;
     if (shown?.context !== report.context || shown.supposed.length > 0) return;
-    // Rows that are drawn anew lose the menu that is open on them.
+    // Skip an unchanged report, because rendering a row again closes its open context menu.
     const said = inShort(report);
     if (shown.error === undefined && shown.report !== undefined && said === this.said) return;
     this.said = said;
@@ -105,7 +111,7 @@ export class Recoveries implements Disposable {
     this.changes.fire();
   }
 
-  /** Tells beside what was seen last why nothing newer can be. */
+  /** Shows why a refresh failed, next to the last report. */
   miss(context: string, error: BackupError): void {
     const { shown } = this;
     if (shown?.context !== context || shown.supposed.length > 0 || shown.error?.message === error.message) return;
@@ -113,12 +119,12 @@ export class Recoveries implements Disposable {
     this.changes.fire();
   }
 
-  /** Shows what would be if these servers were lost too; nobody is asked. None shows again what is. */
+  /** Simulates the loss of these servers without querying any server. An empty list ends the simulation. */
   async suppose(servers: readonly string[]): Promise<void> {
     const { seen } = this;
     if (seen === undefined) return;
     const report = await withoutServers(seen, servers);
-    // Meanwhile the context may have been looked at again, or another one.
+    // Another assessment, of this or a different context, may have finished in the meantime.
     if (this.shown === undefined || this.seen !== seen) return;
     this.shown = { ...this.shown, report, supposed: servers };
     this.changes.fire();
@@ -146,7 +152,7 @@ export class Recoveries implements Disposable {
   }
 }
 
-/** All that changes what a person has to do, or reads there. */
+/** Returns a fingerprint of the report fields that affect what the user sees or has to do. */
 function inShort({ streams, servers, quorumOfMeta, onlyInBackups = [] }: RecoveryReport): string {
   return JSON.stringify([
     quorumOfMeta?.held,

@@ -7,7 +7,7 @@ import type { FailedRestores } from '../runs/failedRestores';
 import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 
-/** Finds and deletes what failed restores left in the clusters of contexts. */
+/** Finds and deletes the leftovers of failed restores in a context's cluster. */
 export class RestoreCleanUps {
   constructor(
     private readonly runner: Runner,
@@ -18,10 +18,10 @@ export class RestoreCleanUps {
   ) {}
 
   /**
-   * Only looks.
+   * Finds leftovers without changing anything.
    *
-   * @param streams all of the context unless told
-   * @throws BackupError why the account cannot be looked at
+   * @param streams Default: all streams of the context.
+   * @throws BackupError If the account cannot be inspected.
    */
   async find(
     context: string,
@@ -33,10 +33,10 @@ export class RestoreCleanUps {
   }
 
   /**
-   * Looks once more, and deletes what is still there.
+   * Checks again and deletes the leftovers that still exist.
    *
-   * @param confirmed names of the streams that may be deleted
-   * @throws BackupError as {@link find}
+   * @param confirmed Names of the streams that may be deleted.
+   * @throws BackupError The same errors as {@link find}.
    */
   async cleanUp(
     { context }: WritePermit,

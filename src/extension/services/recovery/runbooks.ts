@@ -24,24 +24,24 @@ import type { RefreshRequests } from '../refreshRequests';
 import { signalOf } from '../runs/cancellation';
 import type { Recoveries } from './recoveries';
 
-/** Between the end of one look and the next. */
+/** Delay between the end of one assessment and the start of the next. */
 const pauseMs = 5000;
-/** After one that failed, which may be by chance. */
+/** Delay after a first failed assessment, because the failure may be transient. */
 const retryMs = 1000;
 
-/** The runbook of a context, as it was seen last. */
+/** The latest runbook of a context. */
 export interface RunbookPage {
   uri: Uri;
   context: string;
-  /** Absent until the account was seen once. */
+  /** Undefined until the first successful assessment. */
   runbook?: Runbook;
-  /** When it could not be looked at for the first time since then. */
+  /** Time of the first failed assessment since the last successful one. */
   missed?: Date | undefined;
-  /** While the account cannot be looked at. */
+  /** Set while the account cannot be assessed. */
   offline?: { since: Date; error: BackupError; steps: RunbookStep[] } | undefined;
 }
 
-/** The runbooks of this window. Each looks at its account over and over while its page is visible, and only then. */
+/** Manages the runbooks of this window. Each runbook polls its account only while its document is visible. */
 export class Runbooks implements Disposable {
   private readonly pages = new Map<string, RunbookPage>();
   private readonly following = new Map<RunbookPage, CancellationTokenSource>();
@@ -54,7 +54,10 @@ export class Runbooks implements Disposable {
     private readonly requests: RefreshRequests,
   ) {}
 
-  /** Undefined for a page that was not opened in this window: nobody asked to connect to its context. */
+  /**
+   * Returns the runbook for a URI. Returns undefined if it was not opened in this window, because the user has then not
+   * asked to connect to its context.
+   */
   find(uri: Uri): RunbookPage | undefined {
     return this.pages.get(uri.toString());
   }
@@ -103,7 +106,7 @@ export class Runbooks implements Disposable {
     }
   }
 
-  /** Ends early when something was done in the context. */
+  /** Waits for the given time, or until a refresh is requested for the context. */
   private async pause(context: string, ms: number, signal: AbortSignal): Promise<void> {
     const done = new AbortController();
     const listener = this.requests.onDidRequest((what) => {
@@ -123,7 +126,7 @@ export class Runbooks implements Disposable {
       return { runbook: await runbookOf(report, runbook), missed: undefined, offline: undefined };
     } catch (thrown) {
       const since = missed ?? new Date();
-      // While leaders are elected a single look may fail.
+      // A single assessment can fail during a leader election.
       if (runbook !== undefined && missed === undefined) return { missed: since };
       const backups = await this.recoveries.verifiedBackups(context, token).catch(() => new Map<string, never>());
       const last = runbook === undefined ? {} : { last: runbook.report };
@@ -133,14 +136,14 @@ export class Runbooks implements Disposable {
   }
 }
 
-/** What was lost then is well again: a runbook that is opened later is about another day. */
+/** Returns whether the recovery is complete, so that opening the runbook again starts a new incident. */
 function isOver({ runbook, offline }: RunbookPage): boolean {
   const isSettled = runbook?.steps.every(({ state, phase }) => state === 'done' || phase === 'afterwards');
   return offline === undefined && isSettled === true;
 }
 
 function uriOf(context: string): Uri {
-  // A slash in a name would be a folder.
+  // A slash in the name would be treated as a path separator.
   const path = `/${t('Runbook for {0}', context).replaceAll('/', '∕')}`;
   return Uri.from({ scheme: uriSchemes.runbook, path, query: context });
 }

@@ -4,10 +4,10 @@ import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /**
- * Counts the streams that a person has to see to: those whose verdict says so, and those that are overdue for a backup.
- * None counts twice, and what is only supposed does not count.
+ * Counts the streams that need attention, either because of their recovery status or because they are overdue for a
+ * backup, and adds the unfinished operations. No stream counts twice, and simulated results do not count.
  *
- * @param overdue names of streams by their context
+ * @param overdue Names of the overdue streams by context.
  */
 export function recoveryBadge(
   shown: ShownRecovery | undefined,

@@ -20,7 +20,7 @@ import { Row } from '../row';
 import { SavedStreamsRow } from './savedRows';
 import { verdictIcons } from './verdictIcons';
 
-/** The account as a whole, then its streams. */
+/** Returns the account row, followed by a row for each stream. */
 export function recoveryRows(shown: ShownRecovery | undefined, order: StreamOrder): Row[] {
   if (shown === undefined) return [];
   const { context, report, error } = shown;
@@ -30,7 +30,7 @@ export function recoveryRows(shown: ShownRecovery | undefined, order: StreamOrde
   return [...failed, new AccountRow(shown, report), ...streams.map((stream) => new StreamRow(context, stream))];
 }
 
-/** Counts on top; below it what was seen of the servers, and what could not be seen. */
+/** The account's totals. Its children show the state of the servers and anything that could not be determined. */
 class AccountRow extends Row {
   override readonly context: string;
 
@@ -120,10 +120,12 @@ class ServerRow extends Row {
   }
 }
 
-/** A stream with its verdict; below it the four conditions of automatic recovery, and its replicas. */
+/**
+ * A stream with its recovery status. Its children show the four conditions for automatic recovery, and its replicas.
+ */
 class StreamRow extends Row {
   override readonly stream: string;
-  /** What a restore of it takes. */
+  /** Path of the backup to restore the stream from. */
   declare readonly source?: string;
 
   constructor(

@@ -13,7 +13,7 @@ import { operationRows } from './operationRows';
 import { recoveryBadge } from './recoveryBadge';
 import { recoveryRows } from './recoveryRows';
 
-/** What the view is about, and what tells it to look again. */
+/** The services that provide the view's data and trigger its refreshes. */
 interface RecoveryServices {
   recoveries: Recoveries;
   followedRecovery: FollowedRecovery;
@@ -24,8 +24,9 @@ interface RecoveryServices {
 }
 
 /**
- * The Recovery view: of one context, whether each stream would survive. Its badge counts those that a person has to see to. It
- * looks again when something was changed there, when there are other backups, and by itself while it can be seen.
+ * Creates the Recovery view, which shows whether each stream of one context would survive a server loss. Its badge
+ * counts the streams that need attention. It refreshes after a change in the context, when the backups change, and
+ * periodically while it is visible.
  */
 export function createRecoveryView(services: RecoveryServices): Disposable {
   const { recoveries, followedRecovery, lastBackups, operations, requests, guard } = services;
@@ -63,7 +64,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   return owned;
 }
 
-/** So that the palette has what is done with it. */
+/** Sets the context key that enables the view's commands in the Command Palette. */
 function tell(shown: ShownRecovery | undefined): void {
   const state = shown?.report === undefined ? undefined : shown.supposed.length === 0 ? 'is' : 'supposed';
   void commands.executeCommand('setContext', contextKeys.recovery, state);

@@ -8,10 +8,12 @@ import { Row } from '../row';
 import { safetyLabel } from '../../ui/safetyLabel';
 import { verdictIcons } from './verdictIcons';
 
-/** So many do not push the streams that are there out of sight. */
+/** Maximum number of streams for which the row starts expanded. More would push the existing streams out of view. */
 const mostAtOnce = 5;
 
-/** The streams that only backups have. Most were deleted on purpose, so that nothing here alarms. */
+/**
+ * Groups the streams that exist only in backups. Most were deleted on purpose, so this row is not shown as a warning.
+ */
 export class SavedStreamsRow extends Row {
   constructor(
     parent: Row,
@@ -37,7 +39,7 @@ export class SavedStreamsRow extends Row {
 
 class SavedStreamRow extends Row {
   override readonly stream: string;
-  /** What a restore of it takes. */
+  /** Path of the backup to restore the stream from. */
   override readonly source: string;
 
   constructor(
