@@ -20,14 +20,14 @@ import { createBackupsView } from './views/backups/backupsView';
 import { createRecoveryView } from './views/recovery/recoveryView';
 import { createContextsView } from './views/contexts/contextsView';
 
-/** The extension at work. */
+/** The running extension. */
 export interface Wired {
   api: JetStreamBackupApi;
-  /** Ends the runs as a cancel does, and keeps the drafts. */
+  /** Cancels all running operations and saves the drafts. */
   end: () => Promise<unknown>;
 }
 
-/** Builds and wires; everything that is built belongs to the context's subscriptions. */
+/** Creates and registers all services, commands and views, and adds them to the extension context's subscriptions. */
 export function wire(context: ExtensionContext): Wired {
   const services = createServices(context);
   const { table, rows } = createCommands(services);

@@ -2,12 +2,12 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import { toBackupError, type BackupError } from '../../engine';
 import type { CommandTarget } from '../ids';
 
-/** For so long somebody may still read a tooltip, which goes when its row is drawn again. */
+/** Time during which the user may still be reading a tooltip. Rendering the row again would close the tooltip. */
 const readMs = 10_000;
 
 /**
- * A row of a view. What it shows is made when VS Code asks for it; what is below it is asked for when it opens, once,
- * until {@link forget}.
+ * A row of a view. Its tree item is created when VS Code requests it. Its children are loaded when it is first
+ * expanded, and cached until {@link forget} is called.
  */
 export abstract class Row implements CommandTarget {
   declare readonly context?: string;
@@ -16,24 +16,24 @@ export abstract class Row implements CommandTarget {
   declare readonly server?: string;
   declare readonly source?: string;
   declare readonly path?: string;
-  /** Given by the view that draws it. */
+  /** Returns the view's selection. Set by the view that renders the row. */
   selectedWith?: () => readonly Row[];
   private loaded: Promise<readonly Row[]> | undefined;
-  /** What VS Code was given last. */
+  /** The appearance that was last passed to VS Code. */
   private drawn: string | undefined;
-  /** What its tooltip said when it was made: VS Code shows just that until the row is drawn again. */
+  /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
   private told: { text: string; at: number } | undefined;
-  /** Whether that is not so any more though nothing has changed: time went on. */
+  /** Whether the rendered appearance is out of date, which can happen through the passage of time alone. */
   isOutdated = false;
-  /** Whether a person has closed it since it was opened. */
+  /** Whether the user has collapsed the row since expanding it. */
   isClosed = false;
 
   constructor(readonly parent: Row | undefined) {}
 
-  /** What VS Code shows. Called for every row of a branch at once, so it asks nobody. */
+  /** Returns the tree item. It is called for every row of a branch at the same time, so it must not perform I/O. */
   abstract item(): TreeItem;
 
-  /** The same for VS Code, which shows it from then on. */
+  /** Returns the tree item for VS Code, and records it as the rendered appearance. */
   draw(): TreeItem {
     const item = this.item();
     this.drawn = this.appearance(item);
@@ -42,40 +42,51 @@ export abstract class Row implements CommandTarget {
     return item;
   }
 
-  /** The tooltip for VS Code, which asks once. @param at as `performance.now()` tells it */
+  /**
+   * Returns the tooltip for VS Code, which requests it only once.
+   *
+   * @param at Current time, from `performance.now()`.
+   */
   tell(at = performance.now()): MarkdownString | undefined {
     const tooltip = this.tooltip();
     this.told = tooltip && { text: tooltip.value, at };
     return tooltip;
   }
 
-  /** What its icon and its mark say to those who see them: others hear it between the label and the description. */
+  /**
+   * Returns text equivalents of the icon and decoration. Screen readers announce them between the label and the
+   * description.
+   */
   inWords(): readonly (string | undefined)[] {
     return [];
   }
 
-  /** Made when the mouse rests on the row. Holds no secret. */
+  /** Creates the tooltip when the user hovers over the row. It must not contain secrets. */
   tooltip(): MarkdownString | undefined {
     return undefined;
   }
 
-  /** The rows below; where they cannot be had, the row that {@link failure} makes. */
+  /** Returns the child rows or, if they fail to load, the row that {@link failure} creates. */
   children(): Promise<readonly Row[]> {
     this.loaded ??= this.load().catch((error: unknown) => [this.failure(toBackupError(error))]);
     return this.loaded;
   }
 
-  /** Whether {@link children} has asked. */
+  /** Whether {@link children} has started to load the child rows. */
   get isLoaded(): boolean {
     return this.loaded !== undefined;
   }
 
-  /** Lets the next {@link children} ask again. */
+  /** Discards the cached children, so that the next call of {@link children} loads them again. */
   forget(): void {
     this.loaded = undefined;
   }
 
-  /** Learns something new. @returns whether the row is to be drawn again for it */
+  /**
+   * Applies an update to the row.
+   *
+   * @returns Whether the row must be rendered again.
+   */
   protected hasChangedBy(learn: () => void): boolean {
     const before = this.appearance();
     learn();
@@ -89,13 +100,13 @@ export abstract class Row implements CommandTarget {
     return told !== undefined && performance.now() - told.at > readMs && this.tooltip()?.value !== told.text;
   }
 
-  /** All that can be seen of it. */
+  /** Serializes the visible parts of the row. */
   protected appearance(item = this.item()): string {
     const { label, description, iconPath, contextValue, resourceUri } = item;
     return JSON.stringify([label, description, iconPath, contextValue, resourceUri?.toString()]);
   }
 
-  /** All that a person can learn from it, also when the mouse rests on it. */
+  /** Serializes the visible parts of the row and its tooltip. */
   words(): string {
     return `${this.appearance()}\n${this.tooltip()?.value ?? ''}`;
   }

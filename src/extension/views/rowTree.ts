@@ -14,7 +14,7 @@ import { ErrorRow } from './noteRows';
 import type { Row } from './row';
 import { takeOver } from './takeOver';
 
-/** The view itself; this is the only way to one, so that no row shows a secret. */
+/** Creates a tree view. All views are created here, so that secrets are redacted from every row. */
 export function createRowView(
   id: string,
   tree: RowTree,
@@ -25,13 +25,13 @@ export function createRowView(
     ...{ treeDataProvider: tree, canSelectMany: true, showCollapseAll: true },
     ...dragging,
   });
-  // The view's own list lacks rows while VS Code reads them again.
+  // Track the selection separately, because the view's own list is incomplete while VS Code reloads the rows.
   view.onDidChangeSelection(({ selection }) => (tree.selected = selection));
   tree.selectedNow = () => view.selection;
   return view;
 }
 
-/** Shows rows in a tree view. */
+/** Provides rows to a tree view. */
 export class RowTree implements TreeDataProvider<Row>, Disposable {
   private readonly changes = new EventEmitter<Row | undefined>();
   readonly onDidChangeTreeData: Event<Row | undefined> = this.changes.event;
@@ -39,29 +39,30 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   private lastDrawn: Promise<unknown> = Promise.resolve();
   private readonly renewals = new OneAtATime();
   private renewed: Promise<unknown> = Promise.resolve();
-  /** The rows without a parent that VS Code was given last. */
+  /** The root rows that were last passed to VS Code. */
   private drawn: readonly Row[] = [];
-  /** Those that it will be given next, where they were read before it asks. */
+  /** The root rows to pass next, if they were loaded before VS Code requested them. */
   private ready: readonly Row[] | undefined;
   /** The rows that are selected in the view. */
   selected: readonly Row[] = [];
-  /** The same as VS Code tells it, by the rows that it has now. */
+  /** Returns the selection as VS Code reports it, based on the rows that it currently has. */
   selectedNow: () => readonly Row[] = () => [];
 
-  /** @param roots the rows without a parent, in order */
+  /** @param roots Returns the root rows in order. */
   constructor(private readonly roots: () => Promise<readonly Row[]>) {}
 
-  /** Draws a row and what is open below it again; all rows without one. What a row remembers it keeps. */
+  /** Renders a row and its expanded descendants again, or all rows if none is given. Rows keep their cached data. */
   redraw(row?: Row): void {
     if (row === undefined) this.ready = undefined;
-    // Where one of several selected rows is drawn alone, VS Code no longer shows that it is selected.
+    // If one of several selected rows is rendered alone, VS Code stops showing it as selected.
     const isOneOfSeveral = row !== undefined && this.selected.length > 1 && this.selected.includes(row);
     this.changes.fire(isOneOfSeveral ? row.parent : row);
   }
 
   /**
-   * Reads all rows again, also those that are open below others, and has them drawn if they are other ones or look otherwise. VS
-   * Code knows no row while it waits for new ones, and a command would not learn what is selected: so nothing is read then.
+   * Reloads all rows, including expanded descendants, and renders them if they have changed. The rows are loaded before
+   * VS Code is notified, because VS Code has no rows while it waits for new ones, and a command would then not receive
+   * the selection.
    */
   async renew(): Promise<void> {
     const run = this.renewals.run(async () => {
@@ -70,12 +71,15 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
       this.ready = rows;
       this.changes.fire(undefined);
     });
-    // Where another one is under way, that does the work of this one too.
+    // If another refresh is in progress, it also covers this one.
     this.renewed = Promise.allSettled([this.renewed, run]).then(() => undefined);
     await Promise.all([run, this.renewed]);
   }
 
-  /** VS Code asks for all rows of a branch at once, of which there may be thousands: each waits for the one before. */
+  /**
+   * Returns a row's tree item. VS Code requests all rows of a branch at the same time, and there can be thousands, so
+   * the requests are processed sequentially and yield to the event loop.
+   */
   getTreeItem(row: Row): Promise<TreeItem> {
     const drawn = this.lastDrawn.then(async () => {
       await this.turns.next();

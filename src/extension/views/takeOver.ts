@@ -2,9 +2,9 @@ import { inTurns, Turns } from '../../engine';
 import type { Row } from './row';
 
 /**
- * Reads below rows what was read below the earlier rows of the same things, unless these were closed since.
+ * Loads the children of each row whose earlier counterpart had its children loaded and has not been collapsed since.
  *
- * @returns whether all of it is as it was, in the same order and with the same words
+ * @returns Whether all rows are unchanged, with the same order and text.
  */
 export async function takeOver(rows: readonly Row[], earlier: readonly Row[]): Promise<boolean> {
   const turns = new Turns();
