@@ -12,7 +12,7 @@ import { writeContext } from '../support/vscode/hostContext';
 
 const context = 'agents-host';
 
-describe('what an agent may ask', () => {
+describe('language model tools', () => {
   const elsewhere = keptTempDir();
   let server: NatsServer;
   before(async () => {
@@ -31,7 +31,7 @@ describe('what an agent may ask', () => {
     return JSON.parse(part.value) as T;
   }
 
-  it('is answered with data, and changes nothing', async () => {
+  it('return data without changing the server or opening an editor', async () => {
     await eventually(async () => {
       const contexts = await ask<{ name: string }[]>('contexts', {});
       assert.ok(contexts.some(({ name }) => name === context));
@@ -64,7 +64,7 @@ describe('what an agent may ask', () => {
     assert.ok(report.healthy + report.notHealthy.length >= 3);
   });
 
-  it('reads nothing outside the open folders, not by a link either', async () => {
+  it('reject paths outside the open folders, including through a symbolic link', async () => {
     const link = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'agents-link');
     symlinkSync(elsewhere(), link, 'junction');
     try {
@@ -76,7 +76,7 @@ describe('what an agent may ask', () => {
     }
   });
 
-  it('does not connect to a protected context, not as the system context of another either', async () => {
+  it('do not connect to a protected context, even as the system context of another context', async () => {
     const link = await startRelay({ target: `127.0.0.1:${server.port}` });
     const settings = workspace.getConfiguration('jetstream');
     const locked = 'agents-locked';
@@ -97,7 +97,7 @@ describe('what an agent may ask', () => {
     }
   });
 
-  it('names what is wrong with a question', async () => {
+  it('name the invalid input in their error', async () => {
     await assert.rejects(ask('verify', { source: '/nothing/here' }), /nothing/);
   });
 });

@@ -28,13 +28,13 @@ describe('automation', () => {
     rmSync(sets, { recursive: true, force: true });
   });
 
-  describe('by a schedule', () => {
+  describe('a backup schedule', () => {
     const schedule = async (options: object) =>
       await commands.executeCommand('jetstream.scheduleBackups', { context, ...options });
     const setting = () => workspace.getConfiguration('jetstream');
     after(() => schedule({ hours: 0 }));
 
-    it('makes the set that is due, and is kept in the settings of the user until it is ended', async () => {
+    it('creates the set that is due and stays in the user settings until it is removed', async () => {
       await schedule({ hours: 6, directory: folder() });
       assert.deepEqual(setting().inspect('schedules')?.globalValue, {
         [context]: { hours: 6, directory: folder(), data: true },
@@ -45,14 +45,14 @@ describe('automation', () => {
       assert.equal(setting().inspect('schedules')?.globalValue, undefined);
     });
 
-    it('refuses what could never run, and a place in the workspace', async () => {
+    it('is rejected if its interval or context is invalid, or if it is stored in workspace settings', async () => {
       await assert.rejects(schedule({ hours: 0.1 }), /"hours"/);
       await assert.rejects(schedule({ hours: 1, context: 'nobody' }), /no context "nobody"/);
       await assert.rejects(async () => setting().update('schedules', {}, ConfigurationTarget.Workspace), /User/);
     });
   });
 
-  describe('by tasks', () => {
+  describe('a task', () => {
     after(async () => {
       for (const terminal of window.terminals) terminal.dispose();
       await commands.executeCommand('workbench.action.closePanel');
@@ -71,13 +71,13 @@ describe('automation', () => {
       return codes[0];
     }
 
-    it('backs up and verifies', async () => {
+    it('backs up and verifies an account', async () => {
       assert.equal(await exitCodeOf('verify'), 1);
       assert.equal(await exitCodeOf('backup'), 0);
       assert.equal(await exitCodeOf('verify'), 0);
     });
 
-    it('finds drift, and opens no diff', async () => {
+    it('reports drift without opening a diff', async () => {
       await commands.executeCommand('workbench.action.closeAllEditors');
       await commands.executeCommand('jetstream.backupConfiguration', { context });
       await withClient(server.url, (_, jsm) => jsm.streams.update('ORDERS', { max_msgs: 5 }));
@@ -88,7 +88,7 @@ describe('automation', () => {
       );
     });
 
-    it('is cancelled by Ctrl-C', async () => {
+    it('is canceled by Ctrl-C', async () => {
       const link = await startRelay({ target: `127.0.0.1:${server.port}` });
       try {
         writeContext(context, { url: link.url });

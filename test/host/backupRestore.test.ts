@@ -10,7 +10,7 @@ import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('backup and restore by command', () => {
+describe('the backup and restore commands', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version });
@@ -29,7 +29,7 @@ describe('backup and restore by command', () => {
     });
 
   for (const progress of ['notification', 'log']) {
-    it(`brings a stream back, with progress as ${progress}`, async () => {
+    it(`restore a deleted stream with progress style ${progress}`, async () => {
       await workspace.getConfiguration('jetstream').update('progress', progress, true);
       const before = await readStream(server.url, 'ORDERS');
       const made = await backup({ context: 'host', streams: ['ORDERS'] });
@@ -46,7 +46,7 @@ describe('backup and restore by command', () => {
     });
   }
 
-  it('backs up an account, its configuration alone or with data', async () => {
+  it('back up only an account\'s configuration by default, and its messages with "data"', async () => {
     const account = (options: object) => commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
     const plain = await account({ context: 'host' });
     assert.deepEqual(new Set(plain.streams.map(({ outcome }) => outcome)), new Set(['configurationOnly']));
@@ -55,7 +55,7 @@ describe('backup and restore by command', () => {
     assert.ok(whole.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
   });
 
-  it('foresees a stream that exists', async () => {
+  it('fail or skip a stream that already exists', async () => {
     const made = await backup({ context: 'host', streams: 'EVENTS' });
     const refused = await restore({ context: 'host', source: made.directory });
     assert.equal(refused.streams[0]?.outcome, 'failed');
@@ -64,13 +64,13 @@ describe('backup and restore by command', () => {
     assert.equal(skipped.streams[0]?.outcome, 'skipped');
   });
 
-  it('keeps nothing of a run that was cancelled before it began', async () => {
+  it('reject with "cancelled" if the token is already canceled', async () => {
     const source = new CancellationTokenSource();
     source.cancel();
     await rejects(backup({ context: 'host', streams: 'EVENTS', token: source.token }), 'cancelled');
   });
 
-  it('rejects what is missing or contradictory, by code and option', async () => {
+  it('reject missing or contradictory options with an error code and the option name', async () => {
     await rejects(backup({ streams: 'EVENTS' }), 'invalidOption', 'context');
     await rejects(backup({ context: 'host' }), 'invalidOption', 'streams');
     await rejects(backup({ context: 'host', streams: 'a.b' }), 'invalidOption', 'streams');
@@ -80,7 +80,7 @@ describe('backup and restore by command', () => {
     await rejects(restore({ context: 'host', source: '/nowhere/at/all' }), 'fileAccess');
   });
 
-  it('names a stream that is not there, and goes on with the others', async () => {
+  it('report a stream that does not exist and back up the others', async () => {
     const made = await backup({ context: 'host', streams: ['EVENTS', 'NOT_THERE'] });
     assert.deepEqual(
       made.streams.map(({ name, outcome, error }) => ({ name, outcome, code: error?.code })),

@@ -21,7 +21,7 @@ import { readLensTitles } from '../support/vscode/scriptedPrompts';
 
 const run = async <T>(verb: string, options: object) => await commands.executeCommand<T>(`jetstream.${verb}`, options);
 
-describe('backup sets by command', () => {
+describe('the backup set commands', () => {
   const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
   let elsewhere: string;
   let server: NatsServer;
@@ -43,7 +43,7 @@ describe('backup sets by command', () => {
     for (const folder of [elsewhere, join(backups, 'sets')]) rmSync(folder, { recursive: true, force: true });
   });
 
-  it('are copied to another folder, where they are whole', async () => {
+  it('copy a set to another folder, where it passes verification', async () => {
     const [source = ''] = sets;
     const { directory } = await run<CopyBackupResult>('copyBackup', { source, target: elsewhere });
     assert.equal(directory, join(elsewhere, 'sets', basename(source)));
@@ -51,7 +51,7 @@ describe('backup sets by command', () => {
     await assert.rejects(run('copyBackup', { source, target: elsewhere }), { code: 'fileAccess' });
   });
 
-  it('keep all that they are under another name', async () => {
+  it('rename a set, which stays restorable and read-only', async () => {
     const source = join(elsewhere, 'sets', basename(sets[0] ?? ''));
     const { directory } = await run<RenameBackupResult>('renameBackup', { source, name: 'before-migration' });
     assert.deepEqual(readdirSync(dirname(directory)), ['before-migration']);
@@ -61,20 +61,21 @@ describe('backup sets by command', () => {
     assert.equal((await run<RestoreResult>('restoreStream', restored)).streams[0]?.outcome, 'restored');
     assert.deepEqual(await readStream(server.url, 'EVENTS'), before);
 
-    // In a folder that no view lists its files are a backup's too: to be read and restored, never to be worked on.
+    // A set's files are treated as a backup even in a folder that no view lists: they can be read and restored, but not
+    // edited.
     const document = await workspace.openTextDocument(join(directory, 'config', 'stream_ORDERS.json'));
     const titles = await readLensTitles(document.uri);
     assert.ok(titles.includes('Restore Configuration…'), titles.join());
     await window.showTextDocument(document);
     await eventually(async () => {
-      // What is typed before the editor is read-only stays: only this copy has it.
+      // Text typed before the editor becomes read-only is kept, but it affects only this copy.
       const text = document.getText();
       await commands.executeCommand('type', { text: 'x' });
       assert.equal(document.getText(), text);
     });
   });
 
-  it('are pruned, but for the last verified backup of every stream', async () => {
+  it('prune sets but keep the last verified backup of every stream', async () => {
     const [first = '', second = '', third = ''] = sets;
     const asked = { context: 'sets', keepLast: 1 };
     const planned = await run<PruneBackupsResult>('pruneBackups', {
@@ -107,7 +108,7 @@ describe('backup sets by command', () => {
     );
   });
 
-  it('are deleted once they are named, to the trash or for good', async () => {
+  it('delete sets only if every set is named in "confirm"', async () => {
     const [first = '', , third = ''] = sets;
     const source = [first, third];
     await assert.rejects(run('deleteBackup', { source, confirm: basename(first) }), { code: 'confirmationRequired' });
@@ -128,7 +129,7 @@ describe('backup sets by command', () => {
     ['what is not named', 'deleteBackup', { source: '/tmp' }, 'confirmationRequired', 'confirm'],
   ];
   for (const [name, verb, options, code, option] of refusals) {
-    it(`refuse ${name}`, async () => {
+    it(`reject invalid input: ${name}`, async () => {
       await assert.rejects(run(verb, options), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);
         return true;

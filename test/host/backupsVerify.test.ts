@@ -12,7 +12,7 @@ import { writeContext } from '../support/vscode/hostContext';
 const version = natsServerVersions.at(-1) ?? '';
 const archive = hasArchiveV2(version) ? 'stream.arc.s2' : 'stream.tar.s2';
 
-describe('verification by command', () => {
+describe('jetstream.verifyBackup', () => {
   let folder: string;
   let server: NatsServer;
   let set: string;
@@ -30,7 +30,7 @@ describe('verification by command', () => {
 
   const verify = (options: object) => commands.executeCommand<VerifyResult>('jetstream.verifyBackup', options);
 
-  it('proves a set whole without a server', async () => {
+  it('verifies an intact set without a server', async () => {
     const result = await verify({ source: set });
     assert.equal(result.whole, true);
     assert.deepEqual(result.problems, []);
@@ -44,7 +44,7 @@ describe('verification by command', () => {
     );
   });
 
-  it('names what is wrong and where', async () => {
+  it('reports each damaged file with its error code', async () => {
     cpSync(set, join(folder, 'damaged'), { recursive: true });
     truncateSync(join(folder, 'damaged', 'data', 'ORDERS', archive), 5000);
     truncateSync(join(folder, 'damaged', 'config', 'stream_EVENTS.json'), 5);
@@ -58,7 +58,7 @@ describe('verification by command', () => {
     );
   });
 
-  it('ends at once when it is cancelled, and says what it did not prove', async () => {
+  it('reports every archive as canceled if the token is already canceled', async () => {
     const source = new CancellationTokenSource();
     source.cancel();
     const result = await verify({ source: set, token: source.token });
@@ -77,7 +77,7 @@ describe('verification by command', () => {
     ['a folder that does not exist', { source: join(tmpdir(), 'nowhere') }, 'fileAccess'],
   ];
   for (const [name, options, code, option] of refusals) {
-    it(`refuses ${name}`, async () => {
+    it(`rejects ${name}`, async () => {
       await assert.rejects(Promise.resolve(verify(options)), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);
         return true;

@@ -31,7 +31,7 @@ import { makeSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 import { archiveBytes, content, newSet, writeData } from '../unit/backupSet/sampleSet';
 
-/** The view's rows as a person reads them. */
+/** Returns the visible text of the rows at a path in the tree. */
 async function read(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
   let rows = await tree.getChildren();
   for (const wanted of path) rows = await tree.getChildren(row(rows, wanted));
@@ -48,11 +48,11 @@ function textOf(each: Row): string {
   const { label, description } = each.item();
   const name = typeof label === 'string' ? label : label?.label;
   const text = [name, description].filter((part) => typeof part === 'string' && part !== '').join(' | ');
-  // On a busy machine a minute passes before it is looked at.
+  // On a busy machine, a minute can pass before the row is read.
   return text.replace(/\d+ min ago/, 'just now');
 }
 
-/** What is said to those who do not see the icon: `local, verified, 3 streams`. */
+/** Returns the screen reader label of a row, such as `local, verified, 3 streams`. */
 function spoken(each: Row): string {
   return each.item().accessibilityInformation?.label ?? '';
 }
@@ -62,7 +62,7 @@ function tooltipOf(each: Row): string {
   return (each.tooltip()?.value ?? '').replaceAll('&nbsp;', ' ').replace(/[*\\]/g, '');
 }
 
-/** The sample set is as old as it is. */
+/** Removes the age from a row's text, because the sample set has a fixed date. */
 function withoutAge(text: string): string {
   return text.replace(/\d+ (h|days) ago · /, '');
 }
@@ -88,11 +88,11 @@ describe('the rows of the Backups view', () => {
     for (const folder of [elsewhere, backupFolder]) rmSync(folder, { recursive: true, force: true });
   });
 
-  it('are none without a backup, so that the welcome text shows', async () => {
+  it('are empty if there is no backup, so that the welcome view appears', async () => {
     assert.deepEqual(await tree.getChildren(), []);
   });
 
-  it('show a set that appears, its streams and their files, until it goes', async () => {
+  it('show a new set with its streams and files until it is deleted', async () => {
     assert.deepEqual(await read(tree), []);
     const set = await newSet(backupFolder, ['ORDERS', 'EVENTS']);
     await eventually(async () => assert.match((await read(tree)).join(), /^local \| being written$/));
@@ -117,7 +117,7 @@ describe('the rows of the Backups view', () => {
       'stream_ORDERS_consumer_NEW.json | 28 B',
     ]);
 
-    // Who names a backup finds it by that name.
+    // A renamed set is listed under its new name.
     const named = join(backupFolder, 'before-upgrade');
     renameSync(path, named);
     await eventually(async () =>
@@ -127,7 +127,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => assert.deepEqual(await read(tree), []));
   });
 
-  it('show what cannot be seen in a name, and name a stream that can be none', async () => {
+  it('escape invisible characters in a stream name, and mark an invalid name as damaged', async () => {
     const set = await newSet(backupFolder, ['\u202eSREDRO']);
     await writeData(set, '\u202eSREDRO');
     const path = await set.finish(content(['\u202eSREDRO']));
@@ -146,7 +146,7 @@ describe('the rows of the Backups view', () => {
     });
   });
 
-  it('say what was changed, lost or added on the disk, of the file, of its stream and of its set alike', async () => {
+  it('report a changed or missing file on the rows of the file, its stream and its set', async () => {
     const set = await newSet(backupFolder, ['ORDERS', 'EVENTS']);
     for (const stream of ['ORDERS', 'EVENTS']) {
       await set.writeConfiguration(stream, { name: stream }, []);
@@ -166,7 +166,7 @@ describe('the rows of the Backups view', () => {
     const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
     await show('local, verified, 2 streams · 240 B', orders, events);
 
-    // Nobody opened the set since, and nobody verifies it.
+    // The damage must show without the set being expanded or verified.
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes.subarray(1));
     await eventually(async () => assert.deepEqual(await said(), ['local, damaged, 2 streams · 240 B']));
     await show('local, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
@@ -194,7 +194,9 @@ describe('the rows of the Backups view', () => {
     return await set.finish(content(['ORDERS']));
   }
 
-  /** Of the same size, and so soon after the backup that only reading it tells. */
+  /**
+   * Alters `backup.json` without changing its size or modification time, so that only reading it reveals the change.
+   */
   function alterBackupJson(set: string): void {
     const file = join(set, 'data', 'ORDERS', 'backup.json');
     const { mtime } = statSync(file);
@@ -202,7 +204,7 @@ describe('the rows of the Backups view', () => {
     utimesSync(file, mtime, mtime);
   }
 
-  it('read a set again only when a file of it was written to: thousands of streams take seconds', async () => {
+  it('reuse the cached contents of a set until one of its files is modified', async () => {
     const path = await setOfOrders();
     const again = async () => {
       sets.refresh();
@@ -214,7 +216,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => assert.match((await again()).streams[0]?.problem?.message ?? '', /SHA-256 differs/));
   });
 
-  it('read nothing below a set that was closed, and go on telling what was found in it', async () => {
+  it('do not load the children of a collapsed set, but keep reporting its damage', async () => {
     const path = await setOfOrders();
     const file = join(path, 'data', 'ORDERS', 'backup.json');
     const asItWas = readFileSync(file);
@@ -240,7 +242,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => assert.doesNotMatch((await said()).join(), /damaged/));
   });
 
-  it('say why a set cannot be looked through, though its manifest seems to be as it was', async () => {
+  it('report an unreadable manifest even if its size and modification time are unchanged', async () => {
     const path = await setOfOrders();
     const manifest = join(path, 'manifest.json');
     const time = new Date('2026-11-23T12:00:00Z');
@@ -265,12 +267,12 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => assert.deepEqual(await read(tree), []));
   });
 
-  it('tell a file that was added to a set', async () => {
+  it('report a file that was added to a set', async () => {
     const path = await setOfOrders();
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
     await eventually(async () => assert.match((await read(tree)).join(), / · 1 file added$/));
     assert.deepEqual(await read(tree, /local/), ['ORDERS | 3 messages · 120 B', 'notes.txt | added since the backup']);
-    // It is among the files of its stream too, and VS Code shows nothing of a view in which two rows have one id.
+    // The file is also listed under its stream, and VS Code shows an empty view if two rows have the same ID.
     writeFileSync(join(path, 'data', 'ORDERS', 'more.txt'), 'of this stream');
     await eventually(async () => assert.match((await read(tree)).join(), / · 2 files added$/));
     const [stream, ...added] = await tree.getChildren(row(await tree.getChildren(), /local/));
@@ -279,9 +281,9 @@ describe('the rows of the Backups view', () => {
     assert.deepEqual([added.length, new Set(shown).size], [2, shown.length]);
   });
 
-  it('have ids of their own where a folder in the list holds another one', async () => {
+  it('have unique IDs if one listed folder contains another', async () => {
     const path = await setOfOrders();
-    // A stream twice in one folder: both rows have the file of its configuration below them.
+    // The folder contains the same stream twice, and both rows list its configuration file.
     const flat = join(backupFolder, 'flat');
     mkdirSync(flat);
     for (const name of ['stream.tar.s2', 'stream_ORDERS.tgz']) writeFileSync(join(flat, name), archiveBytes);
@@ -300,7 +302,7 @@ describe('the rows of the Backups view', () => {
     assert.equal(new Set(ids).size, ids.length);
   });
 
-  it('show folders outside of the workspace, watch them, and forget them', async () => {
+  it('show and watch a folder outside the workspace until it is closed', async () => {
     await sets.openFolder(elsewhere);
     assert.deepEqual(await read(tree), [
       'workspace | jetstream-backups',
@@ -323,7 +325,7 @@ describe('the rows of the Backups view', () => {
     assert.deepEqual(await tree.getChildren(), []);
   });
 
-  it('show configuration kept as files above the sets, and below it what was before changes', async () => {
+  it('show a configuration folder above the sets, with its undo folders as children', async () => {
     const context = join(backupFolder, 'prod%3Aeu');
     const write = (folder: string, ...names: string[]) => {
       mkdirSync(join(context, folder), { recursive: true });
@@ -356,7 +358,7 @@ describe('the rows of the Backups view', () => {
     });
   });
 
-  it('show what was opened as the backup that it is', async () => {
+  it('show an opened account folder as a backup with its streams', async () => {
     const account = join(elsewhere, 'account');
     for (const name of ['A', 'B']) {
       mkdirSync(join(account, name), { recursive: true });
@@ -386,7 +388,7 @@ describe('the rows of the Backups view', () => {
     );
   });
 
-  it('show a folder of the old command line, of which only the last stream has data', async () => {
+  it('show a folder from the old NATS CLI, in which only the last stream has data', async () => {
     mkdirSync(backupFolder);
     const old = join(backupFolder, 'old');
     await withNatsServer({ version: natsServerVersions[0] ?? '' }, async ({ url }) => {
@@ -402,11 +404,11 @@ describe('the rows of the Backups view', () => {
     const without = 'streamWithoutData configurationOnly';
     assert.deepEqual(kinds, ['stream notVerified', without, without]);
     assert.deepEqual(streams.map(({ stream }) => stream).sort(), ['EVENTS', 'KV_settings', 'ORDERS']);
-    // What a menu works on.
+    // Menu commands act on this source.
     assert.deepEqual([...new Set(streams.map(({ source }) => source))], [old]);
   });
 
-  it('show the figures of a backup set and of a NATS CLI stream backup', async () => {
+  it('show the statistics of a backup set and of a NATS CLI stream backup', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await makeSampleStreams(url);
       await createBackup(url, 'local', backupFolder);

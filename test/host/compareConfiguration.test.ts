@@ -18,7 +18,7 @@ import { natsServerVersions } from '../support/servers/tools';
 const version = natsServerVersions.at(-1) ?? '';
 const context = 'compared';
 
-describe('comparing configuration by command', () => {
+describe('the configuration comparison commands', () => {
   let server: NatsServer;
   let folder: string;
   before(async () => {
@@ -53,7 +53,7 @@ describe('comparing configuration by command', () => {
     writeFileSync(file(name), text.replace(what, by));
   };
   const tabs = (): Tab[] => window.tabGroups.all.flatMap((group) => group.tabs);
-  /** The two sides of the only tab, which is a diff. */
+  /** Waits until the only tab is a diff, and returns its label and its two sides. */
   const diff = () =>
     eventually(() => {
       const [tab, ...others] = tabs();
@@ -63,7 +63,7 @@ describe('comparing configuration by command', () => {
     });
   const textOf = async (uri: Uri) => (await workspace.openTextDocument(uri)).getText();
 
-  it('opens nothing where all is the same', async () => {
+  it('open nothing if there are no differences', async () => {
     const { compared, problems } = await withLive({ source: folder });
     assert.equal(compared.length, 5);
     assert.deepEqual([...new Set(compared.map(({ state }) => state))], ['same']);
@@ -71,7 +71,7 @@ describe('comparing configuration by command', () => {
     assert.deepEqual(tabs(), []);
   });
 
-  it('opens one difference in the diff editor, the file left and live right in its form', async () => {
+  it('open a single difference as a diff, with the live side formatted like the file', async () => {
     const name = 'stream_ORDERS.json';
     writeFileSync(file(name), JSON.stringify(JSON.parse(readFileSync(file(name), 'utf8')), undefined, '\t'));
     edit(name, '"max_msgs": -1', '"max_msgs": 9007199254740993');
@@ -98,7 +98,7 @@ describe('comparing configuration by command', () => {
       const { config } = await jsm.streams.info('ORDERS');
       await jsm.streams.update('ORDERS', { ...config, max_msgs: 1000 });
     });
-    // Both sides are in sight: the right one is read again by itself.
+    // The live side refreshes automatically, because the diff is visible.
     await eventually(async () => assert.equal(await textOf(right), live.replace('"max_msgs": -1', '"max_msgs": 1000')));
     await withClient(server.url, async (_, jsm) => {
       const { config } = await jsm.streams.info('ORDERS');
@@ -108,7 +108,7 @@ describe('comparing configuration by command', () => {
     await eventually(async () => assert.equal(await textOf(right), live));
   });
 
-  it('opens several in one editor, also what is on one side only', async () => {
+  it('open several differences in one editor, including streams that exist on only one side', async () => {
     edit('stream_ORDERS_consumer_NEW.json', '"max_deliver": -1', '"max_deliver": 3');
     await deleteStream(server.url, 'EVENTS');
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ADDED', subjects: ['added'] }));
@@ -133,7 +133,7 @@ describe('comparing configuration by command', () => {
     });
   });
 
-  it('opens the first of very many, and tells the state of all', async () => {
+  it('open only the first 100 differences but return the state of all streams', async () => {
     await withClient(server.url, async (_, jsm) => {
       for (let n = 100; n < 220; n += 1) await jsm.streams.add({ name: `MANY_${n}`, subjects: [`many.${n}`] });
     });
@@ -147,7 +147,7 @@ describe('comparing configuration by command', () => {
     );
   });
 
-  it('names broken files and goes on with the others', async () => {
+  it('report invalid files and compare the others', async () => {
     writeFileSync(file('stream_EVENTS.json'), '{');
     edit('stream_ORDERS.json', '"max_age": 0', '"max_age": 5000000000');
     const { compared, problems } = await withLive({ source: folder, streams: ['EVENTS', 'ORDERS'] });
@@ -158,7 +158,7 @@ describe('comparing configuration by command', () => {
     assert.equal(compared.find(({ state }) => state === 'differs')?.stream, 'ORDERS');
   });
 
-  it('compares a set with live and with a folder, and says which side is what', async () => {
+  it('compare a set with the server and with a folder, and label each side', async () => {
     const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', { context });
     const set = made.directory ?? '';
     await deleteStream(server.url, 'EVENTS');
@@ -181,7 +181,7 @@ describe('comparing configuration by command', () => {
     assert.equal(await textOf(right), readFileSync(file('stream_EVENTS.json'), 'utf8'));
   });
 
-  it('rejects what is missing, by code and option', async () => {
+  it('reject invalid input with an error code and the option name', async () => {
     const rejects = (run: Thenable<unknown>, code: string, option?: string) =>
       assert.rejects(Promise.resolve(run), (error: Error & { code?: string; option?: string }) => {
         assert.equal(error.code, code, error.message);

@@ -12,7 +12,7 @@ import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('configuration as files by command', () => {
+describe('the configuration file commands', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version });
@@ -32,7 +32,7 @@ describe('configuration as files by command', () => {
       ...options,
     });
 
-  it('writes files, brings back what is missing, updates only when told, and undoes it', async () => {
+  it('recreate missing streams from the files, and apply an undoable update only with "updateStreams"', async () => {
     const { directory, written } = await backUp();
     assert.equal(written.length, 5);
     assert.ok(directory.endsWith(join('jetstream-backups', 'files', 'config')), directory);
@@ -65,7 +65,7 @@ describe('configuration as files by command', () => {
     assert.equal(readFileSync(file, 'utf8'), text);
   });
 
-  it('saves what it changes beside the files that the change is from, wherever they are', async () => {
+  it('save the undo files next to the source folder, even outside the workspace', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'beside-'));
     try {
       const { directory } = await backUp({ directory: join(folder, 'files', 'config') });
@@ -90,27 +90,27 @@ describe('configuration as files by command', () => {
     });
 
     for (const value of [false, null]) {
-      it(`only reports the file if removeGone is ${value}`, async () => {
+      it(`only report the file if removeGone is ${value}`, async () => {
         const { gone, removed } = await backUpWith(value);
         assert.deepEqual([gone.map((file) => file.name), removed], [[name], []]);
         assert.ok(existsSync(temp('config', name)));
       });
     }
 
-    it('removes the file and keeps a copy if removeGone is true', async () => {
+    it('remove the file and keep a copy if removeGone is true', async () => {
       const text = readFileSync(temp('config', name), 'utf8');
       const { gone, removed, replaced = '' } = await backUpWith(true);
       assert.deepEqual([gone, removed, existsSync(temp('config', name))], [[], [name], false]);
       assert.equal(readFileSync(join(replaced, name), 'utf8'), text);
     });
 
-    it('removes the file if removeGone is the list from an earlier result', async () => {
+    it('remove the file if removeGone is the list from an earlier result', async () => {
       const { gone } = await backUpWith(undefined);
       assert.deepEqual((await backUpWith(gone)).removed, [name]);
     });
   });
 
-  it('rejects options that are missing or unknown', async () => {
+  it('reject missing or unknown options', async () => {
     const rejects = (run: Thenable<unknown>, code: string, option?: string) =>
       assert.rejects(Promise.resolve(run), { code, ...(option === undefined ? {} : { option }) });
     await rejects(commands.executeCommand('jetstream.backupConfiguration', {}), 'invalidOption', 'context');

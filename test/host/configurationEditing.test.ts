@@ -30,7 +30,7 @@ const stream = {
 };
 const consumer = { durable_name: 'NEW', ack_policy: 'explicit', backoff: [1_000_000_000, 5_000_000_000] };
 
-describe('editing configuration files', () => {
+describe('the editor for configuration files', () => {
   let folder: string;
 
   before(async () => {
@@ -53,11 +53,11 @@ describe('editing configuration files', () => {
   const found = (document: TextDocument) =>
     languages.getDiagnostics(document.uri).map(({ range, message, severity, tags }) => {
       assert.equal(severity, DiagnosticSeverity.Warning);
-      // Nothing is struck through as deprecated.
+      // No diagnostic has the deprecated tag, which would strike the text through.
       assert.deepEqual(tags ?? [], []);
       return `${document.getText(range)}: ${message}`;
     });
-  /** Waits until VS Code has looked at a document that has one known mistake. */
+  /** Waits until a document has exactly the expected diagnostics. */
   const diagnosed = async (document: TextDocument, expected: RegExp[]) => {
     await eventually(() => {
       const all = found(document);
@@ -73,7 +73,7 @@ describe('editing configuration files', () => {
     );
   };
 
-  it("underlines what a stream's file may not hold", async () => {
+  it('underlines invalid values and unknown fields in a stream file', async () => {
     const document = await open('stream_WRONG.json', {
       ...stream,
       retention: 'forever',
@@ -87,7 +87,7 @@ describe('editing configuration files', () => {
     ]);
   });
 
-  it("underlines what a consumer's file may not hold, by the schema of consumers", async () => {
+  it('validates a consumer file against the consumer schema', async () => {
     const wrong = { ...consumer, ack_policy: 'some', subjects: ['a'] };
     const document = await open('stream_WRONG_consumer_NEW.json', wrong);
     await diagnosed(document, [
@@ -96,7 +96,7 @@ describe('editing configuration files', () => {
     ]);
   });
 
-  it('underlines nothing in right files, in old envelopes, and in files of other tools', async () => {
+  it('underlines nothing in valid files, legacy envelopes or files of other tools', async () => {
     const documents = [
       await open('stream_ORDERS.json', stream),
       await open('stream_ORDERS_consumer_NEW.json', consumer),
@@ -105,12 +105,12 @@ describe('editing configuration files', () => {
       await open('other/stream_settings.json', { url: 'x', retention_days: 3, max_age: undefined, on: true }),
       await open('data/ORDERS/backup.json', { config: stream, state: {} }),
     ];
-    // What is checked after all of these has its warning: these have none.
+    // This file is validated last. When its warning appears, the earlier files have been validated too.
     await diagnosed(await open('stream_LAST.json', { ...stream, storage: 'disk' }), [/^"disk"/]);
     for (const document of documents) assert.deepEqual(found(document), [], document.fileName);
   });
 
-  it('shows durations, sizes and what a field is', async () => {
+  it('shows durations, sizes and field descriptions on hover', async () => {
     const document = await open('stream_HOVER.json', stream);
     await eventually(async () => {
       const texts = await hoverTexts(document, '86400000000000');
@@ -130,14 +130,14 @@ describe('editing configuration files', () => {
     assert.match((await hoverTexts(ofConsumer, '5000000000')).join('\n'), /\*\*5 s\*\*/);
   });
 
-  it('shows them in documents of what is inside a backup too, whatever they are called', async () => {
+  it('shows hovers in a document from a backup, regardless of its name', async () => {
     const source = (await open('stream_INSIDE.json', stream)).fileName;
     const uri = backupUri({ source, stream: 'ORDERS' }, 'a backup', 'orders.json');
     const document = await workspace.openTextDocument(uri);
     assert.ok((await hoverTexts(document, '86400000000000')).includes('**24 h**'));
   });
 
-  it('lets a draft have comments, null and a last comma, and says what is wrong in it', async () => {
+  it('allows comments, null and a trailing comma in a draft, but reports unknown fields', async () => {
     const uri = Uri.from({ scheme: uriSchemes.draft, path: '/JetStream drafts/Change.jsonc' });
     const text = '// A change.\n{\n  "max_age": 86400000000000,\n  "max_mesages": 5,\n  "placement": null,\n}\n';
     await workspace.fs.writeFile(uri, Buffer.from(text));
@@ -147,7 +147,7 @@ describe('editing configuration files', () => {
     assert.ok((await hoverTexts(document, '86400000000000')).includes('**24 h**'));
   });
 
-  it('offers the values of an enumeration', async () => {
+  it('suggests the values of an enumeration', async () => {
     const document = await open('stream_VALUES.json', stream);
     const position = document.positionAt(document.getText().indexOf('"limits"') + 1);
     await eventually(async () => {

@@ -23,7 +23,7 @@ import { natsServerVersions } from '../support/servers/tools';
 
 const stream = { name: 'ORDERS', subjects: ['orders.>'], retention: 'limits', storage: 'file', max_msgs: 700 };
 
-describe('the lenses of configuration files', () => {
+describe('the CodeLenses of configuration files', () => {
   const backupFolder = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
   let server: NatsServer;
 
@@ -47,7 +47,7 @@ describe('the lenses of configuration files', () => {
     writeFileSync(file, `${JSON.stringify(content, null, 2)}\n`);
     return await workspace.openTextDocument(file);
   };
-  /** Titles, commands, and the context that they are given. */
+  /** Returns the title, command, context and source of each CodeLens. */
   const read = async (uri: Uri) =>
     (await readLenses(uri)).map(({ command }) => {
       const [target] = (command?.arguments ?? []) as CommandTarget[];
@@ -58,7 +58,7 @@ describe('the lenses of configuration files', () => {
     [`Apply to ${context}`, 'jetstream.restoreConfiguration', context, source],
   ];
 
-  it('name the context whose folder the file is in, else the selected one', async () => {
+  it('use the context whose folder contains the file, or otherwise the selected context', async () => {
     const kept = await open(['lens one', 'config', 'stream_ORDERS.json'], stream);
     await eventually(async () => assert.deepEqual(await read(kept.uri), expected(kept.fileName, 'lens one')));
     const elsewhere = await open(['..', 'elsewhere', 'stream_ORDERS.json'], stream);
@@ -69,11 +69,11 @@ describe('the lenses of configuration files', () => {
     rmSync(dirname(elsewhere.fileName), { recursive: true });
   });
 
-  it('name the context that a backup set says, whatever its folder is called', async () => {
+  it("use the context in a backup set's manifest, regardless of the folder name", async () => {
     const options = { context: 'lens one', directory: join(backupFolder, 'before the move') };
     const { directory = '' } = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
     const file = join(realpathSync(directory), 'config', 'stream_ORDERS_consumer_NEW.json');
-    // A backup is no file to work on: nothing there is applied.
+    // A file in a backup is not editable, so it offers a restore instead of Apply.
     await eventually(async () =>
       assert.deepEqual(await read(Uri.file(file)), [
         ['Compare with Live', 'jetstream.compareWithLive', 'lens one', file],
@@ -82,7 +82,7 @@ describe('the lenses of configuration files', () => {
     );
   });
 
-  it('ask where the folder names a context that does not exist', async () => {
+  it('prompt for a context if the folder names one that does not exist', async () => {
     const file = await open(['gone', 'config', 'stream_ORDERS.json'], stream);
     assert.deepEqual(await read(file.uri), [
       ['Compare with Live…', 'jetstream.compareWithLive', undefined, file.fileName],
@@ -90,15 +90,15 @@ describe('the lenses of configuration files', () => {
     ]);
   });
 
-  it('are not on files that are no configuration', async () => {
+  it('do not appear on files that are not configuration files', async () => {
     for (const name of ['stream_settings.json', 'orders.json']) {
       const content = name === 'orders.json' ? stream : { url: 'x', retention_days: 3 };
       assert.deepEqual(await read((await open(['lens one', 'config', name], content)).uri), [], name);
     }
   });
 
-  it('want a file saved first, because the commands read the file', async () => {
-    // In a browser VS Code saves by itself after a second.
+  it('require a modified file to be saved first, because the commands read it from disk', async () => {
+    // In a browser, VS Code saves automatically after one second.
     const setting = workspace.getConfiguration('files');
     await setting.update('autoSave', 'off', ConfigurationTarget.Global);
     const document = await open(['lens one', 'config', 'stream_EDITED.json'], stream);

@@ -144,7 +144,7 @@ describe('Contexts tree rows', () => {
     await eventually(async () => assert.match((await tree.rows('shop')).at(-1) ?? '', /^NEW \| 1 message/));
   });
 
-  it('follow a change that happens right after the first read', async function () {
+  it('reflect a change that happens right after the first read', async function () {
     // Other systems rely on VS Code's watcher, which starts later.
     if (process.platform !== 'linux') this.skip();
     const { url } = await startServer();
@@ -154,7 +154,7 @@ describe('Contexts tree rows', () => {
     await eventually(async () => assert.deepEqual(await tree.rows(), [`shop | selected · ${url}`]));
   });
 
-  it('follow changes that the NATS CLI makes to contexts', async () => {
+  it('reflect changes that the NATS CLI makes to contexts', async () => {
     const [first, second] = await Promise.all([startServer(), startServer({ config: accounts })]);
     await withClient(first.url, (_, jsm) => jsm.streams.add({ name: 'FIRST' }));
     await withClient(second.url, (_, jsm) => jsm.streams.add({ name: 'SECOND' }), shopUser);

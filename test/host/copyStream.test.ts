@@ -11,7 +11,7 @@ import { writeContext } from '../support/vscode/hostContext';
 
 const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
 
-describe('two contexts', () => {
+describe('commands that use two contexts', () => {
   let from: NatsServer;
   let to: NatsServer;
   before(async () => {
@@ -31,7 +31,7 @@ describe('two contexts', () => {
     return existsSync(folder) ? readdirSync(folder) : [];
   };
 
-  it('get the same streams by a copy, which leaves no backup', async () => {
+  it('copy streams without leaving a backup', async () => {
     const before = setsOf('old');
     const { streams } = await copy({ from: 'old', to: 'new', streams: ['EVENTS', 'ORDERS'] });
     assert.deepEqual(
@@ -44,7 +44,7 @@ describe('two contexts', () => {
     assert.deepEqual(setsOf('old'), before);
   });
 
-  it('are told of what cannot be copied, stream by stream', async () => {
+  it('report each stream that cannot be copied', async () => {
     const { streams } = await copy({ from: 'old', to: 'new', streams: ['ORDERS', 'NOT_THERE'] });
     assert.deepEqual(
       streams.map(({ name, outcome, error }) => [name, outcome, error?.code]),
@@ -60,7 +60,7 @@ describe('two contexts', () => {
     );
   });
 
-  it('may be one, for a copy beside the stream', async () => {
+  it('copy a stream within one context under a new name', async () => {
     const beside = { renameTo: 'AGAIN', config: { subjects: ['again'] } };
     const { streams } = await copy({ from: 'old', to: 'old', streams: 'EVENTS', ...beside });
     assert.deepEqual(
@@ -70,7 +70,7 @@ describe('two contexts', () => {
     assert.deepEqual(await readStream(from.url, 'AGAIN'), await readStream(from.url, 'EVENTS'));
   });
 
-  it('work on with a mirror whose origin is gone, as that or by itself', async () => {
+  it("promote a mirror whose origin was deleted, under the origin's name or its own", async () => {
     for (const [context, server, changed] of [
       ['old', from, 'restored'],
       ['new', to, 'updated'],
@@ -103,7 +103,7 @@ describe('two contexts', () => {
     }
   });
 
-  it('are backed up in one run, also where a third cannot be reached', async () => {
+  it('back up several contexts in one operation even if one is unreachable', async () => {
     writeContext('away', { url: 'nats://127.0.0.1:1' });
     const result = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
       context: ['old', 'away', 'new'],

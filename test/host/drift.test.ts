@@ -22,7 +22,7 @@ import { watchRequests } from '../support/servers/watchRequests';
 
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
-/** The Contexts tree over services of its own. */
+/** A Contexts tree with its own services. */
 class Tree {
   private readonly owned = new Disposables();
   readonly drift: Drift;
@@ -43,7 +43,7 @@ class Tree {
     return row;
   }
 
-  /** `ORDERS differs`: the rows below one, with their marks. */
+  /** Returns the children of a row with their decorations, such as `ORDERS differs`. */
   async marks(...names: string[]): Promise<string[]> {
     const rows = await this.tree.getChildren(await this.row(...names));
     return rows.map((row) => `${labelOf(row)} ${row.item().resourceUri?.query ?? ''}`.trim());
@@ -69,7 +69,7 @@ function edit(file: string, from: string, to: string): void {
   writeFileSync(file, text.replace(from, to));
 }
 
-describe('how streams stand to their files, in the Contexts tree', () => {
+describe('configuration drift in the Contexts tree', () => {
   const version = natsServerVersions.at(-1) ?? '';
   const config = join(backupFolder, 'drifting', 'config');
   let server: NatsServer;
@@ -90,7 +90,7 @@ describe('how streams stand to their files, in the Contexts tree', () => {
 
   const backUp = () => commands.executeCommand('jetstream.backupConfiguration', { context: 'drifting' });
 
-  it('is not said without a folder, begins with the first export, and ends with the folder', async () => {
+  it('is shown only while the context has a configuration folder', async () => {
     assert.deepEqual(await tree.marks(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
     await backUp();
     await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
@@ -100,7 +100,7 @@ describe('how streams stand to their files, in the Contexts tree', () => {
     await eventually(async () => assert.deepEqual(await tree.marks(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']));
   });
 
-  it('follows files that change, come and go, and asks the server nothing for it', async () => {
+  it('updates when files are changed, added or deleted, without querying the server', async () => {
     await backUp();
     const { subjects, connection } = await watchRequests(server.url);
     await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
@@ -146,19 +146,19 @@ describe('how streams stand to their files, in the Contexts tree', () => {
     await connection.close();
   });
 
-  it('has no row drawn again that differs as it did: its tooltip would go at every reading', async () => {
+  it('does not render a row again if its drift is unchanged, which would close its tooltip', async () => {
     await backUp();
     edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.files(), '1 differs'));
     const told: string[] = [];
     tree.drift.onDidChange(({ names }) => told.push(...names.map(({ stream, consumer }) => consumer ?? stream)));
-    // Asked for alone, a stream has more of the server's own metadata than in a listing.
+    // A stream's info response contains more server metadata than its entry in a listing.
     await tree.marks('ORDERS');
     await eventually(() => assert.ok(told.length > 0));
     assert.deepEqual(told, ['DISPATCH', 'NEW']);
   });
 
-  it('is found again when the server is listed again', async () => {
+  it('is recomputed when the streams are listed again', async () => {
     await backUp();
     await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
     await withClient(server.url, async (_, jsm) => {
@@ -171,7 +171,7 @@ describe('how streams stand to their files, in the Contexts tree', () => {
       await tree.marks();
       assert.equal(await tree.files(), '1 without a file · 1 not on the server');
     });
-    // A consumer is compared when its stream is opened, and its mark comes a moment later.
+    // A consumer is compared when its stream is expanded, so its decoration appears slightly later.
     await eventually(async () => assert.deepEqual(await tree.marks('NEWER'), ['D withoutFile']));
     const [gone] = (await (await tree.row('Configuration files')).children()).filter(
       ({ stream }) => stream === 'EVENTS',
@@ -180,8 +180,8 @@ describe('how streams stand to their files, in the Contexts tree', () => {
   });
 });
 
-eachServer('what was exported', (server, version) => {
-  it('does not differ from what is live', async () => {
+eachServer('exported configuration', (server, version) => {
+  it('shows no drift from the server', async () => {
     const context = `unchanged-${version}`;
     await makeSampleStreams(server().url);
     await withClient(server().url, async (nc) => await makeRichStreams(nc, Number(version.split('.')[1])));
@@ -198,7 +198,7 @@ eachServer('what was exported', (server, version) => {
   });
 });
 
-describe('the files of 2,000 streams', () => {
+describe('the configuration files of 2,000 streams', () => {
   const version = natsServerVersions.at(-1) ?? '';
   const config = join(backupFolder, 'crowd', 'config');
   let server: NatsServer;
@@ -216,7 +216,7 @@ describe('the files of 2,000 streams', () => {
       async (_, jsm) => {
         for await (const { config: stream } of jsm.streams.list()) {
           const text = canonicalStreamConfig(parseJson(JSON.stringify(stream)) as StreamConfig);
-          // Half of them differ by rules of the server only, one really.
+          // Half of the files differ only by a server default. One has a real difference.
           const other = Number(stream.name.slice(1)) % 2 === 0 ? text : text.replace('  "max_age": 0,\n', '');
           writeFileSync(join(config, `stream_${stream.name}.json`), other);
         }
@@ -230,7 +230,7 @@ describe('the files of 2,000 streams', () => {
     rmSync(join(backupFolder, 'crowd'), { recursive: true, force: true });
   });
 
-  it('are compared without holding up VS Code', async () => {
+  it('are compared without blocking the extension host', async () => {
     await neverLong('comparing', async () => {
       const tree = new Tree('crowd');
       try {

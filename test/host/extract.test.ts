@@ -6,7 +6,7 @@ import { commands } from 'vscode';
 import type { ExportTgzResult, ExtractToStoreResult, VerifyResult } from '../../src/extension/api';
 import { writeStreamFolder } from '../support/streams/streamFolder';
 
-describe('the files of streams by command', () => {
+describe('the export and extract commands', () => {
   let folder: string;
   let source: string;
 
@@ -25,7 +25,7 @@ describe('the files of streams by command', () => {
   const extract = (options: object) =>
     commands.executeCommand<ExtractToStoreResult>('jetstream.extractToStore', options);
 
-  it('are exported, and are a backup too', async () => {
+  it('export a stream as a .tgz file that can be verified as a backup', async () => {
     const target = join(folder, 'files');
     const { files } = await exportTgz({ source, target, streams: 'B' });
     assert.deepEqual(files, [join(target, 'stream_B.tgz')]);
@@ -33,7 +33,7 @@ describe('the files of streams by command', () => {
     assert.deepEqual([verified.whole, verified.archives[0]?.messages], [true, 2]);
   });
 
-  it('are laid into the data directory of a stopped server', async () => {
+  it('extract streams into the data directory of a stopped server', async () => {
     const options = { source, storeDirectory: join(folder, 'store'), account: 'APP', confirm: 'stopped' };
     const { directories, streams } = await extract(options);
     assert.deepEqual(
@@ -56,7 +56,7 @@ describe('the files of streams by command', () => {
     ['an unknown option', () => exportTgz({ source, target: folder, force: true }), 'invalidOption', 'force'],
   ];
   for (const [name, run, code, option] of refusals) {
-    it(`refuse ${name}`, async () => {
+    it(`reject a call with ${name}`, async () => {
       await assert.rejects(Promise.resolve(run()), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);
         return true;

@@ -6,8 +6,8 @@ import TallyReporter from '../support/tallyReporter';
 import { printMarked } from '../support/vscode/printMarked';
 
 /**
- * What VS Code calls to run the tests inside its extension host, the served and the desktop one alike. The verdict is
- * the file that {@link TallyReporter} writes: VS Code ends with 0 also when its extension host was killed.
+ * Runs the tests in the extension host of a served or desktop VS Code, which calls this function. The result is the
+ * file that {@link TallyReporter} writes, because VS Code exits with 0 even if its extension host was killed.
  */
 export async function run(): Promise<void> {
   process.setSourceMapsEnabled(true);
@@ -27,7 +27,10 @@ export async function run(): Promise<void> {
   if (failures > 0) throw new Error(`${failures} tests failed in VS Code`);
 }
 
-/** What is printed before the tests begin does not reach the terminal from a served VS Code. */
+/**
+ * Prints the path of the extension from a root hook, because output from before the tests start does not reach the
+ * terminal in a served VS Code.
+ */
 function printExtensionUnderTest(): void {
   const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
   printMarked(`extension under test: ${extension?.extensionPath ?? 'none'}`);

@@ -80,7 +80,7 @@ describe('the Backups view with many streams or sets', () => {
   it('reads no archive to list 1,000 sets', async () => {
     const paths = Array.from({ length: 1000 }, (_, index) => temp('location', 'local', `set-${index}`));
     for (const path of paths) await writeUnflushedSet(path, ['ORDERS']);
-    // The background check reports these files, which shows that it has been through every set.
+    // The background check reports these files, which shows that it has checked every set.
     for (const path of paths) fs.writeFileSync(join(path, 'notes.txt'), '');
     const opened = recordOpenedFiles();
     const { tree, sets } = await backupsTree(owned, temp('location'));

@@ -14,10 +14,10 @@ import { writeContext } from '../support/vscode/hostContext';
 
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
-/** The last of them that cannot snapshot streams in memory. */
+/** The newest server version that cannot snapshot memory streams. */
 const version = natsServerVersions.at(-2) ?? '';
 
-describe('the last verified backup, in the Contexts tree', () => {
+describe('the last verified backup in the Contexts tree', () => {
   const owned = new Disposables();
   let server: NatsServer;
 
@@ -41,15 +41,18 @@ describe('the last verified backup, in the Contexts tree', () => {
   const remindAfter = async (days: number | undefined) =>
     await workspace.getConfiguration('jetstream').update('backupReminderDays', days, ConfigurationTarget.Global);
 
-  it('is said of every kind of stream, follows the disk, and is overdue when the user wants it', async () => {
+  it('tracks the backups on disk for every kind of stream, and becomes overdue after the reminder period', async () => {
     const { tree, lastBackups } = createContextsTree(owned);
     const context = (await tree.getChildren()).find((row) => row.context === 'reminded');
     const streams = async () => (await tree.getChildren(context)).filter(({ stream }) => stream !== undefined);
-    /** `ORDERS 3 h ago`; only the name where nothing is said of a backup. */
+    /**
+     * Returns each stream's name with its backup status, such as `ORDERS backup 3 h ago`, or only the name if it has no
+     * status.
+     */
     const shown = async () =>
       (await streams()).map((row) => {
         const said = /backup (?:overdue: )?[^·]+/.exec(String(row.item().description));
-        // On a busy machine a minute passes before it is looked at.
+        // On a busy machine, a minute can pass before the row is read.
         return `${row.stream} ${said?.[0] ?? ''}`.trim().replace(/\d+ min ago$/, 'just now');
       });
     const show = async (...expected: string[]) =>

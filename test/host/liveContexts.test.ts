@@ -18,10 +18,12 @@ const version = natsServerVersions.at(-1) ?? '';
 const contextFolder = () => join(process.env['XDG_CONFIG_HOME'] ?? '', 'nats', 'context');
 const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
 
-describe('the Contexts tree while it is open @full', () => {
+describe('live updates of the Contexts tree @full', () => {
   const owned = new Disposables();
   let server: NatsServer;
-  /** Seen all the time: where it was asked again, every other one has had its time too. */
+  /**
+   * A server whose tree is always visible. When it has been polled again, every other server has had its chance too.
+   */
   let witness: NatsServer;
   let shown: TestedTree;
 
@@ -46,7 +48,11 @@ describe('the Contexts tree while it is open @full', () => {
     await server.stop();
   });
 
-  /** Opens a row as VS Code does. @returns what is below it */
+  /**
+   * Expands a row as VS Code does.
+   *
+   * @returns The row's children.
+   */
   async function open({ tree, openRows }: TestedTree, context: string, stream?: string): Promise<Row[]> {
     const row = (await tree.getChildren()).find((each) => each.context === context);
     assert.ok(row, `there is no context ${context}`);
@@ -61,14 +67,14 @@ describe('the Contexts tree while it is open @full', () => {
   const labelOf = (row: Row) => row.item().label as string;
   const textOf = (row: Row) => `${labelOf(row)} ${String(row.item().description)}`;
 
-  /** Waits until what is open and in sight was read a few times more. */
+  /** Waits until the visible expanded rows have been polled a few more times. */
   async function othersWereRead(): Promise<void> {
     const { subjects, connection } = await watchRequests(witness.url);
     await eventually(() => assert.ok(subjects.length > 4, `${subjects.length} requests`));
     await connection.close();
   }
 
-  it('shows what changes on the server, and draws nothing else again', async () => {
+  it('show changes on the server and render only the changed rows again', async () => {
     const rowsOf = async (stream?: string) => (await open(shown, 'live', stream)).map(textOf);
     const before = await open(shown, 'live');
     await eventually(async () => assert.match((await rowsOf()).at(-1) ?? '', /^ORDERS 500 messages/));
@@ -93,7 +99,7 @@ describe('the Contexts tree while it is open @full', () => {
     await eventually(async () => assert.ok(!(await rowsOf()).some((row) => row.startsWith('NEWER'))));
   });
 
-  it('asks nothing while nobody sees it', async () => {
+  it('send no requests while the view is hidden', async () => {
     shown.openRows.show(false);
     await othersWereRead();
     const { subjects, connection } = await watchRequests(server.url);
@@ -104,7 +110,7 @@ describe('the Contexts tree while it is open @full', () => {
     await connection.close();
   });
 
-  it('finds a server again that comes back, by itself', async () => {
+  it('reconnect automatically to a server that comes back', async () => {
     const late = await startNatsServer({ version });
     await late.stop();
     writeContext('late', { url: late.url });
@@ -115,7 +121,7 @@ describe('the Contexts tree while it is open @full', () => {
     rmSync(join(contextFolder(), 'late.json'));
   });
 
-  it('never connects a protected context, nor one that was removed', async () => {
+  it('never connect to a protected or removed context', async () => {
     await set('protectedContexts', ['guarded']);
     const [guarded, removed] = await Promise.all(
       ['guarded', 'removed'].map(() => startRelay({ target: `127.0.0.1:${server.port}` })),
@@ -137,7 +143,7 @@ describe('the Contexts tree while it is open @full', () => {
     rmSync(join(contextFolder(), 'guarded.json'));
   });
 
-  it('forgets how a context stood to its files when it becomes another one', async () => {
+  it("discard a context's drift report when its URL changes", async () => {
     writeContext('moved', { url: server.url });
     await eventually(async () => await open(shown, 'moved'));
     await commands.executeCommand('jetstream.backupConfiguration', { context: 'moved' });

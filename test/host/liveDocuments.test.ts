@@ -42,7 +42,7 @@ describe('a live document @full', () => {
   const describes = (document: TextDocument, description: string) =>
     eventually(() => assert.match(document.getText(), new RegExp(`"description": ?"${description}"`)));
 
-  it('is what the server says, in the form of our own files', async () => {
+  it("shows the server's configuration in the canonical file format", async () => {
     const document = await workspace.openTextDocument(liveUri({ context, stream: 'EVENTS' }));
     const text = document.getText();
     assert.match(text, /^\{\n {2}"name": "EVENTS",\n {2}"description": "as it was",\n {2}"subjects": \[/);
@@ -51,19 +51,19 @@ describe('a live document @full', () => {
     assert.equal(document.languageId, 'json');
   });
 
-  it('says why it cannot be read, without the secret that was pasted into the context', async () => {
+  it('shows why it cannot be read without revealing a secret that was pasted into the context', async () => {
     for (const key of keys) {
       writeContext('live-pasted', { url: server.url, nkey: key.value, user_seed: key.value });
       await commands.executeCommand('jetstream.refresh', {});
       const document = await workspace.openTextDocument(liveUri({ context: 'live-pasted', stream: key.kind }));
-      // VS Code may tell late that the context has changed, which ends a look at it; what is in sight is read again.
+      // VS Code may report the context change late, which aborts a read. A visible document is then read again.
       await window.showTextDocument(document);
       await eventually(() => assert.match(document.getText(), /cannot be read\.\n\/\/ .*"nkey" holds a key itself/));
       assertNoSecret(document.getText(), key, 'a live document');
     }
   });
 
-  it('is opened by a command, for a stream that is there', async () => {
+  it('is opened by a command only if the stream or consumer exists', async () => {
     await commands.executeCommand('jetstream.showConfiguration', { context, stream: 'EVENTS' });
     assert.match(window.activeTextEditor?.document.getText() ?? '', /^\{\n {2}"name": "EVENTS"/);
     const missing = { context, stream: 'EVENTS', consumer: 'NOBODY' };
@@ -72,7 +72,7 @@ describe('a live document @full', () => {
     await assert.rejects(async () => commands.executeCommand('jetstream.showInformation', unknown), /no such stream/);
   });
 
-  it('tells what the server says in words, and goes on telling it', async () => {
+  it('shows human-readable stream details and keeps them up to date', async () => {
     await commands.executeCommand('jetstream.showInformation', { context, stream: 'EVENTS' });
     const { document } = window.activeTextEditor ?? assert.fail('no editor');
     assert.equal(document.languageId, 'jetstream-result');
@@ -90,7 +90,7 @@ describe('a live document @full', () => {
     assert.equal(document.getText(), before);
   });
 
-  it('changes by itself while it is in sight, and on refresh also where it is not', async () => {
+  it('updates automatically while visible, and on refresh while hidden', async () => {
     const hidden = await workspace.openTextDocument(liveUri({ context, stream: 'EVENTS' }, 'hidden'));
     const shown = await workspace.openTextDocument(liveUri({ context, stream: 'EVENTS' }, 'shown'));
     await window.showTextDocument(shown);
@@ -104,7 +104,7 @@ describe('a live document @full', () => {
     await describes(hidden, 'while it was hidden');
   });
 
-  it('has the form of the file that it follows, also after that has changed', async () => {
+  it('matches the formatting of its reference file, even after that file changes', async () => {
     const first = await workspace.openTextDocument(liveUri({ context, stream: 'EVENTS' }));
     await commands.executeCommand('jetstream.refresh', {});
     await describes(first, 'as it was');
@@ -120,13 +120,13 @@ describe('a live document @full', () => {
     await eventually(() => assert.equal(document.getText(), line));
     const file = await window.showTextDocument(Uri.file(path));
     await eventually(() => assert.equal(file.document.getText(), line.replace('as it was', 'as the file says')));
-    // What is typed and not saved counts too.
+    // Unsaved edits count too.
     await file.edit((edit) => edit.insert(new Position(0, 1), '  '));
     await eventually(() => assert.equal(document.getText(), line.replace('{', '{  ')));
     await commands.executeCommand('workbench.action.files.revert');
   });
 
-  it('is empty where there is no such stream, and fills when it is made', async () => {
+  it('is empty while the stream does not exist, and fills in when it is created', async () => {
     const missing = await workspace.openTextDocument(liveUri({ context, stream: 'LATER' }));
     const consumer = await workspace.openTextDocument(liveUri({ context, stream: 'LATER', consumer: 'NEW' }));
     assert.equal(missing.getText() + consumer.getText(), '');
@@ -142,7 +142,7 @@ describe('a live document @full', () => {
     await eventually(() => assert.equal(missing.getText() + consumer.getText(), ''));
   });
 
-  it('is read from where its context leads by the time of the answer', async () => {
+  it('is read from the new server if its context changes during a read', async () => {
     const silent = createServer().listen(0, '127.0.0.1');
     await once(silent, 'listening');
     try {
@@ -156,12 +156,12 @@ describe('a live document @full', () => {
     }
   });
 
-  it('says why it cannot be read', async () => {
+  it('shows why it cannot be read', async () => {
     const nowhere = await workspace.openTextDocument(liveUri({ context: 'nowhere', stream: 'EVENTS' }));
     assert.match(nowhere.getText(), /cannot be read\.\n\/\/ .*nowhere/);
   });
 
-  it('is there again when the server is, also where the context changed meanwhile, which closes its connection', async () => {
+  it('recovers when the server is back, even if a context change closed its connection', async () => {
     const other = await startNatsServer({ version });
     writeContext('comes-and-goes', { url: other.url });
     const document = await workspace.openTextDocument(liveUri({ context: 'comes-and-goes', stream: 'EVENTS' }));

@@ -12,7 +12,7 @@ import { writeContext } from '../support/vscode/hostContext';
 const [context, stream] = ['messages-host', 'LOG'];
 const run = async <T>(verb: string, options?: object) => await commands.executeCommand<T>(`jetstream.${verb}`, options);
 
-describe('messages by command', () => {
+describe('the message and deletion commands', () => {
   const backups = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups');
   let server: NatsServer;
   before(async () => {
@@ -56,7 +56,7 @@ describe('messages by command', () => {
     await shows([6, 5], 'showOlderMessages');
   };
 
-  it('are shown of a live stream, and of the backup that is made before it is deleted', async () => {
+  it('page through a live stream, and through its safety backup after it is deleted', async () => {
     await leafThrough({ context });
     const { savedIn: source } = await remove('deleteStream', { streams: stream });
     await assert.rejects(state(), /not found/);
@@ -66,7 +66,7 @@ describe('messages by command', () => {
     await leafThrough({ source });
   });
 
-  it('are deleted one by one or by subject, and so is a consumer', async () => {
+  it('delete a single message, the messages of a subject, and a consumer', async () => {
     assert.equal((await remove('deleteMessage', { stream, seq: '4', backup: false })).savedIn, undefined);
     assert.equal((await remove('purgeStream', { streams: [stream], subject: 'log.1', backup: false })).messages, 3);
     await shows([6, 2], 'showMessages', { context, stream });
@@ -74,7 +74,7 @@ describe('messages by command', () => {
     assert.equal((await state()).consumer_count, 0);
   });
 
-  it('stay where an option is wrong or a name is not confirmed', async () => {
+  it('delete nothing if an option is invalid or a name is not confirmed', async () => {
     const before = await state();
     const [one, all] = [
       { stream, confirm: stream },

@@ -7,7 +7,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
-describe('the servers of a cluster', () => {
+describe('the cluster commands', () => {
   let cluster: AccountCluster;
   before(async () => {
     cluster = await AccountCluster.start(natsServerVersions.at(-1) ?? '');
@@ -32,13 +32,13 @@ describe('the servers of a cluster', () => {
     return true;
   };
 
-  it('take replicas of a stream, and give them back only for its name', async () => {
+  it('scale a stream up, and scale it down only if its name is confirmed', async () => {
     const { streams } = await run<ScaleReplicasResult>('scaleReplicas', { stream: 'ORDERS', replicas: 3 });
     assert.deepEqual(streams, [{ name: 'ORDERS', outcome: 'current', replicas: 3, current: 3 }]);
     const fewer = { stream: 'ORDERS', replicas: 1 };
     await assert.rejects(run('scaleReplicas', fewer), refusal('confirmationRequired', 'confirm'));
     const { from, to } = await run<StepDownResult>('stepDown', { stream: 'ORDERS', peer: 'n3' }).catch(() =>
-      // It may lead already.
+      // n3 may already be the leader.
       run<StepDownResult>('stepDown', { stream: 'ORDERS' }),
     );
     assert.notEqual(to, undefined, from);
@@ -47,7 +47,7 @@ describe('the servers of a cluster', () => {
     assert.equal(await cluster.messagesOf('ORDERS'), placedMessages);
   });
 
-  it('can be removed only when offline, after the caller confirms the streams at risk', async () => {
+  it('remove a server only if it is offline and the caller confirms the streams at risk', async () => {
     const peer = (await cluster.assess()).streams[0]?.leader ?? '';
     await assert.rejects(run('removePeer', { peer }), refusal('confirmationRequired', 'confirm'));
     await assert.rejects(run('removePeer', { peer, confirm: peer }), refusal('invalidOption', 'systemContext'));

@@ -4,8 +4,8 @@ import { nothingSelected } from '../../src/extension/commands/options/selection'
 import { planChange } from '../../src/extension/commands/plan/planChange';
 import { eventually } from '../support/eventually';
 
-describe('a draft that is planned', () => {
-  it('shows no plan of an older text, however long that one takes', async () => {
+describe('planning a draft', () => {
+  it('does not show the plan of an earlier request that finishes after a later one', async () => {
     const { uri } = await workspace.openTextDocument({ language: 'jsonc', content: '{ "max_msgs": 5 }' });
     const draft = { kind: 'change', name: 'Change', title: 'Plan', request: {} } as const;
     const drafts = { find: () => draft, close: () => Promise.resolve() };

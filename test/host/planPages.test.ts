@@ -5,7 +5,7 @@ import { uriSchemes } from '../../src/extension/ids';
 import { PlanPages } from '../../src/extension/services/documents/planPages';
 import { tabsOf } from '../../src/extension/services/documents/tabs';
 
-describe('the page of a plan that was applied', () => {
+describe('the document of an applied plan', () => {
   const pages = new PlanPages(2);
   const texts = workspace.registerTextDocumentContentProvider(uriSchemes.plan, {
     provideTextDocumentContent: () => 'A plan',
@@ -20,7 +20,7 @@ describe('the page of a plan that was applied', () => {
     return plan as ConfigurationPlan;
   };
 
-  it('stays as long as it is shown, however many others come after it', async () => {
+  it('is kept while it is open, regardless of how many plans follow it', async () => {
     const { page } = await pages.open(planFrom('/first'));
     pages.finish(page, { applied: [], failed: [], plan: [], problems: [] } satisfies RestoreConfigurationResult);
     for (let number = 0; number < 3; number += 1) {

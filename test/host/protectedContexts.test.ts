@@ -18,7 +18,7 @@ import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
 const settings = () => workspace.getConfiguration('jetstream');
 
-/** Options of each verb that writes, as far as they are needed to get to the question whether it may. */
+/** The minimal options that each writing command needs to reach the permission check. */
 const writing: Partial<Record<Verb, object>> = {
   restoreStream: { source: join('jetstream-backups', 'none') },
   cleanUpRestore: { streams: 'ORDERS', confirm: 'ORDERS' },
@@ -35,7 +35,7 @@ const writing: Partial<Record<Verb, object>> = {
   stepDown: { stream: 'ORDERS' },
 };
 
-/** Commands of rows and pages that write; they end in the same services, which want the same permit. */
+/** Row and document commands that write. They call the same services, which require the same permit. */
 const onPages: (RowVerb | OperationVerb)[] = [
   'applyPlan',
   'applyPlanCreations',
@@ -60,7 +60,7 @@ describe('protected contexts', () => {
     await server.stop();
   });
 
-  it('class every command that VS Code has of the extension', async () => {
+  it('are covered by an effect classification for every registered command', async () => {
     const ours = (await commands.getCommands(true)).filter((id) => /^jetstream\.[a-zA-Z]+$/.test(id)).sort();
     const classed = Object.keys(commandEffects).map((verb) => commandId(verb as Verb));
     assert.deepEqual(ours, classed.sort());
@@ -84,14 +84,14 @@ describe('protected contexts', () => {
       true
     );
 
-    it(`want their name from ${verb}, and read-only ones refuse it`, async () => {
+    it(`reject ${verb} without their name as confirmation, and always if they are read-only`, async () => {
       await assert.rejects(call({ context: 'prod-eu' }), { code: 'confirmationRequired', option: 'confirmContext' });
       await assert.rejects(call({ context: 'prod-eu', confirmContext: 'prod' }), refused('confirmationRequired'));
       await assert.rejects(call({ context: 'archive', confirmContext: 'archive' }), refused('readOnlyContext'));
     });
   }
 
-  it('are written to once their name is given', async () => {
+  it('accept writes if their name is confirmed', async () => {
     const backup = (context: string) =>
       commands.executeCommand<BackupResult>('jetstream.backupStream', { context, streams: 'ORDERS' });
     const { directory: source } = await backup('prod-eu');
@@ -105,7 +105,7 @@ describe('protected contexts', () => {
     assert.equal((await backup('archive')).streams[0]?.outcome, 'backedUp', 'a read-only context can be backed up');
   });
 
-  it('can be planned for without their name', async () => {
+  it('allow a dry run without confirmation', async () => {
     const change = { streams: 'ORDERS', change: { max_msgs: 5000 }, dryRun: true };
     for (const context of ['prod-eu', 'archive']) {
       const { plan } = await commands.executeCommand<{ plan: { action: string }[] }>('jetstream.changeStreams', {

@@ -5,7 +5,7 @@ import { recoveryRows } from '../../src/extension/views/recovery/recoveryRows';
 import type { Row } from '../../src/extension/views/row';
 
 describe('the rows of the Recovery view', () => {
-  it('hold what a restore takes of streams that only backups have', async () => {
+  it('provide the restore target and source of a stream that exists only in backups', async () => {
     const lastVerifiedBackup = { directory: '/backups/local', takenAt: '2026-11-23T12:00:00Z', messages: 3 };
     const nothing = { servers: [], streams: [], notKnown: [], clustered: false, allServers: false };
     const onlyInBackups = [{ name: 'ORDERS', lastVerifiedBackup } as SavedStream];

@@ -26,7 +26,7 @@ describe('a runbook', () => {
     eventually(() => assert.match(window.activeTextEditor?.document.getText() ?? '', text));
   const lookAgain = () => commands.executeCommand('jetstream.refresh', {});
 
-  it('follows its account, and goes by the backups while no server answers', async () => {
+  it('tracks the state of its account, and uses the backups while no server responds', async () => {
     await commands.executeCommand('jetstream.openRunbook', { context });
     await shows(/^ {2}1\. Back up ORDERS\./m);
     assert.deepEqual(await readLensTitles(), ['Back Up ORDERS']);
@@ -41,7 +41,7 @@ describe('a runbook', () => {
     await shows(/^Seen .* follows the cluster[^]*^✓ 1\./m);
   });
 
-  it('of an earlier window connects to nothing before it is opened again', async () => {
+  it('from an earlier window does not connect until it is opened again', async () => {
     const uri = Uri.from({ scheme: 'jetstream-runbook', path: '/Runbook for other', query: 'other' });
     const document = await workspace.openTextDocument(uri);
     assert.equal(document.getText(), 'This runbook is of an earlier window.');

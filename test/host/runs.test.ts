@@ -5,18 +5,18 @@ import { Runner } from '../../src/extension/services/runs/runner';
 import { Settings } from '../../src/extension/services/settings';
 import { Log } from '../../src/extension/ui/log';
 
-describe('runs one after the other', () => {
+describe('sequential operations', () => {
   const runner = new Runner(new Settings(), new Log());
   after(() => runner.dispose());
 
-  /** Is through with its work by the time that it is cancelled. */
+  /** Simulates an operation that is canceled just as it finishes. */
   async function* cancelledAtItsEnd(): AsyncGenerator<RunEvent<'whole'>, void> {
     await Promise.resolve();
     for (const run of runner.runs) run.cancel();
     yield { kind: 'finished', result: 'whole' };
   }
 
-  it('all end by the cancel of one, also where that was through by then', async () => {
+  it('all stop if one is canceled, even if that one had already finished its work', async () => {
     const results: string[] = [];
     await inTurn(['first', 'second'], async (name, token) => {
       results.push(`${name}: ${await runner.run(name, cancelledAtItsEnd, token)}`);
@@ -24,7 +24,7 @@ describe('runs one after the other', () => {
     assert.deepEqual(results, ['first: whole']);
   });
 
-  it('have their turn where one before them failed, which is told in the end', async () => {
+  it('continue after a failure and report all failures at the end', async () => {
     const begun: string[] = [];
     const all = inTurn(['first', 'second', 'third'], (name) => {
       begun.push(name);

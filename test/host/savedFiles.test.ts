@@ -5,7 +5,7 @@ import { commands, window, workspace } from 'vscode';
 import { eventually } from '../support/eventually';
 import { archiveBytes } from '../unit/backupSet/sampleSet';
 
-describe('the files of a backup of the command line', () => {
+describe('the files of a NATS CLI backup', () => {
   const folder = join(realpathSync(workspace.workspaceFolders?.[0]?.uri.fsPath ?? ''), 'jetstream-backups', 'by-cli');
   after(async () => {
     await commands.executeCommand('workbench.action.revertAndCloseActiveEditor');
@@ -13,12 +13,12 @@ describe('the files of a backup of the command line', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('cannot be typed into, also where they are open before they are a backup', async () => {
+  it('become read-only, even if they were opened before the folder became a backup', async () => {
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'notes.txt'), '');
     const document = await workspace.openTextDocument(join(folder, 'notes.txt'));
     await window.showTextDocument(document);
-    // Nothing is undone: the file may become read-only between a key and its undo.
+    // The edit is not undone, because the file may become read-only between the keystroke and the undo.
     const takesKey = async () => {
       const before = document.getText();
       await commands.executeCommand('type', { text: '.' });

@@ -19,17 +19,20 @@ import { neverLong } from '../support/vscode/threadLoad';
 import { natsServerVersions } from '../support/servers/tools';
 import { writeUnflushedSet } from '../support/disk/backupSetFixtures';
 
-/** Of the processor time of the whole process, what may be spent on that thread while a stream's bytes pass. */
+/** Maximum share of the process's CPU time that the extension host thread may use during a transfer. */
 const largestShare = 0.25;
 
 const version = natsServerVersions.at(-1) ?? '';
-/** Of a server: ten pages of its listing, because making more takes a server long. */
+/** Number of streams on the server: ten pages of a listing. Creating more would take the server too long. */
 const liveStreams = 2500;
-/** Backed up and restored: so many that planning the restore would be one long block without turns for others. */
+/**
+ * Number of streams to back up and restore. It is large enough that planning the restore would block for a long time if
+ * it did not yield.
+ */
 const restoredStreams = 600;
 const tenThousand = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
 
-describe("VS Code's thread @full", () => {
+describe('the extension host thread @full', () => {
   let folder: string;
   let server: NatsServer;
   const owned = new Disposables();
@@ -44,7 +47,7 @@ describe("VS Code's thread @full", () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('is free while 200 MiB are backed up, verified and restored', async () => {
+  it('stays responsive while 200 MiB are backed up, verified and restored', async () => {
     await makeBigStream(server.url, { name: 'BIG', megabytes: 200, mixed: true });
     writeContext('thread', { url: server.url });
     const directory = join(folder, 'backups');
@@ -65,7 +68,7 @@ describe("VS Code's thread @full", () => {
     await deleteStream(server.url, 'BIG');
   });
 
-  it(`is free while ${restoredStreams} streams are backed up and restored`, async () => {
+  it(`stays responsive while ${restoredStreams} streams are backed up and restored`, async () => {
     const names = tenThousand.slice(0, restoredStreams);
     await makeStreams(server.url, names);
     writeContext('account', { url: server.url });
@@ -80,7 +83,7 @@ describe("VS Code's thread @full", () => {
     await deleteStreams(server.url, names);
   });
 
-  it(`is free while ${liveStreams} streams of a server are listed and drawn, the first of them at once`, async () => {
+  it(`stays responsive while ${liveStreams} streams are listed and rendered, with the first page shown immediately`, async () => {
     const names = tenThousand.slice(0, liveStreams);
     await makeStreams(server.url, names);
     writeContext('many', { url: server.url });
@@ -102,7 +105,7 @@ describe("VS Code's thread @full", () => {
     await neverLong('drawing', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
   });
 
-  it('is free while a backup of 10,000 streams is found, opened and renewed', async () => {
+  it('stays responsive while a backup of 10,000 streams is found, expanded and refreshed', async () => {
     const path = join(folder, 'large');
     await writeUnflushedSet(path, tenThousand);
     const { tree, sets } = await backupsTree(owned, path);
