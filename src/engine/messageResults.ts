@@ -1,48 +1,56 @@
-/** What is shown of the messages of a stream, live or in a backup. Everything here can cross a thread. */
+/** Types for browsing the messages of a live or backed-up stream. Every value here can be passed between threads. */
 
-/** A message as it is stored. */
+/** A stored message. */
 export interface StoredMessage {
   seq: bigint;
-  /** RFC 3339, to the nanosecond. */
+  /** Timestamp (RFC 3339) with nanosecond precision. */
   time: string;
   subject: string;
-  /** In their order, as they were sent; one name may be there several times. */
+  /** Headers in the order in which they were sent. A name can occur more than once. */
   headers: [name: string, value: string][];
-  /** The first {@link shownOfBody} bytes at most. */
+  /** Message body, truncated to {@link shownOfBody} bytes. */
   body: Uint8Array;
-  /** Of the whole body, in bytes. */
+  /** Size of the complete body, in bytes. */
   bodySize: number;
 }
 
-/** Of a longer body only so much is read into a page, in bytes. */
+/** Maximum number of bytes of a message body that a page includes. */
 export const mostShownOfBody = 64 * 1024;
 
-/** The same in a page of so many messages: more than 20 share what 20 may have. */
+/**
+ * Returns the maximum body bytes per message for a page of `limit` messages. Larger pages share the total allowed for
+ * 20 messages.
+ */
 export function shownOfBody(limit: number): number {
   return Math.floor(mostShownOfBody * Math.min(1, 20 / limit));
 }
 
-/** Which messages are asked for: those before a sequence, or from a place on; of all of them the last ones. */
+/**
+ * A query for messages before a sequence, or starting at a sequence or time. Without a position, it selects the latest
+ * messages.
+ */
 export interface MessageQuery {
-  /** A subject, with `*` and `>` for any; every subject without it. */
+  /** Subject filter, which may contain the wildcards `*` and `>`. Default: all subjects. */
   subject?: string;
-  /** Only messages with a lower sequence, and of these the last. */
+  /** Exclusive upper bound. Selects the last messages before this sequence. */
   before?: bigint;
-  /** Only messages from this sequence on, and of these the first. */
+  /** Inclusive lower bound. Selects the first messages starting at this sequence. */
   from?: bigint;
-  /** Only messages from this time on (RFC 3339), and of these the first. */
+  /** Start time (RFC 3339). Selects the first messages at or after this time. */
   since?: string;
-  /** Messages at most, from 1. */
+  /** Maximum number of messages, at least 1. */
   limit: number;
 }
 
-/** Messages that follow each other among those that match. */
+/** A page of consecutive matching messages. */
 export interface MessagePage {
-  /** By sequence, the lowest first. */
+  /** Messages in ascending sequence order. */
   messages: StoredMessage[];
-  /** Whether a message that matches is before the first of them, and one after the last. */
+  /** Whether matching messages exist before the page and after it, respectively. */
   hasOlder: boolean;
   hasNewer: boolean;
-  /** Of an archive that does not tell all that limits had removed: such messages may be among these. */
+  /**
+   * True if the page may include messages that limits had removed, because the archive does not record every removal.
+   */
   mayHaveRemoved?: boolean;
 }

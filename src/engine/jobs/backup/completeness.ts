@@ -4,12 +4,12 @@ import { countOf } from '../../util/countOf';
 import { groupDigits } from '../../util/groupDigits';
 
 /**
- * Whether an archive that is sound in itself holds what the server announced. A stream that nobody touches must agree to
- * the message. One in use may have lost messages to limits and acknowledgements, or gained new ones (V1 only), while
- * it was read; how many at most is told by its state afterwards.
+ * Checks that a well-formed archive contains the messages that the server announced. For an idle stream the count must
+ * match exactly. An active stream may have lost messages to limits and acknowledgments, or gained new ones (V1 only),
+ * during the snapshot. Its state after the snapshot bounds the difference.
  *
- * @param announced state in the answer to the snapshot request
- * @param after state read after the snapshot; undefined if the stream is gone by then
+ * @param announced State from the snapshot response.
+ * @param after State read after the snapshot. Undefined if the stream was deleted.
  * @throws BackupError `archiveMismatch`
  */
 export function checkCompleteness(
@@ -31,8 +31,9 @@ export function checkCompleteness(
 }
 
 /**
- * Of what was announced, no more can be missing than was removed meanwhile: messages there were, plus those published
- * since, less those there are now. A stream that was deleted or made anew tells nothing, so the count must be exact.
+ * Returns the minimum and maximum number of messages that the archive may hold. Only messages removed during the
+ * snapshot may be missing: the announced count, plus those published since, minus the current count. If the stream was
+ * deleted or recreated, that number is unknown and the count must match exactly.
  */
 function messageBounds(
   format: ArchiveFormat,
@@ -47,10 +48,10 @@ function messageBounds(
   return { least: Math.max(0, announced.messages - Math.max(0, removed)), most: announced.messages + gained };
 }
 
-/** Fields of a stream's configuration that make the server remove messages where they are above 0. */
+/** Stream configuration fields that make the server remove messages if their value is above 0. */
 const limits = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
 
-/** What removed messages while a stream was read, as far as its configuration tells. */
+/** Lists the possible causes of messages being removed during a snapshot, based on the stream's configuration. */
 export function whyFewer(config: StreamConfig, fewer: number): string {
   const limited = limits.filter((field) => Number(config[field] ?? 0) > 0);
   const causes = [
@@ -63,11 +64,11 @@ export function whyFewer(config: StreamConfig, fewer: number): string {
 }
 
 /**
- * What a person should know of consumers that an archive holds at an older position than they had before the snapshot.
- * In a cluster 2.15.2 saves each at its ack floor, without what was delivered or acknowledged above it; nothing is lost,
- * but a restore delivers that again.
+ * Returns a warning for each consumer whose position in the archive is older than its position before the snapshot. In
+ * a cluster, server 2.15.2 saves each consumer at its ack floor and omits deliveries and acknowledgments above it. No
+ * data is lost, but those messages are redelivered after a restore.
  *
- * @param before live consumers before the snapshot
+ * @param before Live consumers before the snapshot.
  */
 export function consumersBehind(
   stream: string,

@@ -7,13 +7,16 @@ type Told = Pick<
   'name' | 'messages' | 'announced' | 'compared' | 'notComparedBecause' | 'differsBecause'
 >;
 
-/** What a person should know where an archive is not simply what the server had; undefined for one that is. */
+/**
+ * Returns a warning if an archive was not compared with the server or has fewer messages than announced, otherwise
+ * undefined.
+ */
 export function describeComparison(stream: Told): string | undefined {
   const { name, messages, announced = messages, compared, notComparedBecause, differsBecause } = stream;
   if (compared === 'notCompared') {
     return `Stream ${name} is backed up and verified, but not compared with the server. ${notComparedBecause}`;
   }
-  // What was published meanwhile is no loss.
+  // Extra messages were published during the snapshot and need no warning.
   if (messages >= announced) return undefined;
   const held = `${groupDigits(messages)} of ${countOf(announced, 'message')}`;
   return `Stream ${name}: the backup holds ${held} that were there when it began: ${differsBecause}.`;

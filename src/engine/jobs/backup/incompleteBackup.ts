@@ -1,7 +1,9 @@
 import type { PlainError } from '../../errors';
 import { joinNames } from '../../util/joinNames';
 
-/** The error of a backup that lacks consumers because they did not answer; undefined if there are none. */
+/**
+ * Returns the error for a backup that lacks consumers because they did not respond, or undefined if the list is empty.
+ */
 export function consumersOffline(stream: string, consumers: readonly string[]): PlainError | undefined {
   if (consumers.length === 0) return undefined;
   const [noun, pronoun] = consumers.length === 1 ? ['consumer', 'it'] : ['consumers', 'them'];

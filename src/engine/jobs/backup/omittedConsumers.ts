@@ -8,19 +8,19 @@ import type {
 } from '../../model';
 import type { ListedStream } from './backupManifest';
 
-/** Consumers that the stream has and its archive lacks. */
+/** Consumers of a stream that are missing from its archive. */
 export interface OmittedConsumers {
-  /** Those that answered before or after the snapshot. They are saved in the manifest. */
+  /** Consumers that responded before or after the snapshot. They are saved in the manifest. */
   missingConsumers: ConsumerSnapshot[];
-  /** Those that never answered, so that the backup lacks them. */
+  /** Consumers that never responded and are therefore missing from the backup. */
   offlineConsumers: string[];
 }
 
 /**
- * Finds the consumers that a snapshot left out, apart from those that have been deleted since.
+ * Finds the consumers that a snapshot omitted, except those that have since been deleted.
  *
- * @param live the stream after the snapshot, if the server answered
- * @param list returns undefined if the server does not answer
+ * @param live The stream after the snapshot, if the server responded.
+ * @param list Lists the consumers. Returns undefined if the server does not respond.
  */
 export async function findOmittedConsumers(
   { consumers: before = [], offlineConsumers: offlineBefore = [] }: ListedStream,
@@ -34,7 +34,7 @@ export async function findOmittedConsumers(
     [...known, ...offlineBefore].some((name) => !saved.has(name)) || (live?.state.consumerCount ?? 0) > saved.size;
   if (!mayLackAny) return { missingConsumers: [], offlineConsumers: [] };
 
-  // Without an answer, saving a consumer that was deleted is better than losing one.
+  // Without a response, use the earlier listing. Saving a deleted consumer is better than losing an existing one.
   const after = (await list()) ?? { consumers: before, missing: offlineBefore };
   const offline = new Set(after.missing);
   const missingConsumers = [...after.consumers, ...before.filter(({ name }) => offline.has(name))]
@@ -43,7 +43,10 @@ export async function findOmittedConsumers(
   return { missingConsumers, offlineConsumers: after.missing.filter((name) => !saved.has(name) && !known.has(name)) };
 }
 
-/** A position that was read after the snapshot may lie beyond it, and the consumer would skip new messages after a restore. */
+/**
+ * Clamps a position to the archive's last sequence. A position read after the snapshot may be beyond it, which would
+ * make the consumer skip new messages after a restore.
+ */
 function limitTo(lastSeq: bigint, position: ConsumerPosition): ConsumerPosition {
   const limit = (pair: SequencePair): SequencePair => ({
     ...pair,

@@ -35,7 +35,7 @@ function limitOverwrites(config: StreamConfig): boolean {
 }
 
 /**
- * Whether the normal life of the stream explains the omitted messages: consumers take them from a work queue or an interest
+ * Returns whether normal operation explains the omitted messages: they were consumed from a work queue or interest
  * stream, or only the oldest are missing and the first of them has reached `max_age`.
  */
 export function wereExpiredOrConsumed(

@@ -4,10 +4,10 @@ import { inTurns } from '../../util/turns';
 import { eachInOrder } from '../run/eachInOrder';
 
 /**
- * Calls `body` for every stream, in their order, and for an origin only when its mirrors and sourcing streams are
- * done. So the backup of no reader is ahead of that of its origin: after a restore it would miss what the origin gets up to
- * there. An origin that deletes what was read goes before its readers, else what is on its way would be in neither. A failure is
- * thrown when all have ended.
+ * Calls `body` for every stream in order, but for an origin only after its mirrors and sourcing streams are done. This
+ * keeps a reader's backup from being ahead of its origin's, which would make the reader skip new messages after a
+ * restore. An origin that deletes consumed messages runs before its readers, because messages in transit would
+ * otherwise be in neither backup. Errors are thrown after all calls have finished.
  */
 export async function readersFirst<T>(
   streams: readonly T[],
@@ -19,7 +19,7 @@ export async function readersFirst<T>(
   await eachInOrder(streams, nameOf, (stream) => before.get(nameOf(stream)) ?? [], body);
 }
 
-/** For each stream those that have to be done before it. */
+/** Maps each stream to the streams that must be backed up before it. */
 async function streamsBefore(configs: readonly StreamConfig[]): Promise<Map<string, string[]>> {
   const byName = new Map(await inTurns(configs, (config) => [config.name, config] as const));
   const before = new Map(await inTurns(configs, ({ name }): [string, string[]] => [name, []]));

@@ -1,18 +1,21 @@
 import type { BackupError, ErrorCode } from '../../errors';
 
-/** What came is not whole, or is not what was announced. */
+/** Error codes for an archive that is truncated, damaged or different from what the server announced. */
 const spoilt = new Set<ErrorCode>(['archiveTruncated', 'archiveDamaged', 'archiveMismatch']);
 
 /**
- * Whether the same snapshot may well succeed when it is asked for again. Servers up to 2.14 give one up because something
- * happened to the stream: a consumer was deleted (2.14.9), a limit removed messages (2.9.10). Where nobody answers, the link
- * or the disk fails, or the server refuses, it would end as before.
+ * Returns whether a failed snapshot is likely to succeed if retried. Servers up to 2.14 abort a snapshot if the stream
+ * changes, for example if a consumer is deleted (2.14.9) or a limit removes messages (2.9.10). Timeouts, network and
+ * disk errors, and rejections by the server would only recur.
  */
 export function isWorthAnother({ code, serverCode }: BackupError): boolean {
   return spoilt.has(code) || (code === 'serverError' && serverCode === undefined);
 }
 
-/** From 2.15 on, a clustered server abandons the whole snapshot if one consumer does not answer. The error has no code. */
+/**
+ * Returns whether a snapshot failed because a consumer did not respond. From 2.15 on, a clustered server aborts the
+ * entire snapshot in that case, with an error that has no code.
+ */
 export function isConsumerUnreachable({ message }: BackupError): boolean {
   return message.includes('failed to get consumer state');
 }

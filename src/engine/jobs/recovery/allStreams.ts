@@ -8,22 +8,26 @@ import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { assigned, isMetaLeaderMissing } from '../run/unanswered';
 
-/** Streams that are asked for one by one where no listing tells of them: more would take minutes. */
+/** Maximum number of unlisted streams that are queried individually. More would take minutes. */
 const mostAsked = 64;
 const answerWithinMs = 2000;
 
 export interface ListedStreams {
-  /** With what single replicas and servers said of streams that the listing leaves out. */
+  /** Listed streams, plus those that the listing omits but that individual replicas or servers reported. */
   streams: StreamInfo[];
   silent: Set<string>;
-  /** Names that were not asked for, as there are too many. */
+  /** Names of streams that were not queried because there are too many. */
   notAsked: string[];
 }
 
-/** The account's own listing; undefined where the meta group has no leader. @throws BackupError as the listing otherwise */
+/**
+ * Lists the streams of the account. Returns undefined if the meta group has no leader.
+ *
+ * @throws BackupError if the listing fails for any other reason.
+ */
 export async function listingOf(api: JetStreamApi): Promise<StreamListing | undefined> {
   const listing = api.listStreams();
-  // A listing may take long, and without a leader it never comes.
+  // A listing can be slow and never completes without a meta leader, so check for a leader concurrently.
   const unlessLed = hasMetaLeader(api).then((isLed) => (isLed ? listing : undefined));
   return await Promise.race([listing, unlessLed]).catch((error: unknown) => {
     if (!isMetaLeaderMissing(error)) throw error;
@@ -31,7 +35,10 @@ export async function listingOf(api: JetStreamApi): Promise<StreamListing | unde
   });
 }
 
-/** In a cluster only the meta leader says how much an account uses. A silent one is asked twice, as it may only be busy. */
+/**
+ * Returns whether a meta leader responds. In a cluster, only the meta leader reports account usage. Retries once,
+ * because the leader may just be busy.
+ */
 async function hasMetaLeader(api: JetStreamApi): Promise<boolean> {
   const answers = () =>
     api.accountInfo().then(
@@ -42,10 +49,10 @@ async function hasMetaLeader(api: JetStreamApi): Promise<boolean> {
 }
 
 /**
- * All streams of the account, also on the day when nobody lists them: then those that some server has a replica of, and
- * those that there are backups of. What has no leader is told by one of its replicas.
+ * Returns all streams of the account. If no listing is available, uses the streams that have a replica on a responding
+ * server or a backup. A leaderless stream is described by one of its replicas.
  *
- * @param backedUp names of streams that there are backups of
+ * @param backedUp Names of the streams that have backups.
  * @throws BackupError `cancelled`
  */
 export async function allStreams(
@@ -65,7 +72,7 @@ export async function allStreams(
     streams.set(name, info);
     silent.delete(name);
   }
-  // Servers that were all asked have told what there is.
+  // If all servers were queried, their reports are complete and no individual queries are needed.
   const candidates = listing === undefined ? [...backedUp] : [...silent].filter((name) => !streams.has(name));
   const unknown = reports.length > 0 ? [] : candidates.filter((name) => listing?.keptOffline?.[name] === undefined);
   if (reports.length > 0) for (const name of candidates) if (!streams.has(name)) silent.add(name);
@@ -82,7 +89,7 @@ export async function allStreams(
   return { streams: [...streams.values()], silent, notAsked };
 }
 
-/** Each stream as its leader has it, else as the first replica. */
+/** Returns each stream as reported by its leader, or else by its first replica. */
 function toldByServers(reports: readonly ServerReport[]): Map<string, StreamInfo> {
   const told = new Map<string, StreamInfo>();
   for (const { name: server, accounts } of reports) {
@@ -94,9 +101,9 @@ function toldByServers(reports: readonly ServerReport[]): Map<string, StreamInfo
 }
 
 /**
- * A member of a group without a leader answers for it.
+ * Requests a stream's information. If the stream has no leader, any member of its group responds.
  *
- * @returns undefined where no server answers
+ * @returns Undefined if no server responds.
  */
 export async function askReplica(api: JetStreamApi, name: string): Promise<StreamInfo | 'notThere' | undefined> {
   const asked = apiRequest(

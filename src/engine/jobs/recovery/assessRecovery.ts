@@ -28,11 +28,12 @@ import { assigned } from '../run/unanswered';
 import { countOf } from '../../util/countOf';
 
 /**
- * Finds out for each stream of an account whether it would survive, and what heals it. Nothing is changed. It takes a few
- * requests, however many streams there are; only streams without an answer are asked for one by one, and not more than 64.
+ * Determines for each stream of an account whether it would survive a failure and how to recover it. Changes nothing.
+ * Sends only a few requests regardless of the number of streams, plus individual queries for up to 64 unresponsive
+ * streams.
  *
- * @throws BackupError when the account cannot be read, and after a cancel. What a system account does not tell is no error:
- *   the report says what is not known
+ * @throws BackupError if the account cannot be read or the run is canceled. Information that the system account cannot
+ * provide is listed in the report instead.
  */
 export function assessRecovery(
   request: RecoveryRequest,
@@ -61,10 +62,10 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     let latest = own;
     const differing = await differingReplicas(own, async () => (latest = ownOf(await system.again()).own));
     const listed = await allStreams(api, listing, own, backups.keys(), signal);
-    // Who sees all servers sees also which are gone.
+    // Server reports already show which servers are offline, so there is no need to wait for elections.
     const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
     const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
-    // Another server than the connected one is known only by where it answers.
+    // If a server other than the connected one handles the API, only its API prefix is known.
     const home = own[0]?.name ?? (api.answersItself ? api.server.serverName : settings.apiPrefix);
     const serversAt = async (time: Date, heard: readonly StreamInfo[]) => {
       const servers = new SeenServers(own, time.getTime());
@@ -84,7 +85,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       at: at.toISOString(),
       serverVersion: api.rules.version,
       clustered,
-      // Only a meta leader lists.
+      // Only a meta leader can list streams, so a listing implies a quorum.
       ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined } } : {}),
       servers: servers.list(),
       allServers: own.length > 0,
@@ -112,7 +113,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
   }
 }
 
-/** What restores left. Without a listing, and on a server without a cluster, nothing is known to be left by one. */
+/** Finds the leftovers of failed restores. Returns none if there is no listing or the server is standalone. */
 async function leftIn(
   api: JetStreamApi,
   first: Look | undefined,
@@ -128,7 +129,7 @@ async function leftIn(
   try {
     return { found: await findLeftByRestores(api, first, again, { failures }, signal), notKnown: [] };
   } catch (error) {
-    // In a cluster that has just lost a server a question may stay without an answer: all else is known by now.
+    // A request may time out in a cluster that has just lost a server. The rest of the report is still valid.
     if (!isBackupError(error) || isCancelled(error)) throw error;
     return { found: new Map(), notKnown: [`What failed restores left is not known. ${error.message}`] };
   }
@@ -139,7 +140,7 @@ function onlyInBackups(
   streams: readonly StreamInfo[],
   backups: ReadonlyMap<string, VerifiedBackup>,
 ): SavedStream[] {
-  // One that came or went meanwhile may be left out of the listing.
+  // The listing may omit a stream if streams were created or deleted concurrently.
   if (listing.unsure) return [];
   const known = new Set([...streams.map(({ config }) => config.name), ...listing.missing]);
   const isGone = (name: string) => !known.has(name) && listing.keptOffline?.[name] === undefined;

@@ -5,17 +5,17 @@ import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { askReplica } from './allStreams';
 
-/** A group with a majority elects within nine seconds. */
+/** Timeout for an election. A group with a quorum elects a leader within nine seconds. */
 const electedWithinMs = 10_000;
 const pauseMs = 1000;
-/** More are not asked for one by one. */
+/** Maximum number of streams that are polled individually. */
 const mostAsked = 16;
 
 /**
- * Waits for the leaders that are just being elected. A member of a group without one does not know which others are there:
- * only time tells an election from a lost quorum.
+ * Waits for leader elections in progress. A member of a leaderless group does not know which peers are online, so only
+ * waiting distinguishes an election from a lost quorum.
  *
- * @returns the streams as they are then, by name: without a leader where none was elected
+ * @returns The latest state of each stream by name. It has no leader if none was elected.
  * @throws BackupError `cancelled`
  */
 export async function awaitElections(
@@ -38,7 +38,10 @@ export async function awaitElections(
   return seen;
 }
 
-/** It has no leader, and nobody has said of those it lacks that they are gone. */
+/**
+ * Returns whether an election may be in progress: there is no leader, and some replica is neither current nor reported
+ * offline.
+ */
 function isUndecided(info: StreamInfo | undefined): boolean {
   const { cluster } = info ?? {};
   if (cluster === undefined || cluster.leader !== undefined) return info === undefined;

@@ -12,23 +12,23 @@ import { askSystem, type SystemAccount } from './systemAccount';
 
 export interface CleanUpRestoreRequest {
   settings: ConnectionSettings;
-  /** Of a user of the system account of the same servers, who knows of each of them whether it is there. */
+  /** Connection settings for the system account of the same servers, used to determine which servers are online. */
   systemSettings?: ConnectionSettings;
-  /** Only these streams; all of the account unless told. */
+  /** Streams to check. Default: all streams of the account. */
   streams?: readonly string[];
-  /** Names of streams of which what a restore left may be deleted. Of all others it is only told. */
+  /** Names of the streams whose leftovers may be deleted. Other leftovers are only reported. */
   confirmed: readonly string[];
-  /** Restores that are known to have failed in this account, by the stream's name. */
+  /** Restores that are known to have failed in this account, by stream name. */
   failures?: ReadonlyMap<string, FailedRestore>;
 }
 
 type Emit = (event: RunEvent<CleanUpRestoreResult>) => void;
 
 /**
- * Finds what restores that failed left in a cluster, and deletes it where that is confirmed. A stream that took a message or
- * has a consumer is never deleted, nor one whose restore goes on.
+ * Finds the leftovers of failed restores in a cluster and deletes the confirmed ones. Never deletes a stream that has
+ * accepted a message, has a consumer or is still being restored.
  *
- * @throws BackupError when the account cannot be looked at; what goes wrong with one stream is in the result
+ * @throws BackupError if the account cannot be inspected. Errors for individual streams are in the result.
  */
 export function cleanUpRestore(
   request: CleanUpRestoreRequest,
@@ -88,7 +88,7 @@ async function removeOne(
   }
 }
 
-/** The last question before the deletion: whoever uses the stream has published to it, reads it, or has made it anew. */
+/** Checks just before the deletion that no client has published to the stream, added a consumer or recreated it. */
 async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRestore): Promise<void> {
   const consumers = await api.consumerNames(stream);
   if (consumers.length === 0 && isAsFound(left, await api.findStream(stream))) return;
@@ -96,14 +96,17 @@ async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRe
   throw new BackupError('changedMeanwhile', text);
 }
 
-/** Whether a stream is still what was found of it. One that took a message has a sequence, also where that is gone again. */
+/**
+ * Returns whether a stream still matches the leftover that was found. Uses the last sequence, which reveals a published
+ * message even if it has been removed.
+ */
 export function isAsFound(left: LeftByRestore, info: StreamInfo | undefined): boolean {
   if (info === undefined || left.kind === 'name') return info === undefined && left.kind === 'name';
   if (info.created !== left.created) return false;
   return left.kind === 'partial' ? info.state.messages === left.messages : info.state.lastSeq === 0n;
 }
 
-/** An answer may be lost; the names tell. */
+/** Deletes a stream. The reply may be lost, so after an error the list of names decides whether it succeeded. */
 async function remove(api: JetStreamApi, stream: string): Promise<void> {
   try {
     await api.deleteStream(stream);

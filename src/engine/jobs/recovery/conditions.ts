@@ -9,10 +9,10 @@ import type {
 import { joinNames } from '../../util/joinNames';
 import { countOf } from '../../util/countOf';
 
-/** From so many replicas on the loss of one leaves a quorum. */
+/** Minimum number of replicas that keeps a quorum after losing one. */
 const enoughReplicas = 3;
 
-/** The smallest majority. */
+/** Returns the quorum, which is the smallest majority of the replicas. */
 export function quorumOf(replicas: number): number {
   return Math.floor(replicas / 2) + 1;
 }
@@ -21,12 +21,12 @@ export function isOffline({ state }: RecoveryPeer): boolean {
   return state === 'offline';
 }
 
-/** `n1`, `n1 and n2`, `n1, n2 and n3`. */
+/** Formats server names as `n1`, `n1 and n2` or `n1, n2 and n3`. */
 export function namesOf(each: readonly { server: string }[]): string {
   return joinNames(each.map(({ server }) => server));
 }
 
-/** The four conditions under which a stream recovers by itself from the loss of a server, as far as they were seen. */
+/** Evaluates the four conditions under which a stream recovers automatically from the loss of a server. */
 export function conditionsOf(stream: SeenStream, picture: RecoveryPicture): RecoveryConditions {
   return {
     replicas: replicasOf(stream),
@@ -68,7 +68,7 @@ function freeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondi
   };
 }
 
-/** Why a server cannot take a replica, as far as it is known: what nobody told is no reason. */
+/** Returns the reason why a server cannot host a replica, or undefined if none is known. */
 function whyNot(
   { placement = {}, peers, holds }: SeenStream,
   { name, cluster, tags = [], storage }: RecoveryServer,
@@ -85,7 +85,9 @@ function whyNot(
   return room !== undefined && room < (holds?.bytes ?? 0) ? 'has no room for it' : undefined;
 }
 
-/** Servers compare them without case, and take `!ssd` for one that a server must not have. */
+/**
+ * Matches a placement tag as servers do: case-insensitively, with `!ssd` meaning that the server must not have the tag.
+ */
 function hasTag(tags: readonly string[], wanted: string): boolean {
   const has = (tag: string) => tags.some((each) => each.toLowerCase() === tag.toLowerCase());
   return wanted.startsWith('!') ? !has(wanted.slice(1)) : has(wanted);

@@ -3,12 +3,12 @@ import type { StreamInfo } from '../../model';
 import type { ServerReport } from '../../nats/api/serverReports';
 import { heldBy, replicasByStream } from './seenStreams';
 
-/** Time for a replica to apply what it has received already. */
+/** Time for a replica to apply the entries that it has already received. */
 const settleMs = 500;
 
 /**
- * Streams whose replicas hold something else than their leader, by name, with the servers of these. Messages arrive while
- * the servers answer: so they are asked again where something differs, and what is only late does not count.
+ * Maps each stream whose replicas differ from the leader to the servers of those replicas. Messages can arrive while
+ * the servers respond, so any difference is checked again and a replica that was only delayed is ignored.
  */
 export async function differingReplicas(
   first: readonly ServerReport[],
@@ -36,7 +36,10 @@ function leaderOf(replicas: ReadonlyMap<string, StreamInfo>): StreamInfo | undef
   return [...replicas].find(([server, { cluster }]) => cluster?.leader === server)?.[1];
 }
 
-/** Only of those that their leader calls current: others are known to lack something. */
+/**
+ * Returns the servers whose replicas differ from the leader although it reports them as current. Other replicas are
+ * already known to lag.
+ */
 function differsFromLeader(replicas: ReadonlyMap<string, StreamInfo>): string[] {
   const leader = leaderOf(replicas);
   const current = leader?.cluster?.replicas.filter((replica) => replica.current) ?? [];

@@ -12,41 +12,41 @@ import { askReplica } from './allStreams';
 import { SeenServers, serverNameOf } from './seenServers';
 import { countOf } from '../../util/countOf';
 
-/** Names without an answer that are looked at one by one: more would take minutes. */
+/** Maximum number of unresponsive streams that are queried individually. More would take minutes. */
 const mostAsked = 64;
 
-/** A stream that was just made has all of its replicas by then, and a new leader has heard them. */
+/** Delay before the second check. By then a new stream has all its replicas, and a new leader has contacted them. */
 const betweenLooksMs = 2000;
 
-/** Servers give up a restore that sends nothing for 5 s. */
+/** Time to listen for restore traffic. Servers abort a restore that sends nothing for 5 s. */
 const listenForMs = 6000;
 
-/** A server's clock and this machine's may differ so much. */
+/** Tolerated clock skew between a server and this machine. */
 const clocksDifferMs = 2000;
 
-/** What one look shows of a stream; what it had when it was looked at first is what it must still have. */
+/** Evidence of a leftover from one check. The last sequence must not have advanced by the second check. */
 interface Sign {
   left: LeftByRestore;
   lastSeq: bigint;
 }
 
-/** What is looked for. */
+/** Options for the search for leftovers. */
 export interface Wanted {
-  /** Only these streams. */
+  /** Streams to check. Default: all. */
   names?: ReadonlySet<string>;
   /** Restores that are known to have failed, by stream. */
   failures?: ReadonlyMap<string, FailedRestore>;
 }
 
-/** What was listed, and who is there by then. */
+/** A stream listing, and the servers known to be online at that time. */
 export interface Look {
   listing: StreamListing;
   servers: SeenServers;
 }
 
 /**
- * Lists the streams, and who is there: without what servers told a system account, that is who answers, or is heard by the
- * leader of some stream.
+ * Lists the streams and determines which servers are online. Without system account reports, a server counts as online
+ * if it responds or a stream's leader is in contact with it.
  */
 export async function lookAtAccount(api: JetStreamApi, reports: readonly ServerReport[]): Promise<Look> {
   const listing = await api.listStreams();
@@ -57,12 +57,12 @@ export async function lookAtAccount(api: JetStreamApi, reports: readonly ServerR
 }
 
 /**
- * Finds what restores that failed left of streams in a cluster. A stream that is just being made looks the same for a moment,
- * and one that is being restored as long as that takes: so what is found is looked at again after some seconds, in which
- * nobody may have sent a piece of its restore.
+ * Finds the leftovers of failed restores in a cluster. A stream that is being created or restored looks the same, so
+ * each candidate is checked again after a few seconds and is dropped if restore traffic was seen for it.
  *
- * @param again lists the streams once more
- * @throws BackupError `permissionDenied` where it may not be heard whether a restore goes on, `cancelled`; else as `listStreams`
+ * @param again Lists the streams again.
+ * @throws BackupError `permissionDenied` if subscribing to restore traffic is not permitted, `cancelled`, or any error
+ * of `listStreams`.
  */
 export async function findLeftByRestores(
   api: JetStreamApi,
@@ -104,13 +104,13 @@ async function signsIn(
   const unlisted = listing.missing.filter((name) => isWanted(name) && listing.keptOffline?.[name] === undefined);
   await inParallel(unlisted.slice(0, mostAsked), requestsAtOnce, async (name) => {
     const info = await askReplica(api, name);
-    // Consumers are assigned only after a restore: whose stream has some has lost more than that.
+    // Consumers are assigned only after a restore completes, so a stream with consumers is not a leftover.
     if (info === undefined || (await api.consumerNames(name)).length > 0) return;
     const restore = failures?.get(name);
     if (info === 'notThere') {
       signs.set(name, { left: { kind: 'name', ...(restore && { restore }) }, lastSeq: 0n });
     } else if (api.rules.restoresLeaveParts && isAlone(info)) {
-      // A healthy leader answers both questions, or neither, unless its server is busy.
+      // A healthy leader responds to both the listing and the info request, or to neither, unless its server is busy.
       const { created, state } = info;
       const isOf = restore !== undefined && isMadeBy(restore, created);
       const left = { kind: 'partial' as const, messages: state.messages, created, ...(isOf && { restore }) };
@@ -120,12 +120,18 @@ async function signsIn(
   return signs;
 }
 
-/** A part of a stream has a leader and no other replicas, however many it is to have. */
+/**
+ * Returns whether the stream has a leader and no other replicas, as a partially restored stream does regardless of its
+ * configuration.
+ */
 function isAlone({ cluster }: StreamInfo): boolean {
   return cluster?.leader !== undefined && cluster.replicas.length === 0;
 }
 
-/** A stream that never had a message: it is known to be of a failed restore, or lacks a replica on a server that is there. */
+/**
+ * Classifies a stream that never held a message as a leftover if a known failed restore created it, or if it lacks a
+ * replica on an online server.
+ */
 function emptyLeft(info: StreamInfo, servers: SeenServers, restore?: FailedRestore): LeftByRestore | undefined {
   const { created, state, cluster } = info;
   if (state.lastSeq > 0n || state.consumerCount > 0) return undefined;
@@ -136,13 +142,16 @@ function emptyLeft(info: StreamInfo, servers: SeenServers, restore?: FailedResto
   return lacking === undefined ? undefined : { kind: 'empty', lacking, created };
 }
 
-/** A cluster makes a stream when it says yes to its restore, and one that is made later under that name is another one. */
+/**
+ * Returns whether the stream was created during the restore. A cluster creates the stream when it accepts the restore
+ * request, so a later stream with the same name is unrelated.
+ */
 function isMadeBy({ began, ended }: FailedRestore, created: string): boolean {
   const time = Date.parse(created);
   return time >= Date.parse(began) - clocksDifferMs && time <= Date.parse(ended) + clocksDifferMs;
 }
 
-/** What is seen of it, in a sentence or two. */
+/** Describes a leftover in one or two sentences. */
 export function describeLeftByRestore(name: string, left: LeftByRestore): string {
   const restore = left.restore === undefined ? '' : ` Its restore of ${left.restore.began} failed.`;
   switch (left.kind) {

@@ -3,10 +3,10 @@ import type { MetaQuorum } from '../../recoveryResults';
 import { isOffline, quorumOf } from './conditions';
 import type { SeenServers } from './seenServers';
 
-/** Servers that answered one system account, by whether they are of the context's JetStream. */
+/** Servers that responded on one system account, split by whether they belong to the context's JetStream. */
 export interface ServerGroups {
   own: ServerReport[];
-  /** Names of the other meta groups, and of servers by themselves. */
+  /** Names of the other meta groups and standalone servers. */
   others: string[];
 }
 
@@ -35,7 +35,7 @@ export function ownGroup(
   return { own: ofAccount, others: all.filter((group) => group !== own).map(nameOfGroup) };
 }
 
-/** The servers of each meta group that answered; one without a cluster is a group of its own. */
+/** Groups the responding servers by meta group. A standalone server forms its own group. */
 export function groupsOf(reports: readonly ServerReport[]): ServerReport[][] {
   let groups: ServerReport[][] = [];
   for (const report of reports) {
@@ -45,13 +45,16 @@ export function groupsOf(reports: readonly ServerReport[]): ServerReport[][] {
   return groups;
 }
 
-/** A group may have several clusters, and its servers may for a moment name different leaders. */
+/**
+ * Returns whether two servers are in the same meta group. A group can span several clusters, and its servers can
+ * briefly report different leaders.
+ */
 function isOneGroup(a: ServerReport, b: ServerReport): boolean {
   if (a.domain !== b.domain || a.meta === undefined || b.meta === undefined) return false;
   return a.meta.name === b.meta.name || (a.meta.leader !== undefined && a.meta.leader === b.meta.leader);
 }
 
-/** How many replicas of these streams each account has. */
+/** Counts the replicas of the given streams in each account. */
 function inCommon(group: readonly ServerReport[], streams: ReadonlySet<string>): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { id, streams: held } of group.flatMap(({ accounts }) => accounts)) {
@@ -61,21 +64,21 @@ function inCommon(group: readonly ServerReport[], streams: ReadonlySet<string>):
   return counts;
 }
 
-/** `cluster EDGE (domain leaf)` */
+/** Returns a label such as `cluster EDGE (domain leaf)`. */
 export function nameOfGroup([first]: readonly ServerReport[]): string {
   const { name = '', domain = '', meta } = first ?? {};
   const group = meta === undefined ? `server ${name}` : `cluster ${meta.name}`;
   return domain === '' ? group : `${group} (domain ${domain})`;
 }
 
-/** The meta group as its leader sees it; without one as far as its servers know it. */
+/** Returns the meta group's state as reported by its leader or, without a leader, by its members. */
 export function metaQuorumOf({ own, others }: ServerGroups, servers: SeenServers): MetaQuorum | undefined {
   const groups = own.flatMap(({ name, meta }) => (meta === undefined ? [] : [{ name, meta }]));
   const seen = groups.find(({ name, meta }) => meta.leader === name)?.meta ?? groups[0]?.meta;
   if (seen === undefined) return undefined;
   const { name, leader, replicas, size, needed = quorumOf(size), isRescued } = seen;
   const isLed = leader !== undefined && servers.isOnline(leader);
-  // Up to 2.14 only a leader names the others.
+  // Up to 2.14, only the leader lists the other members.
   const known = servers.peersOf(seen);
   const answering = own.map((report) => ({ server: report.name, state: 'current' as const }));
   const peers = replicas.length > 0 ? known : answering;

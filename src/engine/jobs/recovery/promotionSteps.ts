@@ -4,7 +4,10 @@ import { isOffline } from './conditions';
 import { isWhole } from './seenStreams';
 import { countOf } from '../../util/countOf';
 
-/** What a report knows of a mirror of a stream that is lost: enough for the steps, without asking anybody. */
+/**
+ * Returns a reachable mirror of a lost stream, with enough detail to build the steps. Uses only the report and sends no
+ * requests.
+ */
 export function mirrorInReport(
   { name: origin, mirrors }: Pick<StreamRecovery, 'name' | 'mirrors'>,
   { streams, serverVersion }: Pick<RecoveryReport, 'streams' | 'serverVersion'>,
@@ -28,9 +31,10 @@ export function mirrorInReport(
 }
 
 /**
- * What to do, in order, so that work goes on with a mirror instead of its origin.
+ * Returns the ordered steps for promoting a mirror to replace its origin.
  *
- * @param as the name under which it goes on: that of the origin, which is a copy, or the mirror's own
+ * @param as Name of the resulting stream: the origin's name for a copy, or the mirror's own name for promotion in
+ * place.
  */
 export function promotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   const { name, origin, originIs } = mirror;
@@ -92,7 +96,10 @@ function itself({ name, origin, serverVersion }: SeenMirror): GuidedStep {
   };
 }
 
-/** A copy under the old name is what the files tell of; others are not. */
+/**
+ * Returns the step that restores consumers and limits. The origin's configuration files apply only to a copy with the
+ * origin's name.
+ */
 function configured({ origin, originIs }: SeenMirror, as: string): GuidedStep {
   const why = `It has those of the mirror. How far the consumers of ${origin} had read is lost: look where they begin.`;
   if (as !== origin || originIs === 'elsewhere') {
@@ -118,10 +125,10 @@ function otherReaders({ name, origin, originIs, lastSeq }: SeenMirror): GuidedSt
 }
 
 /**
- * What to do, in order, so that work goes back to the origin's name and place once there are servers for it.
+ * Returns the ordered steps for failing back to the origin's name and location once servers are available.
  *
- * @param mirror as it was before it took over
- * @param as the name under which it did
+ * @param mirror The mirror as it was before the promotion.
+ * @param as Name under which it was promoted.
  */
 export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   const { name, origin, originIs } = mirror;
@@ -152,7 +159,7 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   return [...back, as === name ? mirrorAgain : removed];
 }
 
-/** The mirror holds the subjects, and has to leave them first. */
+/** Returns the failback steps within one account. The promoted mirror must release the subjects first. */
 function inAccount({ name, origin, subjects }: SeenMirror): GuidedStep[] {
   return [
     {

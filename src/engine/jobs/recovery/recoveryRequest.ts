@@ -4,12 +4,12 @@ import type { FailedRestore, VerifiedBackup } from '../../recoveryResults';
 export interface RecoveryRequest {
   settings: ConnectionSettings;
   /**
-   * Of a user of the system account of the same servers, who alone sees all servers, the meta group and what each replica
-   * holds. What is not known without is in the report.
+   * Connection settings for the system account of the same servers. Only that account can see all servers, the meta
+   * group and the contents of each replica. Without it, the report lists what is unknown.
    */
   systemSettings?: ConnectionSettings;
   /** The restore point that recovers each stream, by stream name, from `Catalog.backups`. */
   backups: ReadonlyMap<string, VerifiedBackup>;
-  /** Restores that are known to have failed in this account, by the stream's name. */
+  /** Restores that are known to have failed in this account, by stream name. */
   failures?: ReadonlyMap<string, FailedRestore>;
 }

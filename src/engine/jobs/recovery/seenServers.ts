@@ -5,7 +5,10 @@ import type { RecoveryPeer, RecoveryServer } from '../../recoveryResults';
 
 const unknownName = /^Server name unknown at this time \(peerID: (\w+)\)$/;
 
-/** A server that has not been heard of since the others started has only its id, by which it can be removed, too. */
+/**
+ * Returns a replica's server name, or its peer ID if the server has not been seen since the others started. The ID also
+ * works for removing the peer.
+ */
 export function serverNameOf({ name }: Pick<ReplicaInfo, 'name'>): string {
   return unknownName.exec(name)?.[1] ?? name;
 }
@@ -17,14 +20,14 @@ interface Sighting {
 }
 
 /**
- * Which servers can be reached, put together from all that was seen: each leader knows of the servers of its stream, and a
- * server that answered by itself is there, whatever others say.
+ * Tracks which servers are reachable by combining all observations. Each leader reports the servers of its stream, and
+ * a server that responded directly is online regardless of other reports.
  */
 export class SeenServers {
   private readonly sightings = new Map<string, Sighting>();
   private readonly reports: ReadonlyMap<string, ServerReport>;
 
-  /** @param at when they were asked, in milliseconds since 1970 */
+  /** @param at Time of the query, in milliseconds since the Unix epoch. */
   constructor(
     reports: readonly ServerReport[],
     private readonly at: number,
@@ -36,15 +39,17 @@ export class SeenServers {
     }
   }
 
-  /** A server that answers us. */
+  /** Records that a server responded directly. */
   answers(name: string): void {
     this.see(name, { online: true });
   }
 
   /**
-   * What a stream's group tells. Without a leader nobody hears all of the others.
+   * Records the peer states reported by a stream's group. Without a leader, no member is in contact with all the
+   * others.
    *
-   * @param waited for a leader, for longer than an election takes: who is not there then is gone
+   * @param waited Whether the caller waited longer than an election takes. If there is still no leader, replicas that
+   * are not current count as offline.
    */
   hearStream({ cluster }: StreamInfo, waited = false): void {
     if (cluster === undefined) return;
@@ -54,14 +59,14 @@ export class SeenServers {
   }
 
   isOnline(name: string): boolean {
-    // All were asked, and waited for.
+    // All servers were queried and given time to respond, so the reports are authoritative.
     if (this.reports.size > 0) return this.reports.has(name);
     const { online = false, offline = false } = this.sightings.get(name) ?? {};
-    // Of one that nobody says anything of nothing bad is said.
+    // A server is assumed to be online unless it was reported offline.
     return online || !offline;
   }
 
-  /** The replicas of a group, its leader first. */
+  /** Returns the replicas of a group, leader first. */
   peersOf({ leader, replicas }: ClusterInfo): RecoveryPeer[] {
     const peers = replicas.map((replica): RecoveryPeer => {
       const server = serverNameOf(replica);

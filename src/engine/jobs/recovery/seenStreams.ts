@@ -11,25 +11,28 @@ import type {
 } from '../../recoveryResults';
 import type { SeenServers } from './seenServers';
 
-/** All that was found out about the streams of an account. */
+/** All information collected about the streams of an account. */
 export interface StreamsFound {
-  /** Each as its leader, or else some replica, answered for it. One that is in `silent` too has a configuration only. */
+  /**
+   * Each stream as reported by its leader, or else by a replica. A stream that is also in `silent` has only a
+   * configuration.
+   */
   streams: readonly StreamInfo[];
-  /** Names of those that no server answered for. */
+  /** Names of the streams for which no server responded. */
   silent: ReadonlySet<string>;
   keptOffline: Readonly<Record<string, string>>;
   leftByRestores: ReadonlyMap<string, LeftByRestore>;
-  /** What each server itself holds of them; empty without a system account. */
+  /** Each server's report of its own replicas. Empty without a system account. */
   reports: readonly ServerReport[];
-  /** Names of servers whose replicas call themselves current and differ, by stream. */
+  /** Names of the servers whose replicas report that they are current but differ, by stream. */
   differing: ReadonlyMap<string, string[]>;
   backups: ReadonlyMap<string, VerifiedBackup>;
 }
 
 /**
- * What is known of each stream, sorted by name.
+ * Yields the observed state of each stream, sorted by name.
  *
- * @param home the server that has them, where it is in no cluster
+ * @param home Name of the standalone server that hosts the streams. Undefined in a cluster.
  */
 export function* seenStreams(
   found: StreamsFound,
@@ -85,7 +88,7 @@ export function extentOf(info: StreamInfo): StreamExtent {
   return { ...heldBy(info), bytes, ...(messages === 0 ? {} : { firstTime }) };
 }
 
-/** Each replica by its stream and server. */
+/** Indexes the replicas by stream name and server name. */
 export function replicasByStream(reports: readonly ServerReport[]): Map<string, Map<string, StreamInfo>> {
   const replicas = new Map<string, Map<string, StreamInfo>>();
   for (const { name: server, accounts } of reports) {
@@ -97,7 +100,10 @@ export function replicasByStream(reports: readonly ServerReport[]): Map<string, 
   return replicas;
 }
 
-/** Who copies each stream. Origins in other accounts and domains have the same names, and are others. */
+/**
+ * Maps each stream to the streams that mirror or source it. Ignores origins in other accounts and domains, which are
+ * different streams even if the name matches.
+ */
 function readersOf(streams: readonly StreamInfo[]): Map<string, { mirrors: string[]; sourcedBy: string[] }> {
   const readers = new Map<string, { mirrors: string[]; sourcedBy: string[] }>();
   const add = (origin: JsonObject, reader: string, kind: 'mirrors' | 'sourcedBy') => {
@@ -115,7 +121,7 @@ function readersOf(streams: readonly StreamInfo[]): Map<string, { mirrors: strin
   return readers;
 }
 
-/** Whether a mirror takes all that its origin has. */
+/** Returns whether a mirror copies all messages of its origin. */
 export function isWhole(mirror: JsonObject): boolean {
   const isFiltered = textOf(mirror['filter_subject']) !== '' || listOf(mirror['subject_transforms']).length > 0;
   return !isFiltered && !mirror['opt_start_seq'] && mirror['opt_start_time'] === undefined;

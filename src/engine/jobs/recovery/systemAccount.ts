@@ -7,7 +7,7 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { throwIfAborted } from '../../util/abort';
 import { verifyPairing, type SystemPairing } from './systemPairing';
 
-/** What the servers reported to a system context. The lists of reports are empty if that context cannot be used. */
+/** Server reports received through a system context. The report lists are empty if that context cannot be used. */
 export interface SystemAccount extends SystemPairing {
   /** Queries all servers again. */
   again: () => Promise<ServerReport[]>;

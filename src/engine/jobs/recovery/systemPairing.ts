@@ -12,11 +12,11 @@ export interface SystemPairing {
   reports: ServerReport[];
   /** Replies of the servers that hold the context's streams. Never empty. */
   own: ServerReport[];
-  /** Id of the account that owns those streams. Undefined if no server confirms it. */
+  /** ID of the account that owns the context's streams. Undefined if no server confirms it. */
   account: string | undefined;
 }
 
-/** What identifies the JetStream of a context. */
+/** Identity of the JetStream that a context uses. */
 interface Identity {
   account: string | undefined;
   isOwnServer: (report: ServerReport) => boolean;

@@ -21,7 +21,7 @@ interface Judgement {
   command?: RecoveryCommand;
 }
 
-/** Judges all streams of an account. The verdicts follow from nothing but what is given. */
+/** Determines the recovery status of every stream of an account. The result depends only on the arguments. */
 export async function judgeStreams(
   streams: readonly SeenStream[],
   picture: RecoveryPicture,
@@ -30,7 +30,11 @@ export async function judgeStreams(
   return await inTurns(streams, (stream) => judgeStream(stream, picture, all));
 }
 
-/** @param all streams of the account by name: of some of them others are copies */
+/**
+ * Determines the recovery status of one stream.
+ *
+ * @param all All streams of the account by name, used to find mirrors and origins.
+ */
 export function judgeStream(
   seen: SeenStream,
   picture: RecoveryPicture,
@@ -74,7 +78,9 @@ function judge(
   return { ...judgement, why: `${judgement.why} Its server says: ${stream.change}.` };
 }
 
-/** A failed restore of it: done again it replaces what is there, and without a backup that is only in the way. */
+/**
+ * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
+ */
 function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Judgement {
   const cause = left.restore === undefined ? ' A restore that failed leaves it so.' : '';
   const seen = describeLeftByRestore(name, left) + cause;
@@ -88,7 +94,7 @@ function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: L
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
 
-/** Reports the one loss that no server does: every replica is healthy, but the stream was reset. */
+/** Detects a loss that servers do not report: every replica is healthy, but the stream was reset. */
 function emptied({ name, lastVerifiedBackup: backup }: SeenStream): Judgement | undefined {
   if (backup?.reset === undefined) return undefined;
   const next = `Restore the backup of ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
@@ -113,13 +119,13 @@ function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, pict
   const command: RecoveryCommand = { id: 'removePeer', options: { stream: name, peer: lost.server } };
   const remove = `${start}; or remove what is gone, and another server takes its place`;
   if (freeServer.state === 'met') return { verdict: 'waitsForPeerRemoval', why: `${remove}.`, command };
-  // Up to 2.14 a removal that fails for want of a server costs the replica all the same.
+  // Up to 2.14, the replica is lost even if the removal fails because no server is free.
   const isSafe = serverRules(picture.serverVersion).refusedRemovalKeepsPeer;
   const why = `${remove}, if there is one: only the system account tells.`;
   return { verdict: 'waitsForPeerRemoval', why, ...(isSafe ? { command } : {}) };
 }
 
-/** Every replica that it has can be reached. */
+/** Returns the status of a stream whose replicas are all reachable. */
 function present(
   { name, leader, peers, lastVerifiedBackup, differing = [] }: SeenStream,
   { clustered }: RecoveryPicture,
@@ -146,7 +152,7 @@ function present(
   return { verdict: 'healthy', why, command: { id: 'backupStream', options: { streams: [name] } } };
 }
 
-/** A server was removed, and its replica has no other place yet. */
+/** Returns the status of a stream whose replica has not been reassigned after its server was removed. */
 function tooFew(
   { peers, replicas }: SeenStream,
   freeServer: 'met' | 'notMet' | 'notKnown',
@@ -161,7 +167,7 @@ function tooFew(
   return { verdict: 'noFreeServer', why: `${has}. Add a server to the cluster: ${next}.` };
 }
 
-/** Some replicas are there, and too few to go on. */
+/** Returns the status of a stream that has some reachable replicas but no quorum. */
 function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersion }: RecoveryPicture): Judgement {
   const offline = peers.filter(isOffline);
   const left = namesOf(peers.filter((peer) => !isOffline(peer)));
@@ -184,7 +190,7 @@ function caveatOf({ safety, reset }: VerifiedBackup): string {
   return ` The stream was reset after that backup. The backup of ${takenAt} has its ${countOf(messages, 'later message')}.`;
 }
 
-/** None of its replicas can be reached. */
+/** Returns the status of a stream that has no reachable replica. */
 function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: ReadonlyMap<string, SeenStream>): Judgement {
   const { name, peers, lastVerifiedBackup: backup, mirrors, mirrorOf, sourcedBy } = stream;
   const offline = peers.filter(isOffline);

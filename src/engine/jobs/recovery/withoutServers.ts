@@ -5,9 +5,9 @@ import { isOffline } from './conditions';
 import { judgeStreams } from './verdict';
 
 /**
- * What an assessment would say if these servers were lost as well. Nobody is asked.
+ * Simulates the loss of additional servers and returns the resulting assessment. Sends no requests.
  *
- * @throws BackupError `invalidOption` for a server that the report does not know: of its loss nothing could be said
+ * @throws BackupError `invalidOption` if a server is not in the report, because its loss cannot be simulated.
  */
 export async function withoutServers(report: RecoveryReport, names: readonly string[]): Promise<RecoveryReport> {
   const lost = new Set(names);
@@ -31,7 +31,7 @@ export async function withoutServers(report: RecoveryReport, names: readonly str
   const streams = await inTurns(report.streams, (judged): SeenStream => {
     const stream: StreamRecovery = { ...judged, peers: judged.peers.map(peerWithout) };
     if (stream.leader !== undefined && lost.has(stream.leader)) delete stream.leader;
-    // Of the old verdict: a new one may have none.
+    // Remove the previous status's command, because the new status may have none.
     delete stream.command;
     return stream;
   });

@@ -1,14 +1,14 @@
 import { toPlainError } from '../../errors';
 
-/** How a run ends that a script waits for. Node itself ends with 1 when it crashes, so 1 never stands for a finding. */
+/** Exit codes for scripts. Node.js exits with 1 when it crashes, so 1 never represents a finding. */
 export const exitCodes = {
-  /** All that was asked for was done, and nothing is wrong. */
+  /** The run completed and found no problems. */
   ok: 0,
-  /** There is no result. */
+  /** The run produced no result. */
   failed: 1,
-  /** An option is missing, unknown or wrong. */
+  /** An option is missing, unknown or invalid. */
   invalid: 2,
-  /** A part of what was asked for is missing or unproved. */
+  /** Part of the requested work is missing or unverified. */
   incomplete: 3,
   damaged: 4,
   drifted: 5,
@@ -18,15 +18,18 @@ export const exitCodes = {
 /** The name of an exit code. */
 export type RunStatus = keyof typeof exitCodes;
 
-/** A result, judged and in words: the same for the program, a task and a schedule. Its texts are not redacted yet. */
+/**
+ * Status and human-readable text of a result, shared by the command-line tool, tasks and schedules. The text is not yet
+ * redacted.
+ */
 export interface RunReport {
   status: RunStatus;
-  /** One line for each thing that is wrong or worth knowing. */
+  /** One line for each problem or notable fact. */
   details: string[];
   summary: string;
 }
 
-/** The report of a run that threw. */
+/** Builds the report for a run that threw an error. */
 export function reportError(error: unknown): RunReport {
   const { code, message } = toPlainError(error);
   const status = code === 'cancelled' ? 'cancelled' : code === 'invalidOption' ? 'invalid' : 'failed';

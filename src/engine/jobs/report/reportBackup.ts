@@ -5,7 +5,10 @@ import { describeComparison } from '../backup/describeComparison';
 import { describeLosses } from '../backup/describeLosses';
 import type { RunReport } from './report';
 
-/** Judges the backup of one account. It is `ok` only if a set was kept, with all that was asked of every stream. */
+/**
+ * Builds the report for the backup of one account. The status is `ok` only if a set was kept and every stream is
+ * complete.
+ */
 export function reportBackup(result: BackupResult): RunReport {
   const { directory, streams, mayLackStreams, seconds } = result;
   const details = [
@@ -31,7 +34,7 @@ export function reportBackup(result: BackupResult): RunReport {
   return { status: 'ok', details, summary: `${figuresOf(streams)} in ${seconds.toFixed(1)} s: ${directory}` };
 }
 
-/** A stream that was saved only in part has an error too. */
+/** Returns whether a stream's backup is complete. A partially saved stream also has an `error`. */
 function isComplete({ error, notRestorable, compared }: StreamBackupResult): boolean {
   return error === undefined && notRestorable === undefined && compared !== 'notCompared';
 }

@@ -12,9 +12,10 @@ import type { RunReport } from './report';
 type Compared = ComparedConfiguration<LiveState>;
 
 /**
- * Judges a comparison with the server. What could not be compared counts before what differs, so that `drifted` has it all.
+ * Builds the report for a comparison with the server. `incomplete` takes precedence over `drifted`, so `drifted` means
+ * that all drift was found.
  *
- * @param asked the streams that it was limited to: a misspelt name must not pass as one without drift
+ * @param asked Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
  */
 export function reportDrift({ compared, problems }: CompareWithLiveResult, asked: readonly string[] = []): RunReport {
   if (problems.some(({ code }) => code === 'cancelled')) {

@@ -2,7 +2,10 @@ import type { VerifyResult } from '../../results';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
 
-/** Judges a verification. Sound files are not enough for `ok`: the backup must have got every stream that it was asked for. */
+/**
+ * Builds the report for a verification. The status is `ok` only if the files are intact and the backup contains every
+ * requested stream.
+ */
 export function reportVerification(result: VerifyResult): RunReport {
   const { whole, source, archives, problems, notBackedUp, gaps = [] } = result;
   const all = [...archives.flatMap((archive) => archive.problems), ...problems];

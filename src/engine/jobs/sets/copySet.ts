@@ -26,7 +26,7 @@ import { RunMeter } from '../run/runMeter';
 export interface CopySetRequest {
   /** Absolute path of a set. */
   source: string;
-  /** Absolute path of a folder for backups; the copy has its place there as if it had been made there. */
+  /** Absolute path of a backup location. The copy is placed as if the backup had been created there. */
   target: string;
   workerFile: string;
 }
@@ -34,11 +34,10 @@ export interface CopySetRequest {
 type Emit = (event: RunEvent<CopyBackupResult>) => void;
 
 /**
- * Copies a backup set to `<target>/<context>/<its name>`: it is there whole, and every file of it proved, or not at all. Nothing
- * that exists is replaced.
+ * Copies a backup set atomically to `<target>/<context>/<set name>` and verifies every file. Never overwrites anything.
  *
- * @throws BackupError `notABackup`; `archiveMismatch`, `archiveTruncated` where the set is damaged; `invalidOption` where the
- *   target is part of a set; `diskFull`, `fileAccess`, `cancelled`
+ * @throws BackupError `notABackup`; `archiveMismatch` or `archiveTruncated` if the set is damaged; `invalidOption` if
+ * the target is inside a set; `diskFull`, `fileAccess` or `cancelled`.
  */
 export function copySet(
   request: CopySetRequest,
@@ -60,7 +59,7 @@ async function copy(
   const directory = join(target, contextFolderName(context), basename(source));
   await assertAbsent(directory);
   await assertRoom(target, bytes);
-  // Named for its time, whatever its name: so all know it for a set that is being written.
+  // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
   const partial = partialFolderName(
     join(dirname(directory), setFolderName(new Date(started))),
     randomBytes(4).toString('hex'),
@@ -96,8 +95,8 @@ async function copy(
 }
 
 /**
- * All of a set, also what somebody has put there since. The manifest comes last, so that no folder looks like a set before it is
- * one.
+ * Lists all files of a set, including those added after the backup. The manifest is last, so that an incomplete copy
+ * never looks like a set.
  */
 async function filesOf(source: string): Promise<CopiedFile[]> {
   const manifest = await readManifest(source);

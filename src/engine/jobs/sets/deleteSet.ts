@@ -7,10 +7,10 @@ import { renameWhenFree, whenFree } from '../../disk/renameWhenFree';
 import { assertFreeSet } from './lookAtSets';
 
 /**
- * Deletes a backup set for good. It first gets the name of one that was never finished: what is left if this ends in the middle
- * is no backup any more, and offered for removal.
+ * Permanently deletes a backup set. The set is first renamed to a partial set, so that if the deletion is interrupted,
+ * the remainder is not treated as a backup and is offered for removal.
  *
- * @throws BackupError what `assertFreeSet` throws; `fileAccess`
+ * @throws BackupError `fileAccess`, or any error of `assertFreeSet`.
  */
 export async function deleteSet(directory: string): Promise<void> {
   const manifest = await assertFreeSet(directory);

@@ -12,25 +12,25 @@ import { CatalogReader } from '../../catalog/catalogReader';
 import { BackupError, toBackupError } from '../../errors';
 import { findOperationNeeding } from '../replace/record/findOperations';
 
-/** What would be gone with a set. */
+/** Data that would be lost by deleting a set. */
 export interface SetAtStake {
-  /** Absolute. */
+  /** Absolute path of the set. */
   directory: string;
-  /** Absent where its manifest is damaged. */
+  /** Summary of the set. Absent if its manifest is damaged. */
   summary?: SetSummary;
-  /** Of all its files. */
+  /** Total size of the set's files. */
   bytes: number;
-  /** Streams of which it has the last verified backup, among all sets that are known. */
+  /** Streams for which this set is the only remaining verified backup among all known sets. */
   lastOf: string[];
-  /** Streams for which it is the last good backup before an open reset. */
+  /** Streams for which this set is the last good backup before an open reset. */
   beforeResetOf: string[];
 }
 
 /**
- * Has only a backup set of ours be deleted, moved or renamed, and none that is being written or read, or that an unfinished
- * operation needs.
+ * Checks that a folder may be deleted, moved or renamed. It must be a backup set that is not being written or read and
+ * that no unfinished operation needs.
  *
- * @returns its manifest; undefined where that is damaged
+ * @returns The set's manifest, or undefined if the manifest is damaged.
  * @throws BackupError `notABackup`, `fileAccess`
  */
 export async function assertFreeSet(directory: string): Promise<Manifest | undefined> {

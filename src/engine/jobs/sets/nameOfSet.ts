@@ -15,13 +15,13 @@ import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import { assertFreeSet } from './lookAtSets';
 
-/** Names that mean something else in a folder of backups. */
+/** Names that are reserved in a backup folder. */
 const taken: ReadonlySet<string> = new Set([...passedOver, configFolder, dataFolder, undoFolderName]);
 
 /**
- * Why a set cannot be called so, to complete "The name"; undefined if it can.
+ * Returns why a name is invalid for a set, as a phrase that completes "The name …", or undefined if it is valid.
  *
- * @param started when the set was begun: it may be named for that, and for no other time
+ * @param started Start time of the set. A timestamp name is valid only if it matches this time.
  */
 export function setNameProblem(name: string, started?: Date): string | undefined {
   if (name === '') return 'is empty';
@@ -35,9 +35,9 @@ export function setNameProblem(name: string, started?: Date): string | undefined
 }
 
 /**
- * Where a set is once it has another name. Nothing is changed.
+ * Validates a new name for a set and returns the resulting path. Does not rename anything.
  *
- * @throws BackupError `invalidOption` where it cannot be called so; what `assertFreeSet` throws
+ * @throws BackupError `invalidOption` if the name is invalid or in use, or any error of `assertFreeSet`.
  */
 export async function renamedSet(directory: string, name: string): Promise<string> {
   const manifest = await assertFreeSet(directory);
@@ -47,7 +47,7 @@ export async function renamedSet(directory: string, name: string): Promise<strin
   }
   const path = join(dirname(directory), name);
   const [there, own] = [await ifExists(lstat(path)), await lstat(directory)];
-  // On a disk that ignores case this may be the set itself.
+  // On a case-insensitive file system, the existing path may be the set itself.
   if (there === undefined || (there.ino === own.ino && there.dev === own.dev && name !== basename(directory)))
     return path;
   throw new BackupError('invalidOption', `${path} is there already. Choose another name.`, { option: 'name' });

@@ -10,9 +10,12 @@ import type { PrunedSet } from '../../results';
 import { createOperationLookup } from '../replace/record/findOperations';
 
 export interface PruneRequest {
-  /** Absolute paths. Each folder is pruned separately, so a copy in another one takes no retention slot. */
+  /**
+   * Absolute paths of the folders. Each is pruned separately, so a copy in another folder does not fill a retention
+   * slot.
+   */
   folders: readonly string[];
-  /** Default: every context, each one separately. */
+  /** Context to prune. Default: every context, each one separately. */
   context?: string;
   rule: RetentionRule;
   /** A reader whose cache can be reused. */
@@ -22,9 +25,9 @@ export interface PruneRequest {
 }
 
 export interface PrunePlan {
-  /** By folder and context, newest first. */
+  /** Sets ordered by folder and context, newest first. */
   sets: PrunedSet[];
-  /** One for each folder and context. */
+  /** One catalog for each folder and context. */
   catalogs: Catalog[];
   /** The restore points that are kept on the assumption that they are good. */
   relied: RestorePoint[];

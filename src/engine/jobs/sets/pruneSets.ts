@@ -20,7 +20,7 @@ import { rehashPoints } from './rehashPoints';
 
 export interface PruneSetsRequest extends PruneRequest {
   workerFile: string;
-  /** Whether the user agreed to the removal of a set. Default: true for every set. */
+  /** Returns whether the user confirmed the removal of a set. Default: true for every set. */
   isConfirmed?: (directory: string) => boolean;
   /** Removes one set, for example by moving it to the trash. Default: deletes it permanently. */
   remove?: (directory: string) => Promise<'trashed' | 'deleted'>;

@@ -5,10 +5,10 @@ import type { StreamFigures } from '../../results';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 
 /**
- * What has a worker read a stream's archive to its last record. An archive without a configuration beside it names its
- * stream itself.
+ * Builds the worker task that verifies a stream's archive to its last record. If no configuration accompanies the
+ * archive, any stream name inside it is accepted.
  *
- * @throws BackupError the stream's own problem
+ * @throws BackupError if the stream has a known problem or no archive.
  */
 export function verifyTaskOf({ name, folder, archivePath, config, sha256, problem }: SourceStream): VerifyTask {
   if (problem !== undefined) throw problem;
@@ -19,7 +19,7 @@ export function verifyTaskOf({ name, folder, archivePath, config, sha256, proble
   return { kind: 'verify', archivePath, stream: name, anyStream, ...(sha256 === undefined ? {} : { sha256 }) };
 }
 
-/** What a restored stream should have: what the archive holds, and the consumers that it lacks. */
+/** Returns the expected statistics of a restored stream: the archive's contents plus the consumers that it omitted. */
 export function figuresOf(summary: ArchiveSummary, missingConsumers = 0): StreamFigures {
   return {
     messages: summary.messages,
@@ -30,7 +30,7 @@ export function figuresOf(summary: ArchiveSummary, missingConsumers = 0): Stream
   };
 }
 
-/** What a server says that a stream has. */
+/** Returns the statistics of a stream as reported by a server. */
 export function figuresOfState(state: StreamState, consumers = state.consumerCount): StreamFigures {
   const { messages, bytes, firstSeq, lastSeq } = state;
   return { messages, bytes, firstSeq: String(firstSeq), lastSeq: String(lastSeq), consumers };

@@ -10,11 +10,11 @@ import { forgetsSequences } from '../run/announced';
 import { countOf } from '../../util/countOf';
 
 /**
- * Whether an archive that is whole is what the manifest of its set says. What the manifest says of an archive was
- * counted by the same checks, so it must be exact; but where limits leave no trace in the archive (`exact` is false) a
- * later version of these checks may count another way.
+ * Checks that an intact archive matches the manifest of its set. The manifest's values were computed by the same
+ * checks, so they must match exactly. Message statistics are skipped if `exact` is false, because limits leave no trace
+ * in such an archive and a later version may count differently.
  *
- * @throws BackupError `archiveMismatch` with each figure that differs
+ * @throws BackupError `archiveMismatch`, listing each value that differs.
  */
 export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSummary): void {
   const counted = summary.exact
@@ -39,11 +39,11 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
 }
 
 /**
- * Whether an archive that is whole can belong to its `backup.json`. The server announced the state before it read the
- * stream, so messages may have come and gone meanwhile; but nothing before the first sequence comes back, and a
- * last sequence stays given out. A recording of `nats sub --backup` announces no state.
+ * Checks that an intact archive is consistent with its `backup.json`. The server announces the state before it reads
+ * the stream, so messages may have been added or removed in between, but neither the first nor the last sequence can
+ * decrease. A recording from `nats sub --backup` announces no state.
  *
- * @param state as in `backup.json`
+ * @param state The state from `backup.json`.
  * @throws BackupError `archiveMismatch`
  */
 export function checkAgainstState(stream: string, state: JsonObject, summary: ArchiveSummary): void {
@@ -61,10 +61,10 @@ export function checkAgainstState(stream: string, state: JsonObject, summary: Ar
 }
 
 /**
- * An archive V2 does not name its stream, but it has the state that the server also answered with; only `backup.json`
- * says which stream and configuration it is.
+ * Checks that the state inside a V2 archive matches `backup.json`. A V2 archive does not contain its stream's name or
+ * configuration, so the state is the only link between the two files.
  *
- * @throws BackupError `archiveMismatch` if `backup.json` is that of another archive
+ * @throws BackupError `archiveMismatch` if `backup.json` belongs to another archive.
  */
 export function checkAgainstDeclared(stream: string, state: JsonObject, { declared = {} }: ArchiveSummary): void {
   const said = (value: JsonObject[string]) => (typeof value === 'object' ? undefined : value?.toString());
@@ -79,8 +79,8 @@ export function checkAgainstDeclared(stream: string, state: JsonObject, { declar
 }
 
 /**
- * Servers take messages whose headers or subject no client library would send, so a stream may well hold some. Only the
- * SHA-256 in the manifest of its set tells that they are as the server sent them.
+ * Rejects an archive with malformed headers or subjects unless its manifest has a SHA-256 for it. Servers do accept
+ * such messages, but only the hash proves that they are unchanged since the backup.
  *
  * @throws BackupError `archiveDamaged`
  */
@@ -89,7 +89,11 @@ export function checkOddMessages({ name, sha256 }: SourceStream, { oddMessages =
   throw new BackupError('archiveDamaged', `The archive of stream ${name} ${describeOddMessages(oddMessages)}`);
 }
 
-/** Completes `The archive`. @param oddMessages from 1 */
+/**
+ * Returns a phrase that completes "The archive …".
+ *
+ * @param oddMessages Number of malformed messages, at least 1.
+ */
 export function describeOddMessages(oddMessages: number): string {
   return (
     `has ${countOf(oddMessages, 'message')} whose headers or subject no client library can ` +
@@ -98,8 +102,8 @@ export function describeOddMessages(oddMessages: number): string {
 }
 
 /**
- * Whether an archive that stands by itself and is named for a stream is that stream's: who restores `stream_ORDERS.tgz`
- * means ORDERS. An archive V2 does not name its stream; there the configuration beside it counts.
+ * Checks that a standalone archive named after a stream contains that stream, because a user who restores
+ * `stream_ORDERS.tgz` expects ORDERS. A V2 archive has no stream name, so the accompanying configuration is used.
  *
  * @throws BackupError `archiveMismatch`
  */

@@ -4,7 +4,9 @@ import { isDamage, type FileResult, type VerificationLog } from '../../catalog/v
 import type { BackupError } from '../../errors';
 import type { VerifyProblem, VerifyResult } from '../../results';
 
-/** Stores the outcome of verifying a set, or a part of one. A file that could not be read counts neither way. */
+/**
+ * Stores the outcome of verifying all or part of a set. An unreadable file is recorded as neither intact nor damaged.
+ */
 export async function recordVerification(
   source: BackupSource,
   { archives, problems }: VerifyResult,
@@ -30,7 +32,7 @@ export async function recordVerification(
 /** Stores the damage that a restore found in the archive of a set, so that the restore point is not offered again. */
 export async function recordDamage(stream: SourceStream, error: BackupError, log: VerificationLog): Promise<void> {
   const { manifestEntry, folder, archivePath, problem } = stream;
-  // A problem that was known before the archive was read shows in every check of the set's files.
+  // A problem known before the archive was read needs no record, because every check of the set's files finds it.
   if (manifestEntry === undefined || archivePath === undefined || problem !== undefined || !isDamage(error.code))
     return;
   const set = dirname(dirname(folder));

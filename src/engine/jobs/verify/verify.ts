@@ -20,11 +20,11 @@ import { recordVerification } from './recordVerification';
 type Emit = (event: RunEvent<VerifyResult>) => void;
 
 /**
- * Proves a backup whole without a server: every archive to its last record, as while it streams in; every file against
- * the manifest's size and SHA-256; the archives' figures against manifest and `backup.json`. All that is wrong is in the
- * result and named. After a cancel what was not proved is in it with the code `cancelled`.
+ * Verifies a backup without a server. Checks every archive to its last record, as during a backup; every file against
+ * the size and SHA-256 in the manifest; and archive statistics against the manifest and `backup.json`. The result lists
+ * every problem. After cancellation, unverified items have the code `cancelled`.
  *
- * @throws BackupError `notABackup`, `fileAccess` when there is nothing to verify
+ * @throws BackupError `notABackup` or `fileAccess` if there is nothing to verify.
  */
 export function verifyBackup(
   request: VerifyRequest,
@@ -41,7 +41,7 @@ async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): 
   for (const { path, problem } of await fileProblems(source, archives, signal)) {
     const list = folders.get(dirname(path))?.problems ?? problems;
     const named = problemAt(source.path, path, problem);
-    // What could not even be read was named before.
+    // An unreadable file has already been reported.
     if (!list.some(({ file }) => file === named.file)) list.push(named);
   }
   const all = [...archives.flatMap((archive) => archive.problems), ...problems];
@@ -74,7 +74,7 @@ async function strayProblems(source: BackupSource, emit: Emit): Promise<VerifyPr
   return folders.map(({ path, problem }) => problemAt(source.path, path, problem));
 }
 
-/** Of everything but the archives, which the workers hash as they read them; paths are absolute. */
+/** Checks all files except the archives, which the workers hash while reading them. The returned paths are absolute. */
 async function fileProblems(
   source: BackupSource,
   archives: VerifiedArchive[],

@@ -24,7 +24,10 @@ import { countOf } from '../../util/countOf';
 
 type Emit = (event: RunEvent<VerifyResult>) => void;
 
-/** Reads every archive of a source to its end; what is wrong with one does not stop the others. In the source's order. */
+/**
+ * Verifies every archive of a source and returns the results in source order. A problem in one archive does not stop
+ * the others.
+ */
 export async function verifyArchives(
   source: BackupSource,
   { parallel, workerFile }: Pick<VerifyRequest, 'parallel' | 'workerFile'>,
@@ -76,7 +79,7 @@ class ArchivesVerifier {
     return (await this.pool.run({ ...verifyTaskOf(stream), isSmall }, report, this.signal)).summary;
   }
 
-  /** The archive is whole; now it must be the one that manifest and `backup.json` are about. */
+  /** Checks that an intact archive matches its manifest entry and `backup.json`. */
   private compare(stream: SourceStream, summary: ArchiveSummary): VerifyProblem[] {
     const { manifestEntry, state, name, folder } = stream;
     const checks: [file: string, check: () => void][] = [
@@ -111,7 +114,7 @@ class ArchivesVerifier {
     const { notRestorable } = tellNotRestorable(name, summary);
     if (notRestorable !== undefined) this.emit({ kind: 'message', level: 'warning', text: notRestorable });
     const announced = state?.['messages'];
-    // Our own backup looked at the live stream at its end; who wrote this did not.
+    // A backup with a manifest was already compared with the live stream. Backups from other tools were not.
     if (manifestEntry !== undefined || announced === messages || typeof announced !== 'number') return;
     const warning =
       `Stream ${name}: backup.json announces ${countOf(announced, 'message')}, the archive holds ${messages}. ` +

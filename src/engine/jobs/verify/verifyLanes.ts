@@ -2,16 +2,16 @@ import type { SourceStream } from '../../backupSet/read/source';
 import { verifiedAtOnce } from '../../transfer/threads/workerPool';
 import { inParallel } from '../../util/inParallel';
 
-/** Of smaller archives, in bytes, many are verified at once. */
+/** Maximum size of a small archive, in bytes. Many small archives are verified concurrently. */
 const smallBytes = 256 * 1024;
-/** So many of them, or so many bytes, take as long as another thread needs to start and to get its code compiled. */
+/** Number of archives or bytes that takes as long to verify as starting and warming up another thread. */
 const worthThread = { archives: 500, bytes: 16 * 1024 * 1024 };
 
 /**
- * Calls `verify` for every stream: for the small ones many at once, then for the others.
+ * Calls `verify` for every stream: first for the small ones with high concurrency, then for the rest.
  *
- * @param parallel threads at most
- * @returns the answers in the order of the streams
+ * @param parallel Maximum number of threads.
+ * @returns The results in the order of the streams.
  */
 export async function inVerifyLanes<T extends object>(
   streams: readonly SourceStream[],

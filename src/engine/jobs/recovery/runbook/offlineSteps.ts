@@ -2,16 +2,16 @@ import type { RecoveryReport, VerifiedBackup } from '../../../recoveryResults';
 import { forNumber, named, type RunbookPhase, type RunbookStep, type RunbookStepKind, type RunbookText } from './step';
 import { typedLine } from './typedLine';
 
-/** What there is to go by while no server answers. */
+/** Information available while no server responds. */
 export interface OfflineSight {
   context: string;
-  /** The newest verified backup of each stream, by its name. */
+  /** Latest verified backup of each stream, by stream name. */
   backups: ReadonlyMap<string, VerifiedBackup>;
-  /** The account as it was seen last; absent where it never was. */
+  /** Most recent assessment of the account. Absent if there is none. */
   last?: RecoveryReport;
 }
 
-/** What to do, in order, while no server of an account answers. */
+/** Returns the ordered recovery steps for an account whose servers are all unreachable. */
 export function offlineSteps(sight: OfflineSight): RunbookStep[] {
   const { context, backups, last } = sight;
   const saved = [...backups.keys()].sort();

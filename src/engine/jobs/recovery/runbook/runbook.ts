@@ -18,24 +18,24 @@ import {
   saveFirst,
 } from './streamSteps';
 
-/** What to do, in order, with the cluster as it was seen. */
+/** Ordered recovery steps for the observed state of a cluster. */
 export interface Runbook {
   report: RecoveryReport;
   steps: RunbookStep[];
-  /** For the runbook that follows this one. */
+  /** State carried over to the next runbook. */
   memory: RunbookMemory;
 }
 
 export interface RunbookMemory {
-  /** All that a step was ever about. */
+  /** Names of all streams or servers that each step has ever applied to. */
   named: Partial<Record<RunbookStepKind, string[]>>;
-  /** Those that were not well, with those that are gone from the account and are to be brought back. */
+  /** Unhealthy streams, including those that are missing from the account and still need to be recovered. */
   streams: StreamRecovery[];
 }
 
 /**
- * The order is what keeps data: what only a dead server has is brought back, or given up, before that is removed from the
- * cluster, as its streams then come up empty elsewhere.
+ * Step rules, in the order that preserves data. Streams that exist only on a dead server are recovered or deleted
+ * before the server is removed, because they would otherwise restart empty on another server.
  */
 const rules: readonly StepRule[] = [
   ...[startServers, saveFirst, replaceEmptied, redoRestore, updateServer, evacuate],
@@ -43,19 +43,22 @@ const rules: readonly StepRule[] = [
   ...[compare, backUp],
 ];
 
-/** Nothing of these can be done while no leader decides over streams. */
+/** Steps that require a meta leader. */
 const needMajority: readonly RunbookStepKind[] = [
   ...(['replaceEmptied', 'redoRestore', 'restore', 'fromMirror', 'keepDisks'] as const),
   ...(['goOnWithRest', 'addServer', 'removePeer'] as const),
 ];
 
-/** What brings a stream back that is gone from the account: it was given up for that, and is not there yet. */
+/**
+ * Statuses of recoverable streams. If such a stream is missing from the account, it was deleted for a restore that has
+ * not completed.
+ */
 const hasWayBack: readonly StreamRecovery['verdict'][] = ['restoreFromBackup', 'restoreFromMirror', 'behindBackup'];
 
 /**
- * The steps that lead from what was seen to an account that is well. They follow from nothing but what is given.
+ * Builds the steps that lead from the observed state to a healthy account. The result depends only on the arguments.
  *
- * @param before the runbook of the last look: what it asked for and is settled by now is shown as done
+ * @param before The previous runbook. Its steps that have since been resolved are shown as done.
  */
 export async function runbookOf(report: RecoveryReport, before?: Runbook): Promise<Runbook> {
   const memory = before?.memory ?? { named: {}, streams: [] };
@@ -81,7 +84,7 @@ function look(report: RecoveryReport, memory: RunbookMemory): Sight {
   const hasMajority = meta?.held !== false;
   const streams = new Map(report.streams.map((stream) => [stream.name, stream]));
   for (const stream of memory.streams) {
-    // Without a majority nobody lists the streams: what is not seen is not gone.
+    // Streams cannot be listed without a quorum, so an unlisted stream may still exist.
     if ((!hasMajority || hasWayBack.includes(stream.verdict)) && !streams.has(stream.name))
       streams.set(stream.name, stream);
   }
@@ -97,7 +100,7 @@ function look(report: RecoveryReport, memory: RunbookMemory): Sight {
     ...servers.filter(({ online }) => !online).map(({ name }) => name),
     ...(meta?.peers?.filter(isOffline).map(({ server }) => server) ?? []),
   ];
-  // Streams go on naming a server that was removed.
+  // Streams continue to list a server after it was removed from the cluster.
   const isCounted = (name: string) => members === undefined || members.some(({ server }) => server === name);
   return {
     report,
@@ -110,7 +113,10 @@ function look(report: RecoveryReport, memory: RunbookMemory): Sight {
   };
 }
 
-/** Streams that are brought back, or were. Those of a server that has come back itself are as they were. */
+/**
+ * Returns the streams that are being restored or were restored. Excludes those whose servers came back online, because
+ * they are unchanged.
+ */
 function restoredOf(
   lost: readonly StreamRecovery[],
   servers: readonly RecoveryServer[],
@@ -138,7 +144,7 @@ function stepOf(rule: StepRule, open: string[], ever: readonly string[], sight: 
   return done.length > 0 ? { text: rule.describeDone(done, sight), ...common, state: 'done' } : undefined;
 }
 
-/** Says of each step which ones come before it. */
+/** Marks each open step that must wait for other steps, and records their numbers. */
 function inOrder(steps: readonly RunbookStep[], sight: Sight): RunbookStep[] {
   const after = new Map(rules.map(({ kind, after }) => [kind, after?.(sight) ?? []]));
   return steps.map((step) => {

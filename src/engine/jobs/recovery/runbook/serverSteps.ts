@@ -2,7 +2,7 @@ import { waitingForRemoval } from './streamSteps';
 import { isOffline } from '../conditions';
 import { forNumber, named, type Sight, type StepRule } from './step';
 
-/** Stands for servers whose names nobody tells: without a majority some are gone all the same. */
+/** Placeholder for offline servers whose names are unknown. A lost quorum implies that some are offline. */
 export const namelessServers = 'what does not answer';
 
 const isOnline = (name: string, { report }: Sight) =>
@@ -44,13 +44,13 @@ export const updateServer: StepRule = {
   describeDone: (names) => `${named(names)} ${forNumber(names, 'is', 'are')} online.`,
 };
 
-/** Servers that still run, where one of them is to go as well. */
+/** Optional step to evacuate a running server that is also about to fail. */
 export const evacuate: StepRule = {
   kind: 'evacuate',
   phase: 'first',
   concerns: ({ report, streams, dead, hasMajority, rules }) => {
     const alive = [...streams.values()].filter(({ peers }) => peers.some((peer) => !isOffline(peer)));
-    // Measured on 2.15.2: where no server is free, a stream just loses the replica.
+    // Observed on 2.15.2: if no server is free, the stream loses the replica.
     const hasRoom = alive.length > 0 && alive.every(({ conditions }) => conditions.freeServer.state === 'met');
     if (!rules.evacuatesServers || !hasMajority || !hasRoom || dead.length === 0) return [];
     return report.servers.filter(({ online }) => online).map(({ name }) => name);
@@ -121,7 +121,7 @@ export const removeServer: StepRule = {
   describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'is', 'are')} removed from the cluster.`,
   after: ({ report }) => [
     ...(['regainMajority', 'restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'] as const),
-    // In the few minutes of a rescue there is no time for a new server.
+    // A rescue lasts only a few minutes, which leaves no time to add a server.
     ...(report.quorumOfMeta?.isRescued ? [] : (['addServer'] as const)),
   ],
 };

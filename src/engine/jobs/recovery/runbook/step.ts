@@ -3,7 +3,7 @@ import type { RecoveryReport, RecoveryVerdict, StreamRecovery } from '../../../r
 import { joinNames } from '../../../util/joinNames';
 import { groupDigits } from '../../../util/groupDigits';
 
-/** What a step does. */
+/** Kind of action that a step performs. */
 export type RunbookStepKind =
   | 'startServers'
   | 'saveFirst'
@@ -21,16 +21,16 @@ export type RunbookStepKind =
   | 'removeServer'
   | 'compare'
   | 'backUp'
-  // Of an account that no server answers for:
+  // Steps for an account whose servers are all unreachable:
   | 'findServers'
   | 'startAnew'
   | 'restoreAnew'
   | 'extract';
 
-/** When a step's turn is: at once, once it is sure that what is gone stays so, or when all is well again. */
+/** When to perform a step: immediately, once the loss is known to be permanent, or after recovery. */
 export type RunbookPhase = 'first' | 'ifGone' | 'afterwards';
 
-/** What a command is to work on; the context is that of the runbook. */
+/** Target of a command, in the runbook's context. */
 export interface RunbookTarget {
   stream?: string;
   /** Absolute path of a backup. */
@@ -38,7 +38,7 @@ export interface RunbookTarget {
   server?: string;
 }
 
-/** A command that acts on a step, by its id without `jetstream.`. */
+/** A command that performs a step, identified by its ID without the `jetstream.` prefix. */
 export interface RunbookCommand {
   id:
     | 'acceptReset'
@@ -52,76 +52,78 @@ export interface RunbookCommand {
     | 'promoteMirror'
     | 'removePeer'
     | 'restoreStream';
-  /** All at once. */
+  /** Targets, all handled by a single invocation. */
   targets: RunbookTarget[];
-  /** Not for the context of the runbook: the command asks for another one. */
+  /** True if the command prompts for another context instead of using the runbook's. */
   elsewhere?: true;
 }
 
-/** What a person reads of a step. */
+/** User-visible content of a step. */
 export interface RunbookText {
-  /** What to do, in a sentence or two. */
+  /** The instruction, in one or two sentences. */
   text: string;
   why?: string;
   commands?: RunbookCommand[];
-  /** What to type in a terminal, where no command of ours does it. */
+  /** Command lines to run in a terminal if the extension has no command for the step. */
   typed?: string[];
 }
 
 export interface RunbookStep extends RunbookText {
   kind: RunbookStepKind;
   phase: RunbookPhase;
-  /** `waits`: its turn is after the steps with the numbers in `after`. `underWay`: it is done, and takes effect. */
+  /** `waits`: blocked by the steps listed in `after`. `underWay`: performed and still taking effect. */
   state: 'open' | 'waits' | 'underWay' | 'done';
-  /** Numbers of steps, the first one being 1. */
+  /** Numbers of the steps that must come first, starting at 1. */
   after: number[];
-  /** Streams or servers that it is still about. */
+  /** Streams or servers that still need this step. */
   open: string[];
-  /** Those that get well by themselves by now. */
+  /** Streams or servers that are recovering automatically. */
   underWay: string[];
-  /** Those that it was about, and that the cluster shows as done. */
+  /** Streams or servers for which the cluster shows this step as completed. */
   done: string[];
 }
 
-/** All that steps are made of. */
+/** Observed state from which the steps are built. */
 export interface Sight {
   report: RecoveryReport;
-  /** With those that are gone from the account while they wait to be brought back. */
+  /** Streams by name, including those that are missing from the account while they await recovery. */
   streams: ReadonlyMap<string, StreamRecovery>;
   having: (...verdicts: RecoveryVerdict[]) => StreamRecovery[];
-  /** Servers that are counted on and do not answer. */
+  /** Servers that are cluster members but do not respond. */
   dead: readonly string[];
-  /** Whether a leader decides over streams. */
+  /** Whether the meta group has a quorum. */
   hasMajority: boolean;
-  /** Streams that are lost or have lost messages, and those that were and are restored. */
+  /** Streams that are lost or have lost messages, and those that have since been restored. */
   restored: readonly string[];
   rules: ServerRules;
 }
 
-/** A kind of step: whom it concerns, and what it says. */
+/** Definition of one kind of step: what it applies to and how it is described. */
 export interface StepRule {
   kind: RunbookStepKind;
   phase: RunbookPhase;
-  /** Names of the streams or servers that it is about now. */
+  /** Returns the names of the streams or servers that currently need the step. */
   concerns: (sight: Sight) => string[];
-  /** What became of one that it was about. Undefined where it is another step's matter by now. */
+  /**
+   * Returns the state of a stream or server that needed the step earlier, or undefined if another step now covers it.
+   */
   settled: (name: string, sight: Sight) => 'done' | 'underWay' | undefined;
   describe: (names: readonly string[], sight: Sight) => RunbookText;
-  /** In a sentence, once nothing is left of it. */
+  /** Returns a sentence that describes the completed step. */
   describeDone: (names: readonly string[], sight: Sight) => string;
-  /** Its turn is after these. */
+  /** Returns the kinds of steps that must come first. */
   after?: (sight: Sight) => readonly RunbookStepKind[];
 }
 
 const mostNamed = 3;
 
-/** `A`, `A and B`, `12 streams`. */
+/** Formats names as `A`, `A and B` or `12 streams`. */
 export function named(names: readonly string[], what = 'streams'): string {
   if (names.length > mostNamed) return `${groupDigits(names.length)} ${what}`;
   return joinNames(names);
 }
 
-/** The word that goes with one of them, or with several. */
+/** Selects the singular or plural form for the number of items. */
 export function forNumber({ length }: readonly unknown[], one: string, several: string): string {
   return length === 1 ? one : several;
 }

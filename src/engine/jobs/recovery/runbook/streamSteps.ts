@@ -4,7 +4,7 @@ import { forNumber, named, type RunbookCommand, type Sight, type StepRule } from
 import { typedLine } from './typedLine';
 import { countOf } from '../../../util/countOf';
 
-/** So many lines or commands stand at a step that takes one for each stream; those that follow come up as others are done. */
+/** Maximum number of per-stream command lines or commands shown in a step. The rest appear as these are completed. */
 const mostSingle = 5;
 
 const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
@@ -22,7 +22,9 @@ const isThereAgain = (names: readonly string[]) => `${named(names)} ${forNumber(
 const isWhole = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'is', 'are')} whole again.`;
 const isSaved = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'has', 'have')} a verified backup.`;
 
-/** It goes on, with less than it should have. */
+/**
+ * Returns whether a stream with missing replicas is still available, meaning that its quorum is not known to be lost.
+ */
 const isDegraded = ({ conditions }: StreamRecovery) => conditions.quorum.state !== 'notMet';
 
 const lacksServers = (sight: Sight) => sight.having('waitsForPeerRemoval', 'noFreeServer');
@@ -30,8 +32,8 @@ const lacksServers = (sight: Sight) => sight.having('waitsForPeerRemoval', 'noFr
 const hasNoFreeServer = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
 
 /**
- * Streams that have lost their quorum, and where nobody can take the place of what is gone: then a server is not taken out
- * of the stream, and the stream goes on once that is removed from the cluster.
+ * Returns the streams that have lost their quorum and have no replacement server. Their peer is not removed
+ * individually. They resume once the dead server is removed from the cluster.
  */
 export function waitingForRemoval(sight: Sight): string[] {
   return namesOf(lacksServers(sight).filter((each) => !isDegraded(each) && hasNoFreeServer(each)));
@@ -66,7 +68,7 @@ export const replaceEmptied: StepRule = {
   describeDone: (names) => `${named(names)} ${forNumber(names, 'has', 'have')} no open reset.`,
 };
 
-/** With a backup it is restored in the place of what is there; without one that is only in the way. */
+/** Step that replaces the leftover of a failed restore from a backup, or deletes it if there is no backup. */
 export const redoRestore: StepRule = {
   kind: 'redoRestore',
   phase: 'first',
@@ -94,7 +96,10 @@ export const redoRestore: StepRule = {
   describeDone: (names) => `Nothing is left of the failed restore of ${named(names)}.`,
 };
 
-/** Nobody but this machine remembers a restore: without one that is known the stream may have another fault. */
+/**
+ * Explains the step. Only this machine records failed restores, so without such a record the stream may have a
+ * different problem.
+ */
 function whyRedone(names: readonly string[], { streams }: Sight): string {
   const unsure = namesOf(find(names, streams).filter(({ leftByRestore: left }) => left?.restore === undefined));
   if (unsure.length === 0)
@@ -119,7 +124,7 @@ export const restore: StepRule = {
   describeDone: isThereAgain,
 };
 
-/** By streams that have copied the messages. */
+/** Step that recovers streams from other streams that copied their messages. */
 export const fromMirror: StepRule = {
   kind: 'fromMirror',
   phase: 'ifGone',
@@ -209,7 +214,7 @@ export const addServer: StepRule = {
   describeDone: (names) => `There is room again for the replicas of ${named(names)}.`,
 };
 
-/** What was restored is older than those that read from it. */
+/** Step that checks restored streams, which may be older than the streams that read from them. */
 export const compare: StepRule = {
   kind: 'compare',
   phase: 'afterwards',
@@ -247,7 +252,7 @@ export const backUp: StepRule = {
   describeDone: isSaved,
 };
 
-/** There may be thousands. */
+/** Looks up streams by name in the map, because there may be thousands. */
 function find(names: readonly string[], streams: Sight['streams']): StreamRecovery[] {
   return names.map((name) => streams.get(name)).filter((stream) => stream !== undefined);
 }
@@ -266,7 +271,10 @@ const unsure =
   'Up to nats-server 2.14 a stream loses the replica for good if no server is free. A context of the system account tells whether one is.';
 const chooseSystem: RunbookCommand = { id: 'chooseSystemContext', targets: [{}] };
 
-/** One command for each server that is taken out; where nobody knows whether that is safe, the one that tells. */
+/**
+ * Returns one command for each peer to remove. If the removal is not known to be safe, returns the command that selects
+ * a system context instead.
+ */
 function removalOf(names: readonly string[], { streams, rules }: Sight): RunbookCommand[] {
   const found = find(names, streams);
   const isUnsure = found.some(({ conditions }) => conditions.freeServer.state === 'notKnown');

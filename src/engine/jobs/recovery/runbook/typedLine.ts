@@ -1,12 +1,12 @@
-/** What no shell takes for anything but text. */
+/** Matches words that every shell treats as literal text. */
 const plain = /^[\w.][\w.:@%+=/-]*$/;
 
 /**
- * A line for a terminal. Names come from servers: one that a shell would read otherwise is left out, and the `nats` command
- * line asks for it. It asks for no context, but takes the selected one: instead of such a name there is a place to fill in,
- * with which no shell runs the line.
+ * Builds a command line that is safe to paste into a terminal. Stream names come from servers, so an unsafe name is
+ * omitted and the NATS CLI prompts for it. The CLI does not prompt for a context but uses the selected one, so an
+ * unsafe context name is replaced with a placeholder that no shell will run.
  *
- * @param name of the stream; empty for a command that takes none
+ * @param name Stream name, or an empty string if the command takes none.
  */
 export function typedLine(command: string, name: string, context: string): string {
   const words = [command, ...(plain.test(name) ? [name] : [])];
