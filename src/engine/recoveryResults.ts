@@ -129,6 +129,8 @@ export interface VerifiedBackup extends MessageRange {
   takenAt: string;
   /** Number of replicas in the stream's configuration. */
   replicas: number;
+  /** Present if the backup was taken without consumers. */
+  withoutConsumers?: true;
   /** Present if this is a safety backup, which is reported only if it is the stream's only copy. */
   safety?: SafetyReason;
   /** Present if the stream has since lost the messages of this backup, and the user has not accepted that. */

@@ -88,7 +88,12 @@ describe('The catalog in the workbench', () => {
     await create('ORDERS', 500);
     const [oldest, intact] = [backdateSet(await backUp(), '2026-01-01'), backdateSet(await backUp(), '2026-01-02')];
     const damaged = backdateSet(await backUp(), '2026-01-03');
-    const lesser = await writeSet(location(), Date.now(), { ORDERS: { first: 1, last: 500 } }, { context: 'shop', data: false });
+    const lesser = await writeSet(
+      location(),
+      Date.now(),
+      { ORDERS: { first: 1, last: 500 } },
+      { context: 'shop', data: false },
+    );
     const future = await writeSet(location(), '2099-01-01', { ORDERS: { first: 1, last: 500 } }, { context: 'shop' });
     flipBit(damaged, 'ORDERS');
     const vscode = await open();

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import type { MessageRange } from '../recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
-import { appendToHistory, type Acceptance } from './historyLog';
+import { appendToHistory } from './historyLog';
 import type { Reset } from './streamHistory';
 import { encodeSample } from './streamSample';
 
@@ -34,13 +34,13 @@ export async function acceptResets(
 
 /** Stores each acceptance next to the restore points that it concerns, because each location is pruned separately. */
 export async function recordAcceptances(context: string, resets: readonly Reset[]): Promise<void> {
-  const byFolder = new Map<string, Acceptance[]>();
-  for (const { lost } of resets) {
+  const entries = resets.flatMap(({ lost }) => {
     const [first, last] = [lost[0], lost.at(-1)];
-    if (first === undefined || last === undefined) continue;
+    if (first === undefined || last === undefined) return [];
     const acceptance = { stream: first.stream, from: first.time, through: last.time };
-    for (const folder of new Set(lost.map(({ set }) => dirname(set.directory))))
-      groupBy([acceptance], () => folder, byFolder);
+    return [...new Set(lost.map(({ set }) => dirname(set.directory)))].map((folder) => ({ folder, acceptance }));
+  });
+  for (const [folder, group] of groupBy(entries, (each) => each.folder)) {
+    await appendToHistory(folder, context, { acceptances: group.map(({ acceptance }) => acceptance) });
   }
-  for (const [folder, acceptances] of byFolder) await appendToHistory(folder, context, { acceptances });
 }

@@ -2,7 +2,7 @@ import type { StreamReset, VerifiedBackup } from '../recoveryResults';
 import { groupBy } from '../util/groupBy';
 import { inTurns, Turns } from '../util/turns';
 import type { HistoryLog } from './historyLog';
-import { toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
+import { rangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
 import { buildHistory, type StreamHistory } from './streamHistory';
 
 /** A date up to this far ahead is not in the future, because machines that share a location have different clocks. */
@@ -96,15 +96,13 @@ export class Catalog {
 function selectBackup({ latest, onlyCopy, resets, baseline }: StreamHistory): VerifiedBackup | undefined {
   const open = resets.filter(({ before }) => before !== undefined);
   const [first] = open;
+  const lastState = baseline && { baseline: rangeOf(baseline) };
   if (first?.before !== undefined) {
     const reset: StreamReset = {
       ...{ seenAt: new Date(first.seenAt).toISOString(), reason: first.reason, count: open.length },
       ...(latest && { latest: toVerifiedBackup(latest) }),
     };
-    return { ...toVerifiedBackup(first.before), reset };
+    return { ...toVerifiedBackup(first.before), reset, ...lastState };
   }
-  if (latest === undefined) return onlyCopy && toVerifiedBackup(onlyCopy);
-  if (baseline === undefined) return toVerifiedBackup(latest);
-  const { bytes, subjects, config, ...range } = baseline;
-  return { ...toVerifiedBackup(latest), baseline: range };
+  return latest === undefined ? onlyCopy && toVerifiedBackup(onlyCopy) : { ...toVerifiedBackup(latest), ...lastState };
 }

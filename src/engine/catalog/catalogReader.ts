@@ -14,6 +14,7 @@ import type { CatalogSet, RestorePoint } from './restorePoint';
 import { assessSet } from './setHealth';
 import { VerificationLog } from './verificationLog';
 import { summarize, type SetSummary } from '../backupSet/manifest/summarize';
+import { stringifyJson } from '../util/json/losslessJson';
 
 export interface CatalogOptions {
   signal?: AbortSignal | undefined;
@@ -121,7 +122,10 @@ async function readLogs(sets: readonly CatalogSet[], context: string): Promise<H
   const folders = new Set(sets.map(({ directory }) => dirname(directory)));
   const logs = await Promise.all([...folders].map((folder) => readHistory(folder, context)));
   return {
-    observations: logs.flatMap(({ observations }) => observations),
+    // An operation records the same observations in every location.
+    observations: [
+      ...new Map(logs.flatMap(({ observations }) => observations).map((each) => [stringifyJson(each), each])).values(),
+    ],
     acceptances: logs.flatMap(({ acceptances }) => acceptances),
   };
 }

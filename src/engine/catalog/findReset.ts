@@ -42,14 +42,24 @@ export function findRewind(older: MessageRange, newer: MessageRange): string | u
   const { lastTime, lastTimeSeq = older.lastSeq } = older;
   const isAfterLast = lastTime !== undefined && BigInt(firstSeq) <= BigInt(lastTimeSeq) && isLater(firstTime, lastTime);
   const isOtherFirst = firstSeq === older.firstSeq && older.firstTime !== undefined && older.firstTime !== firstTime;
+  const isBeforeFirst =
+    BigInt(firstSeq) > BigInt(older.firstSeq) &&
+    Date.parse(firstTime) + clockSkewMs < Date.parse(older.firstTime ?? '');
+  if (isBeforeFirst) return `its message ${firstSeq} is older than its message ${older.firstSeq} was`;
   return isAfterLast || isOtherFirst ? `sequence ${firstSeq} is now a different message` : undefined;
 }
 
-/** Whether `newer` demonstrably holds the messages of `older`. The mere absence of a reset does not show that. */
-export function isRestored(older: MessageRange, newer: MessageRange): boolean {
+/**
+ * Whether `newer` holds the messages of `lost` again. The mere absence of a reset does not show that.
+ *
+ * @param previous The state before `newer`. A stream that was rewound and merely grew from there has other messages.
+ */
+export function isRestored(lost: MessageRange, newer: MessageRange, previous: MessageRange | undefined): boolean {
   const { firstTime } = newer;
-  const hasOldMessage = isKnownTime(firstTime) && older.lastTime !== undefined && !isLater(firstTime, older.lastTime);
-  return hasOldMessage && findRewind(older, newer) === undefined && !hasLostNearlyAll(older, newer);
+  const hasOldMessage = isKnownTime(firstTime) && lost.lastTime !== undefined && !isLater(firstTime, lost.lastTime);
+  if (!hasOldMessage || findRewind(lost, newer) !== undefined || hasLostNearlyAll(lost, newer)) return false;
+  if (previous === undefined || previous.messages === 0 || newer.lastTime === lost.lastTime) return true;
+  return findRewind(previous, newer) !== undefined || BigInt(newer.firstSeq) < BigInt(previous.firstSeq);
 }
 
 function hasLostNearlyAll(older: MessageRange, newer: MessageRange): boolean {
@@ -65,7 +75,9 @@ function isExplainedByLimits(stream: string, older: StreamSample, newer: StreamS
   const { config } = newer;
   const isAtLimit = (field: string, value: number) =>
     numberOf(config[field]) > 0 && 2 * value >= numberOf(config[field]);
-  if (config['allow_msg_ttl'] === true || haveExpired(older, newer, time)) return true;
+  if (haveExpired(older, newer, time)) return true;
+  if (config['allow_msg_ttl'] === true && countSurvivors(older, newer) >= older.withoutTtl * maxSurvivingShare)
+    return true;
   if (newer.messages === 0) return false;
   if (isAtLimit('max_msgs', newer.messages) || isAtLimit('max_bytes', newer.bytes)) return true;
   // A rollup can replace a whole stream. Buckets roll up only one subject at a time.

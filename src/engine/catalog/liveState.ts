@@ -7,12 +7,16 @@ import { findRewind, isRestored } from './findReset';
  */
 export function applyLiveState(backup: VerifiedBackup | undefined, live: MessageRange): VerifiedBackup | undefined {
   if (backup === undefined || backup.safety !== undefined) return undefined;
-  const { reset, ...point } = backup;
-  if (reset !== undefined) return reset.count === 1 && isRestored(point, live) ? point : backup;
-  const reason = point.messages === 0 ? undefined : findRewind(point.baseline ?? point, live);
+  const { reset, baseline, ...point } = backup;
+  // A reset without a time was found in this same live state.
+  if (reset !== undefined)
+    return reset.seenAt !== undefined && reset.count === 1 && isRestored(point, live, baseline ?? reset.latest)
+      ? point
+      : backup;
+  const reason = point.messages === 0 ? undefined : findRewind(baseline ?? point, live);
   // A backup that is older than the baseline may have been restored with another tool.
-  if (reason === undefined || isRestored(point, live)) return backup;
-  return { ...point, reset: { reason, count: 1 } };
+  if (reason === undefined || isRestored(point, live, baseline)) return backup;
+  return { ...backup, reset: { reason, count: 1 } };
 }
 
 /** Returns the newest good restore point of a stream, which determines the age of its backup. */

@@ -19,11 +19,13 @@ export function confirmedChange(stream: string, before: StreamInfo | undefined, 
   ];
 }
 
-/** Stores observations in a location. Never throws, because the operation has already happened. */
+/** Stores observations in each location that has backups of the context. Never throws, because the operation has already happened. */
 export async function recordObservations(
-  location: string,
+  locations: readonly string[],
   context: string,
   observations: Observation[],
 ): Promise<void> {
-  await appendToHistory(join(location, contextFolderName(context)), context, { observations }).catch(() => undefined);
+  for (const location of new Set(locations)) {
+    await appendToHistory(join(location, contextFolderName(context)), context, { observations }).catch(() => undefined);
+  }
 }

@@ -1,4 +1,4 @@
-import type { SafetyReason, VerifiedBackup } from '../recoveryResults';
+import type { MessageRange, SafetyReason, VerifiedBackup } from '../recoveryResults';
 import { numberOf } from '../nats/api/replies';
 import type { StreamSample } from './streamSample';
 
@@ -46,14 +46,16 @@ export function isDataPoint(point: RestorePoint): point is DataPoint {
 }
 
 /** Converts a restore point to the form that Recovery reports. */
-export function toVerifiedBackup({ set, takenAt, sample }: DataPoint): VerifiedBackup {
-  const { messages, firstSeq, lastSeq, firstTime, lastTime, lastTimeSeq, config } = sample;
+export function toVerifiedBackup({ set, takenAt, sample, consumers }: DataPoint): VerifiedBackup {
   return {
-    ...{ directory: set.directory, takenAt, messages, firstSeq, lastSeq },
-    replicas: numberOf(config['num_replicas']) || 1,
-    ...(firstTime !== undefined && { firstTime }),
-    ...(lastTime !== undefined && { lastTime }),
-    ...(lastTimeSeq !== undefined && { lastTimeSeq }),
+    ...{ directory: set.directory, takenAt, ...rangeOf(sample) },
+    replicas: numberOf(sample.config['num_replicas']) || 1,
+    ...(consumers === undefined && { withoutConsumers: true }),
     ...(set.safety !== undefined && { safety: set.safety }),
   };
+}
+
+/** Returns the part of a sample that results expose. */
+export function rangeOf({ bytes, subjects, withoutTtl, config, ...range }: StreamSample): MessageRange {
+  return range;
 }

@@ -4,7 +4,8 @@ import { countOf } from '../util/countOf';
 import { joinNames } from '../util/joinNames';
 import { inTurns } from '../util/turns';
 import type { Catalog } from './catalog';
-import type { CatalogSet, RestorePoint } from './restorePoint';
+import { findReset } from './findReset';
+import { isDataPoint, type CatalogSet, type RestorePoint } from './restorePoint';
 import { RetentionSlots, type RetentionRule, type SlotReason } from './retentionSlots';
 import type { StreamHistory } from './streamHistory';
 
@@ -82,7 +83,20 @@ function judgeSafety(point: RestorePoint, history: StreamHistory, catalog: Catal
   if (catalog.input.now - point.time < minSafetyAgeMs) return 'recentSafety';
   // It may have messages that were published after the last backup and lost in the reset.
   const mayBeLost = resets.some(({ before, seenAt }) => (before?.time ?? 0) < point.time && point.time < seenAt);
-  return mayBeLost || latest === undefined || latest.time <= point.time ? 'neededSafety' : undefined;
+  const isReplaced = latest !== undefined && latest.time > point.time && !mayBeLost && !isLostUnnoticed(point, history);
+  return isReplaced ? undefined : 'neededSafety';
+}
+
+/** Whether the stream lost the messages of a safety backup before any other backup had them, without the user's consent. */
+function isLostUnnoticed({ set, stream, sample, time }: RestorePoint, { points }: StreamHistory): boolean {
+  if (set.safety === 'replace' || set.safety === 'delete' || set.safety === 'purge') return false;
+  const first = points.filter(isDataPoint).find((point) => point.set.safety === undefined);
+  return (
+    sample !== undefined &&
+    first !== undefined &&
+    first.time > time &&
+    findReset(stream, sample, first.sample, first.time) !== undefined
+  );
 }
 
 function decide(

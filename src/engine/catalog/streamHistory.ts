@@ -100,7 +100,9 @@ function splitAtResets(
   const ended: { lineage: EndedLineage; before: DataPoint | undefined }[] = [];
   for (const { time, sample, point, isConfirmed, isMissing } of steps) {
     const loss = isConfirmed || current.tip === undefined ? undefined : findReset(stream, current.tip, sample, time);
-    const index = ended.findLastIndex(({ before }) => before !== undefined && isRestored(before.sample, sample));
+    const index = ended.findLastIndex(
+      ({ before }) => before !== undefined && isRestored(before.sample, sample, current.tip),
+    );
     const restored = index < 0 ? undefined : ended.splice(index, 1)[0]?.lineage;
     if (loss !== undefined && current.points.length > 0) {
       const reason = isMissing ? 'it no longer exists' : loss;

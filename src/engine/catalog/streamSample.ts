@@ -1,4 +1,4 @@
-import type { JsonObject, JsonValue, StreamInfo } from '../model';
+import type { ArchiveSummary, JsonObject, JsonValue, StreamInfo } from '../model';
 import { numberOf, textOf } from '../nats/api/replies';
 import type { HeldMessages, MessageRange } from '../recoveryResults';
 
@@ -7,6 +7,8 @@ export interface StreamSample extends MessageRange {
   bytes: number;
   /** Number of distinct subjects. 0 if it is unknown. */
   subjects: number;
+  /** Number of messages that have no time to live of their own. 0 if it is unknown. */
+  withoutTtl: number;
   /** The {@link configFields} of its configuration. */
   config: JsonObject;
 }
@@ -22,6 +24,17 @@ export function encodeSample(config: JsonObject, state: JsonObject): JsonObject 
   const pick = (from: JsonObject, fields: readonly string[]) =>
     fields.flatMap((field) => (from[field] && from[field] !== -1 ? [[field, from[field]] as const] : []));
   return Object.fromEntries([...pick(state, stateFields), ...pick(config, configFields)]);
+}
+
+/** Returns the stored form of a sample of an archive, which can end later than the state that the server announced. */
+export function encodeArchiveSample(config: JsonObject, state: JsonObject, archive: ArchiveSummary): JsonObject {
+  const { messages, lastSeq, expiring = 0 } = archive;
+  const hasLater = lastSeq > sequenceOf(state['last_seq']);
+  return {
+    ...encodeSample(config, state),
+    ...(hasLater && { archive_last_seq: lastSeq }),
+    ...(config['allow_msg_ttl'] === true && { without_ttl: Math.max(0, messages - expiring) }),
+  };
 }
 
 /** Returns the stored form of a sample of a live stream. */
@@ -40,7 +53,7 @@ export function encodeLiveSample({ config, state }: StreamInfo): JsonObject {
 export function decodeSample(stored: JsonObject, archived?: HeldMessages & { bytes: number }): StreamSample {
   const [timedFirst, timedLast] = [sequenceOf(stored['first_seq']), sequenceOf(stored['last_seq'])];
   const firstSeq = max(timedFirst, BigInt(archived?.firstSeq ?? 0));
-  const lastSeq = max(timedLast, BigInt(archived?.lastSeq ?? 0));
+  const lastSeq = max(timedLast, BigInt(archived?.lastSeq ?? sequenceOf(stored['archive_last_seq'])));
   const hasFirstTime = numberOf(stored['messages']) > 0 && firstSeq === timedFirst;
   const [firstTime, lastTime] = [textOf(stored['first_ts']), textOf(stored['last_ts'])];
   return {
@@ -51,6 +64,7 @@ export function decodeSample(stored: JsonObject, archived?: HeldMessages & { byt
     ...(hasFirstTime && isKnownTime(firstTime) && { firstTime }),
     ...(isKnownTime(lastTime) && { lastTime, ...(timedLast < lastSeq && { lastTimeSeq: String(timedLast) }) }),
     subjects: numberOf(stored['num_subjects']),
+    withoutTtl: numberOf(stored['without_ttl']),
     config: stored,
   };
 }

@@ -1,4 +1,6 @@
+import { isAbsolute } from 'node:path';
 import { ConfigurationTarget, workspace, type ConfigurationScope, type WorkspaceConfiguration } from 'vscode';
+import { isObject } from '../../engine';
 import type { ProgressStyle } from '../ui/progress';
 
 /** The user's settings. They are read on every access, so a change takes effect at the next use. */
@@ -51,6 +53,14 @@ export class Settings {
   async setSystemContext(context: string, system: string): Promise<void> {
     const pairs = { ...this.systemContexts(), [context]: system };
     await section().update('systemContexts', pairs, ConfigurationTarget.Global);
+  }
+
+  /** Returns the absolute path that the scheduled backups of a context are written to, if it has a schedule. */
+  scheduleDirectoryOf(context: string): string | undefined {
+    const schedules = section().get<unknown>('schedules');
+    const schedule = isObject(schedules) ? schedules[context] : undefined;
+    const directory = isObject(schedule) ? schedule['directory'] : undefined;
+    return typeof directory === 'string' && isAbsolute(directory) ? directory : undefined;
   }
 
   /** Returns the number of days after which a stream is overdue for a backup. 0 disables the reminder. */

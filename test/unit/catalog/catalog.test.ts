@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { acceptResets } from '../../../src/engine/catalog/acceptResets';
 import { CatalogReader, readCatalog } from '../../../src/engine/catalog/catalogReader';
 import { recordObservations } from '../../../src/engine/catalog/recordObservations';
-import { encodeSample } from '../../../src/engine/catalog/streamSample';
+import { applyLiveState } from '../../../src/engine/catalog/liveState';
+import type { ArchiveSummary } from '../../../src/engine/model';
+import { encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { VerificationLog } from '../../../src/engine/catalog/verificationLog';
 import { useTempDir } from '../../support/disk/tempDir';
 import { readBackups } from '../../support/engine/catalogRun';
@@ -20,7 +22,7 @@ describe('the catalog', () => {
     writeSet(temp(), november(day), { A: stream }, options);
   const backupOf = async (stream = 'A') => (await readBackups(temp())).get(stream);
   const observe = (day: number, stream: FakeStream | undefined, isConfirmed: boolean) =>
-    recordObservations(temp(), 'test', [
+    recordObservations([temp()], 'test', [
       { stream: 'A', time: november(day), isConfirmed, ...(stream && { sample: encodeSample({}, stateOf(stream)) }) },
     ]);
   const accept = async () => await acceptResets(await readCatalog(temp(), 'test'), new Map([['A', undefined]]));
@@ -89,6 +91,46 @@ describe('the catalog', () => {
     await add(2, empty);
     const restored = await add(3, { first: 1, last: 510 });
     assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset], [restored, undefined]);
+  });
+
+  it('keeps the reset of a rewound stream open when new messages reuse its sequences', async () => {
+    const good = await add(1, full);
+    await add(2, { first: 1, last: 100 });
+    const live = { messages: 600, firstSeq: '1', lastSeq: '600', firstTime: stateOf(full).first_ts };
+    assert.equal(applyLiveState(await backupOf(), live)?.reset?.count, 1);
+    await add(3, { first: 1, last: 600 });
+    assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset?.count], [good, 1]);
+    await observe(4, undefined, true);
+    await observe(4, full, false);
+    assert.deepEqual([(await backupOf())?.directory, (await backupOf())?.reset], [good, undefined]);
+  });
+
+  it('does not take the restore of an archive that ends after its announced state for a rewind', async () => {
+    const busy = { ...full, state: { last_seq: 480 } };
+    await add(1, busy);
+    const archive = { messages: 500, lastSeq: 500n } as ArchiveSummary;
+    const sample = encodeArchiveSample({}, stateOf(busy), archive);
+    await recordObservations([temp()], 'test', [{ stream: 'A', time: november(2), sample, isConfirmed: false }]);
+    assert.equal((await backupOf())?.reset, undefined);
+  });
+
+  it('counts a replace once if two locations have recorded it', async () => {
+    const locations = [temp('one'), temp('two')];
+    for (const location of locations) await writeSet(location, november(1), { A: full });
+    const states = [full, undefined, { first: 1, last: 9, created: november(1) }];
+    const observations = states.map((state) => {
+      return {
+        stream: 'A',
+        time: november(2),
+        isConfirmed: !state,
+        ...(state && { sample: encodeSample({}, stateOf(state)) }),
+      };
+    });
+    await recordObservations(locations, 'test', observations);
+    for (const folder of [temp(), ...locations]) {
+      const { reset, baseline } = (await readBackups(folder)).get('A') ?? {};
+      assert.deepEqual([reset, baseline?.lastSeq], [undefined, '9']);
+    }
   });
 
   it('returns to the restored backup, not to a newer empty one, after a restore', async () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { findReset } from '../../../src/engine/catalog/findReset';
-import { decodeSample, encodeSample } from '../../../src/engine/catalog/streamSample';
+import type { ArchiveSummary } from '../../../src/engine/model';
+import { decodeSample, encodeArchiveSample, encodeSample } from '../../../src/engine/catalog/streamSample';
 import { dayMs, stateOf, type FakeStream } from './catalogSets';
 
 const created = Date.UTC(2026, 0, 1);
@@ -54,6 +55,10 @@ describe('findReset', () => {
       { first: 1, last: 900, created: created - dayMs },
     ],
     'was rewound and grew again': [/starts at sequence 1, but/, { first: 1, last: 900 }, { first: 501, last: 600 }],
+    'is a queue of another server with later sequences': [
+      /9000 is older than/,
+      { first: 9000, last: 9010, created: created - dayMs, config: { retention: 'workqueue' } },
+    ],
     'was purged': [/none of the 500 messages/, { first: 501, last: 500 }],
     'was purged and refilled': [/none of the 500 messages/, { first: 501, last: 2000 }],
     'was purged except for a few messages': [/at most 10 of/, { first: 491, last: 500 }],
@@ -71,6 +76,17 @@ describe('findReset', () => {
       { first: 1, last: 3, config: { retention: 'workqueue' } },
     ],
   };
+  it('does not let allow_msg_ttl explain the loss of messages that had no time to live', () => {
+    const config = { allow_msg_ttl: true };
+    const purged = decodeSample(encodeSample(config, stateOf({ first: 501, last: 500 })));
+    const withTtl = (expiring: number) => {
+      const archive = { messages: 500, lastSeq: 500n, expiring } as ArchiveSummary;
+      return decodeSample(encodeArchiveSample(config, stateOf({ first: 1, last: 500 }), archive));
+    };
+    assert.equal(findReset('A', withTtl(500), purged, later), undefined);
+    assert.match(findReset('A', withTtl(3), purged, later) ?? 'no reset', /none of the 500/);
+  });
+
   for (const [what, [reason, ...args]] of Object.entries(resets)) {
     it(`finds a reset if the stream ${what}`, () => assert.match(compare(...args) ?? 'no reset', reason));
   }

@@ -100,7 +100,7 @@ class World {
       return { stream, time: this.now + 1, isConfirmed, ...(state && { sample: encodeSample({}, stateOf(state)) }) };
     };
     const deletion = live.state === undefined ? [] : [observe(live.state, false), observe(undefined, true)];
-    await recordObservations(this.folder, 'test', [...deletion, ...(restored ? [observe(restored, false)] : [])]);
+    await recordObservations([this.folder], 'test', [...deletion, ...(restored ? [observe(restored, false)] : [])]);
     live.state = restored;
   }
 

@@ -112,6 +112,12 @@ describe('retention', () => {
     assert.deepEqual(await kept({ keepLast: 1 }), [0, 1, 2]);
   });
 
+  it('keeps an old safety backup if the stream was wiped before its first regular backup', async () => {
+    await add('10-02', { A: full }, { safety: 'deleteConsumer' });
+    await add('10-03', { A: empty });
+    assert.deepEqual(await kept({ keepLast: 1 }), [0, 1]);
+  });
+
   it('explains each decision', async () => {
     await add('10-01', { GONE: full }, { safety: 'delete' });
     await add('12-19', { A: full });

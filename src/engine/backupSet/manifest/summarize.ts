@@ -10,6 +10,8 @@ export interface SetSummary {
   serverVersion: string;
   /** Undefined unless the set is a safety backup. */
   safety?: Manifest['safety'];
+  /** Present if the backup was taken without consumers. */
+  withoutConsumers?: true;
   /** Streams asked for, by what became of them. */
   outcomes: Record<StreamOutcome, number>;
   /** Of those backed up, how many were proved whole while they were written. */
@@ -21,7 +23,7 @@ export interface SetSummary {
   archiveBytes: number;
 }
 
-export function summarize({ context, started, finished, server, streams, safety }: Manifest): SetSummary {
+export function summarize({ context, started, finished, server, streams, safety, options }: Manifest): SetSummary {
   const outcomes = { backedUp: 0, configurationOnly: 0, failed: 0, cancelled: 0 };
   const summary = { verified: 0, partial: 0, messages: 0, bytes: 0, archiveBytes: 0 };
   for (const stream of streams) {
@@ -33,5 +35,14 @@ export function summarize({ context, started, finished, server, streams, safety 
     summary.bytes += stream.bytes;
     summary.archiveBytes += stream.archiveBytes;
   }
-  return { context, started, finished, serverVersion: server.version, outcomes, ...summary, ...(safety && { safety }) };
+  return {
+    context,
+    started,
+    finished,
+    serverVersion: server.version,
+    outcomes,
+    ...summary,
+    ...(safety && { safety }),
+    ...(options['consumers'] === false && { withoutConsumers: true }),
+  };
 }

@@ -1,5 +1,5 @@
 import type { BackupSetWriter } from '../../backupSet/write/writeSet';
-import { encodeSample } from '../../catalog/streamSample';
+import { encodeArchiveSample } from '../../catalog/streamSample';
 import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
@@ -62,7 +62,13 @@ export async function acceptSnapshot(
   };
   report(context, result, snapshot.seconds);
   for (const text of consumersBehind(name, summary, backup.consumers ?? [])) context.log('warning', text);
-  return { ...backup, result, summary, missingConsumers, sample: encodeSample(snapshot.config, snapshot.state) };
+  return {
+    ...backup,
+    result,
+    summary,
+    missingConsumers,
+    sample: encodeArchiveSample(snapshot.config, snapshot.state, summary),
+  };
 }
 
 /** Returns whether the files in `config/`, which were written from the listing, may differ from the snapshot. */

@@ -25,7 +25,7 @@ export async function compareWithCatalog(
   if (missingStreams.length > 0 && result.streams.every(({ name }) => !hasEarlierPoint(catalog, name, result))) {
     // Losing every stream is a reset. An empty account leaves no set that could show it.
     const observations = missingStreams.map((stream) => ({ stream, time, isConfirmed: false }));
-    await recordObservations(backupFolder, settings.context, observations);
+    await recordObservations([backupFolder], settings.context, observations);
     catalog = await readCatalog(backupFolder, settings.context, { signal });
   }
   const resets = [...catalog.histories].flatMap(([stream, history]) =>

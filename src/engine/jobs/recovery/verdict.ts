@@ -183,9 +183,9 @@ function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersio
     : { verdict: 'noFreeServer', why: `${stuck} or moved.` };
 }
 
-function caveatOf({ safety, reset }: VerifiedBackup): string {
+function caveatOf({ safety, reset, withoutConsumers }: VerifiedBackup): string {
   if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
-  if (reset?.latest === undefined) return '';
+  if (reset?.latest === undefined) return withoutConsumers ? ' That backup has no consumers.' : '';
   const { takenAt, messages } = reset.latest;
   return ` The stream was reset after that backup. The backup of ${takenAt} has its ${countOf(messages, 'later message')}.`;
 }

@@ -8,9 +8,9 @@ import { afterFirstWrite, deleteStream, withDeleteLock } from './deleteUnchanged
 import { DeletionUnknown } from './deletionErrors';
 import { removeWithin, type RemovalWithin } from './removeWithin';
 import { SafeDeletion } from './safeDeletion';
-import type { SaveRequest } from './saveFirst';
+import { recordChanges, type SaveRequest } from './saveFirst';
 import { withApi } from './withApi';
-import { confirmedChange, recordObservations } from '../../catalog/recordObservations';
+import { confirmedChange } from '../../catalog/recordObservations';
 import type { StreamInfo } from '../../model';
 
 /** The data to delete: an entire stream, its messages, a single message, or a consumer. */
@@ -52,8 +52,7 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
   const { removal, backUpFirst } = request;
   let saved: { savedIn?: string } = {};
   let deletion: SafeDeletion | undefined;
-  const recordDeletion = (original: StreamInfo | undefined) =>
-    recordObservations(request.safetyFolder, request.settings.context, confirmedChange(name, original));
+  const recordDeletion = (original: StreamInfo | undefined) => recordChanges(request, confirmedChange(name, original));
   try {
     throwIfAborted(signal, `Deleting in stream ${name}`);
     if (removal.kind !== 'stream') {

@@ -1,4 +1,4 @@
-import { confirmedChange, recordObservations } from '../../catalog/recordObservations';
+import { confirmedChange } from '../../catalog/recordObservations';
 import { BackupError, toBackupError, type ErrorCode } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -7,7 +7,7 @@ import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { DeletionUnknown } from './deletionErrors';
-import { save, type SaveRequest } from './saveFirst';
+import { recordChanges, save, type SaveRequest } from './saveFirst';
 import { assertWayBack } from './wayBack';
 import { withApi } from './withApi';
 
@@ -69,8 +69,7 @@ export async function removeWithin(
       throw unanswered.includes(error.code) ? new DeletionUnknown(error.code, error.message, { cause: error }) : error;
     });
     const after = removal.kind === 'consumer' ? undefined : await api.streamInfo(stream).catch(() => undefined);
-    if (after !== undefined)
-      await recordObservations(request.safetyFolder, request.settings.context, confirmedChange(stream, info, after));
+    if (after !== undefined) await recordChanges(request, confirmedChange(stream, info, after));
     return removed;
   });
 }

@@ -13,12 +13,12 @@ import { runEvents } from '../run/runEvents';
 import { afterFirstWrite } from './deleteUnchanged';
 import type { Replacement } from './record/operationRecord';
 import { SafeDeletion } from './safeDeletion';
-import type { SaveRequest } from './saveFirst';
+import { recordChanges, type SaveRequest } from './saveFirst';
 import { putBack } from './wayBack';
 import { withApi } from './withApi';
 import type { Observation } from '../../catalog/historyLog';
-import { confirmedChange, recordObservations } from '../../catalog/recordObservations';
-import { encodeSample } from '../../catalog/streamSample';
+import { confirmedChange } from '../../catalog/recordObservations';
+import { encodeArchiveSample } from '../../catalog/streamSample';
 
 export type ReplaceRequest = RestoreRequest & Omit<SaveRequest, 'server'>;
 
@@ -62,14 +62,17 @@ async function carryOut(
   for (const part of partsOf(plan.streams)) {
     const [first] = part;
     if (first?.action !== 'replace') {
-      streams.push(...(await follow(restore(request, { ...plan, server, streams: part }, signal), emit)).streams);
+      // These streams do not exist yet, so any later backup of them is later than this time.
+      const time = Date.now();
+      const results = (await follow(restore(request, { ...plan, server, streams: part }, signal), emit)).streams;
+      await recordChanges(request, observeRestored(part, results, time));
+      streams.push(...results);
       continue;
     }
     const result = await replaceOne(request, { ...plan, server }, first, emit, signal);
     streams.push(result);
     if (result.replaced?.now !== 'asItWas') server = withoutStream(server, first.name);
   }
-  await recordObservations(request.safetyFolder, request.settings.context, observeRestored(plan, streams));
   return { streams, seconds: (performance.now() - begin) / 1000 };
 }
 
@@ -111,6 +114,8 @@ async function replaceOne(
     const outcome = outcomeOf(error);
     return { ...notRestored(planned), outcome, error, replaced: replaced(isUnchanged ? 'asItWas' : 'unknown') };
   }
+  const deleted = confirmedChange(name, deletion.original);
+  const time = Date.now();
   const emptied = afterFirstWrite(target, name);
   const alone = { ...plan, server: emptied.server, streams: [{ ...planned, action: 'restore' as const }] };
   const [result = notRestored(planned)] = await restored(request, alone, emit, signal);
@@ -118,7 +123,7 @@ async function replaceOne(
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
     await deletion.end();
-    await recordObservations(request.safetyFolder, request.settings.context, confirmedChange(name, deletion.original));
+    await recordChanges(request, [...deleted, ...observeRestored([planned], [result], time)]);
     return { ...result, replaced: replaced('replaced') };
   }
   const { savedIn } = deletion.report;
@@ -173,12 +178,22 @@ function changedAfterDelete({ difference }: ServerMismatch): BackupError {
 }
 
 /** Returns the state of each restored stream. It lets the catalog close a reset, and detect a new one before the next backup. */
-function observeRestored({ streams }: RestorePlan, results: readonly StreamRestoreResult[]): Observation[] {
+function observeRestored(
+  streams: readonly PlannedStream[],
+  results: readonly StreamRestoreResult[],
+  time: number,
+): Observation[] {
   const restored = new Set(results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs));
-  const time = Date.now();
   return streams.flatMap(({ name: stream, upload }) => {
     if (upload === undefined || !restored.has(stream)) return [];
-    return [{ stream, time, sample: encodeSample(upload.config, upload.source.state), isConfirmed: false }];
+    return [
+      {
+        stream,
+        time,
+        sample: encodeArchiveSample(upload.config, upload.source.state, upload.summary),
+        isConfirmed: false,
+      },
+    ];
   });
 }
 

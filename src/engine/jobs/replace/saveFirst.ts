@@ -1,5 +1,7 @@
 import { isPartial } from '../../backupSet/manifest/isPartial';
 import { removeSet } from '../../backupSet/write/removeSet';
+import type { Observation } from '../../catalog/historyLog';
+import { recordObservations } from '../../catalog/recordObservations';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { SafetyReason } from '../../recoveryResults';
@@ -13,7 +15,15 @@ import type { Target } from './withApi';
 export interface SaveRequest extends Target, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
   /** Absolute path of the folder that receives the safety backup. */
   safetyFolder: string;
+  /** Absolute paths of further backup locations that must learn of the change, so that they do not report it as a reset. */
+  otherLocations?: readonly string[];
   toolVersion: string;
+}
+
+/** Records the state of streams that an operation changed in the catalog of every known location. Never throws. */
+export async function recordChanges(request: Omit<SaveRequest, 'server'>, observations: Observation[]): Promise<void> {
+  const { safetyFolder, otherLocations = [], settings } = request;
+  await recordObservations([safetyFolder, ...otherLocations], settings.context, observations);
 }
 
 type Emit = (event: RunEvent<never>) => void;

@@ -69,6 +69,7 @@ function choiceOf(backup: ListedBackup, of: Wanted, note = ''): Choice<string>[]
         describeAge(backup.time, Date.now()),
         backup.condition.state === 'damaged' ? t('damaged') : '',
         outcomes.failed + outcomes.cancelled + partial > 0 ? t('incomplete') : '',
+        backup.summary.withoutConsumers ? t('without consumers') : '',
         safetyLabel(safety),
         note,
       );

@@ -43,6 +43,7 @@ export class Removals {
     const request = {
       ...{ ...what, workerFile, toolVersion, settings: await this.resolve(context) },
       ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoPlaces.safetyFolder() },
+      otherLocations: this.undoPlaces.backupLocations(context),
     };
     const names = nameOrCount(what.streams);
     const title =

@@ -106,7 +106,13 @@ export class Transfers {
     const undoFolder = await this.undoPlaces.findOrOwn(context, [of.source]);
     const safetyFolder = this.undoPlaces.safetyFolder();
     const toolVersion = this.installation.version;
-    const request = { ...(await this.fullRequest({ ...of, context })), undoFolder, safetyFolder, toolVersion };
+    const request = {
+      ...(await this.fullRequest({ ...of, context })),
+      undoFolder,
+      safetyFolder,
+      toolVersion,
+      otherLocations: this.undoPlaces.backupLocations(context),
+    };
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
     const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);
     const began = new Date();

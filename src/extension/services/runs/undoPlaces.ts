@@ -1,4 +1,4 @@
-import { isAbsolute, join } from 'node:path';
+import { isAbsolute, join, resolve } from 'node:path';
 import { workspace } from 'vscode';
 import { findUndoPlace, undoFolderOf } from '../../../engine';
 import type { Settings } from '../settings';
@@ -40,6 +40,16 @@ export class UndoPlaces {
     const path = this.settings.backupFolder(folder);
     if (isAbsolute(path)) return path;
     return folder === undefined ? join(this.storage, 'replaced') : join(folder.uri.fsPath, path);
+  }
+
+  /** Returns the absolute paths that backups of a context are written to: one per workspace folder, and that of its schedule. */
+  backupLocations(context: string): string[] {
+    const folders = (workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
+    const scheduled = this.settings.scheduleDirectoryOf(context);
+    return [
+      ...folders.map(({ uri }) => resolve(uri.fsPath, this.settings.backupFolder(uri))),
+      ...(scheduled === undefined ? [] : [scheduled]),
+    ];
   }
 
   /** Like {@link find}, but falls back to the extension's storage folder, for callers that cannot prompt. */

@@ -41,6 +41,8 @@ export class StreamRow extends Row {
   /** Known once it was opened, and something is there. */
   private below: ConsumerRows | undefined;
   private hasFailed = false;
+  /** When {@link info} was read, in milliseconds since 1970. */
+  private readAt = Date.now();
 
   /** @param info as it was read last; undefined where no server answered for it */
   constructor(
@@ -115,7 +117,10 @@ export class StreamRow extends Row {
   learn(info: StreamInfo | undefined): boolean {
     // With an answer there are other rows below it than without.
     if ((info === undefined) !== (this.info === undefined)) this.forget();
-    return this.hasChangedBy(() => (this.info = info));
+    return this.hasChangedBy(() => {
+      this.info = info;
+      this.readAt = Date.now();
+    });
   }
 
   /** Reads it again while it is open, and draws what is other than before. */
@@ -145,8 +150,9 @@ export class StreamRow extends Row {
 
   private get backup(): VerifiedBackup | undefined {
     const backup = this.services.lastBackups.of(this.context, this.stream);
-    // Without a leader, a lagging replica may have answered.
-    const isUncertain = this.info?.cluster !== undefined && this.info.cluster.leader === undefined;
+    // A lagging replica may have answered, or another process may have taken a backup since.
+    const isLeaderless = this.info?.cluster !== undefined && this.info.cluster.leader === undefined;
+    const isUncertain = isLeaderless || this.readAt < Date.parse(latestOf(backup)?.takenAt ?? '');
     return this.info === undefined || isUncertain ? backup : applyLiveState(backup, extentOf(this.info));
   }
 
