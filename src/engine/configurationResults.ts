@@ -1,53 +1,53 @@
 /**
- * What the verbs on configuration give back: plain JSON that survives VS Code's RPC. Integers beyond 2^53 are decimal
- * strings, and what is absent is null.
+ * Kind of configuration. Like all results of configuration commands, it is plain JSON that can pass through VS Code's
+ * RPC. In these results, integers above 2^53 are decimal strings and absent values are null.
  */
 import type { PlainError } from './errors';
 
 export type ConfigurationKind = 'stream' | 'consumer';
 
-/** Any value of a configuration, in the form in which it stands in a result. */
+/** A configuration value as it appears in a result. */
 export type PlainValue = null | boolean | number | string | PlainValue[] | { [key: string]: PlainValue };
 
 /**
- * What the connected server does with a changed field when the change is sent.
+ * How the connected server handles a changed field.
  *
- * `applies`: takes it. `refused`: answers the whole request with an error, so that it is not sent. `probablyRefused`: the
- * same as far as is known, but the server is newer than what is known, or the plan changes before what it minds; it is
- * sent. `ignored`: answers with success and does not store it.
+ * `applies`: it accepts the change. `refused`: it rejects the entire request, so the change is not sent.
+ * `probablyRefused`: it is expected to reject the request, but the change is sent because the server is newer than the
+ * known versions or the plan removes the obstacle first. `ignored`: it reports success but does not store the change.
  */
 export type Verdict = 'applies' | 'refused' | 'probablyRefused' | 'ignored';
 
 /**
- * Who says what a server does with a stream or consumer: the `server`, which was asked; a `rule`, where it was not or could
- * not be; nobody, and so it is `unknown` until it is sent.
+ * Source of the prediction for a stream or consumer: the `server` if it was queried, a built-in `rule` if it was not or
+ * could not be, or `unknown` if the outcome is not known until the change is sent.
  */
 export type JudgedBy = 'server' | 'rule' | 'unknown';
 
 export interface FieldChange {
   /** Path of the field: `max_age`, `placement.tags`, `metadata.owner`. */
   field: string;
-  /** Live, with the server's default where it is not set. */
+  /** Current value on the server, or the server's default if the field is not set. */
   from: PlainValue;
-  /** As it shall be. */
+  /** Desired value. */
   to: PlainValue;
   verdict: Verdict;
-  /** The rule that the verdict comes from; absent where it applies without more to say. */
+  /** The rule behind the verdict. Absent if the change applies without caveats. */
   reason?: string;
 }
 
 /**
- * What a plan does with one stream or consumer: `create` it, `update` it, nothing since it is `unchanged`, nothing since
- * it `differs` and update-streams is off, or nothing since the server would answer with an error (`refused`).
+ * Planned action for one stream or consumer: `create` or `update` it, or do nothing because it is `unchanged`, because
+ * it `differs` but updates are disabled, or because the server would reject the change (`refused`).
  */
 export type PlanAction = 'create' | 'update' | 'unchanged' | 'differs' | 'refused';
 
-/** Messages that a change removes from the server as soon as it is applied, or later where the reason says so. */
+/** Messages that a change removes from the server, immediately unless the reason states otherwise. */
 export interface MessagesAtStake {
   messages: number;
-  /** Otherwise the figure is an estimate, and the reason says of what. */
+  /** Whether the count is exact. Otherwise it is an estimate, which the reason explains. */
   exact: boolean;
-  /** Such as `max_msgs 1000 is below the 5,230 messages of the stream`. */
+  /** Explanation, such as `max_msgs 1000 is below the 5,230 messages of the stream`. */
   reason: string;
 }
 
@@ -59,31 +59,31 @@ export interface PlannedChange {
   action: PlanAction;
   judgedBy: JudgedBy;
   changes: FieldChange[];
-  /** The change removes messages; it is sent only with a confirmation that names the stream. */
+  /** Messages that the change removes. Such a change is sent only with a confirmation that names the stream. */
   deletes?: MessagesAtStake;
-  /** What a person should know before it is applied. */
+  /** Warnings to review before applying the change. */
   warnings: string[];
-  /** Why it is refused, where no single field is the reason. */
+  /** Reason for the rejection, if no single field causes it. */
   error?: PlainError;
-  /** Absolute path of the file that the configuration was read from; absent for a change that is in no file. */
+  /** Absolute path of the file that the configuration was read from. Absent if the change does not come from a file. */
   file?: string;
 }
 
-/** A file of the source that could not be used; the others go on. */
+/** A source file that could not be used. The other files are still processed. */
 export interface SourceProblem extends PlainError {
-  /** Absolute path. */
+  /** Absolute path of the file. */
   file: string;
-  /** From 1, where the place in the file is known. */
+  /** Line number, starting at 1, if known. */
   line?: number;
 }
 
-/** What was applied. */
+/** A change that was applied. */
 export interface AppliedChange {
   kind: ConfigurationKind;
   stream: string;
   consumer?: string;
   action: 'create' | 'update';
-  /** Fields that the server's answer has otherwise than they were sent: it dropped or changed them in silence. */
+  /** Fields that the server silently dropped or changed, according to its response. */
   differences: { field: string; sent: PlainValue; returned: PlainValue }[];
 }
 
@@ -101,40 +101,42 @@ export interface RestoreConfigurationResult {
   problems: SourceProblem[];
   applied: AppliedChange[];
   failed: FailedChange[];
-  /** Folder with the configuration, as it was before, of what was to be changed; applying it undoes the updates. */
+  /** Folder with the previous configurations of the affected streams and consumers. Applying it undoes the updates. */
   saved?: string;
 }
 
-/** A file whose stream or consumer is gone, as it was when that was told. */
+/** A file whose stream or consumer no longer exists, identified by its content at the time it was reported. */
 export interface GoneFile {
   name: string;
-  /** Lowercase hex, of its bytes. */
+  /** SHA-256 of the file, in lowercase hex. */
   sha256: string;
 }
 
 export interface BackupConfigurationResult {
-  /** Absolute. */
+  /** Absolute path of the configuration folder. */
   directory: string;
-  /** Names of files in the directory, sorted; of those written anew or changed. */
+  /** Sorted names of the files that were created or changed. */
   written: string[];
   unchanged: string[];
-  /** Names of files whose stream or consumer is gone, and that were removed since that was confirmed. */
+  /** Names of the files that were removed, with confirmation, because their stream or consumer no longer exists. */
   removed: string[];
-  /** Files whose stream or consumer is gone, and that are still there. Given back as `removeGone` they are removed. */
+  /** Remaining files whose stream or consumer no longer exists. Pass them as `removeGone` to remove them. */
   gone: GoneFile[];
-  /** Folder that keeps what the files held that were written anew or removed; absent where there was none. */
+  /** Folder with the previous contents of overwritten or removed files. Absent if there were none. */
   replaced?: string;
-  /** What could not be read of the server or written, each by name; the others went on. */
+  /**
+   * Streams and consumers that could not be read from the server or written to disk. The others were still processed.
+   */
   failed: { stream: string; consumer?: string; error: PlainError }[];
 }
 
-/** A field that two configurations have otherwise, defaults included. */
+/** A field that differs between two configurations, with defaults applied. */
 export interface ComparedField {
   /** Path of the field: `max_age`, `placement.tags`, `metadata.owner`. */
   field: string;
-  /** On the left: in the backup. */
+  /** Left value, from the backup. */
   from: PlainValue;
-  /** On the right: live, or in the other backup. */
+  /** Right value, from the server or the other backup. */
   to: PlainValue;
 }
 
@@ -144,37 +146,38 @@ export interface ComparedConfiguration<State extends string> {
   stream: string;
   consumer?: string;
   state: State;
-  /** Empty unless it `differs`. */
+  /** Differing fields. Empty unless `state` is `differs`. */
   changes: ComparedField[];
 }
 
-/** What could not be compared; everything else was. */
+/** An item that could not be compared. All other items were still compared. */
 export interface ComparisonProblem extends PlainError {
   /** Absolute path of a file of a backup. */
   file?: string;
-  /** From 1, where the place in the file is known. */
+  /** Line number, starting at 1, if known. */
   line?: number;
-  /** A stream that the server did not tell of. */
+  /** Name of a stream that the server did not report. */
   stream?: string;
 }
 
-/** `onlyInBackup` is gone from the server, `onlyLive` is new there. */
+/** Result of a comparison with the server. `onlyInBackup`: missing on the server. `onlyLive`: missing in the backup. */
 export type LiveState = 'same' | 'differs' | 'onlyInBackup' | 'onlyLive';
 
 export interface CompareWithLiveResult {
-  /** Streams by name, each before its consumers. */
+  /** Streams sorted by name, each followed by its consumers. */
   compared: ComparedConfiguration<LiveState>[];
   problems: ComparisonProblem[];
 }
 
 /**
- * `onlyLeft` was deleted between the two backups, `onlyRight` made. Of what is `notInLeft` or `notInRight` that backup says
- * nothing: it was made of other streams, or without consumers, or did not get it.
+ * Result of comparing two backups. `onlyLeft`: deleted between the backups. `onlyRight`: created between them.
+ * `notInLeft` and `notInRight`: that backup has no information, because it covered other streams, excluded consumers or
+ * failed to save the item.
  */
 export type BackupState = 'same' | 'differs' | 'onlyLeft' | 'onlyRight' | 'notInLeft' | 'notInRight';
 
 export interface CompareBackupsResult {
-  /** Streams by name, each before its consumers. */
+  /** Streams sorted by name, each followed by its consumers. */
   compared: ComparedConfiguration<BackupState>[];
   problems: ComparisonProblem[];
 }

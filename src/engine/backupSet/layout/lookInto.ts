@@ -7,12 +7,12 @@ import { inParallel } from '../../util/inParallel';
 import { archiveNames, backupJsonName, isConfigurationName, manifestName } from './layout';
 import { ifExists } from '../../disk/readJson';
 
-/** What a folder's names say, before anything in it is read. */
+/** The entries of a folder, classified by name without reading any file. */
 export interface FolderLook {
   path: string;
   hasManifest: boolean;
   hasBackupJson: boolean;
-  /** By their names only: archive V2 may well be called `stream.tar.s2`. */
+  /** Archive formats according to the file names only. A V2 archive may be named `stream.tar.s2`. */
   archives: ArchiveFormat[];
   files: string[];
   folders: string[];
@@ -20,16 +20,16 @@ export interface FolderLook {
   linkedFolders: string[];
 }
 
-/** What is in a folder, or why it cannot be listed. */
+/** A folder's listing, or the error that prevented it. */
 export type Look = FolderLook | { path: string; problem: BackupError };
 
 const foldersAtOnce = 16;
 
 /**
- * Looks into the folders of a folder that was listed before, in the order of their names. Somebody may have removed one
- * since, which is then not among them, and one may be closed to this user: neither keeps the others from being read.
+ * Lists the given subfolders in order. A subfolder that has since been deleted is omitted, and one that is inaccessible
+ * is returned with its error. Neither affects the others.
  *
- * @param before called with each folder's path before it is listed; what it throws ends the search
+ * @param before Called with each subfolder's path before it is listed. An error that it throws ends the search.
  */
 export async function lookBelow(
   folder: string,
@@ -43,7 +43,7 @@ export async function lookBelow(
   return looks.filter((look) => look !== undefined);
 }
 
-/** Undefined where there is no such folder, or no more. */
+/** Lists a folder. Returns undefined if it does not exist. */
 export async function lookIfThere(path: string): Promise<Look | undefined> {
   try {
     return await lookInto(path);
@@ -53,13 +53,17 @@ export async function lookIfThere(path: string): Promise<Look | undefined> {
   }
 }
 
-/** @throws BackupError `fileAccess` */
+/**
+ * Lists a folder.
+ *
+ * @throws BackupError `fileAccess`
+ */
 export async function lookInto(path: string): Promise<FolderLook> {
   const files: string[] = [];
   const folders: string[] = [];
   const linkedFolders: string[] = [];
   await withFileErrors('list the folder', path, async () => {
-    // Piece by piece, because somebody's folder may hold a million files.
+    // Read the entries in batches, because a user's folder may hold a million files.
     for await (const entry of await opendir(path, { bufferSize: 512 })) {
       if (entry.isDirectory()) folders.push(entry.name);
       else if (!entry.isSymbolicLink()) files.push(entry.name);
@@ -79,18 +83,22 @@ export async function lookInto(path: string): Promise<FolderLook> {
   };
 }
 
-/** Names of the files that are called like configurations; none where there is no such folder. @throws BackupError `fileAccess` */
+/**
+ * Returns the names of the files that are named like configuration files, or none if the folder does not exist.
+ *
+ * @throws BackupError `fileAccess`
+ */
 export async function configurationNamesIn(folder: string): Promise<string[]> {
   if ((await ifExists(stat(folder))) === undefined) return [];
   return (await lookInto(folder)).files.filter(isConfigurationName);
 }
 
-/** Whether a folder looks like one stream's data, whole or not. */
+/** Returns whether a folder appears to hold one stream's data, complete or not. */
 export function isStreamFolder(look: FolderLook): boolean {
   return look.hasBackupJson || look.archives.length > 0;
 }
 
-/** Whether nothing at all is in the folder, as the `nats` command line leaves it for a stream it could not back up. */
+/** Returns whether a folder is empty. The NATS CLI leaves an empty folder for a stream that it could not back up. */
 export function isEmptyFolder({ files, folders, linkedFolders }: FolderLook): boolean {
   return files.length + folders.length + linkedFolders.length === 0;
 }

@@ -5,15 +5,15 @@ import { ifExists } from '../../disk/readJson';
 import { isPartialFolderName, manifestName } from '../layout/layout';
 import { readManifest } from './manifestFile';
 
-/** From a set down to a stream's folder in its `data`. */
+/** Number of folder levels from a set to a stream's folder in `data`. */
 const levelsInSet = 2;
 
 /**
- * A backup set is what was at one time: nothing may be written into it afterwards, also by way of a link.
+ * Checks that a folder is not a backup set or inside one, even through a symbolic link. Completed sets are immutable.
  *
- * @param folder absolute; it need not exist
- * @param option the option that names it
- * @throws BackupError `invalidOption` if it is a set, or in one; `fileAccess`
+ * @param folder Absolute path, which need not exist.
+ * @param option Name of the option that specified the folder.
+ * @throws BackupError `invalidOption` if the folder is a set or inside one; `fileAccess`.
  */
 export async function assertOutsideSets(folder: string, option = 'directory'): Promise<void> {
   let path = (await ifExists(realpath(folder))) ?? resolve(folder);
@@ -24,7 +24,7 @@ export async function assertOutsideSets(folder: string, option = 'directory'): P
   }
 }
 
-/** A set whose manifest is damaged is one too; another program's manifest makes none. */
+/** Returns whether a folder is a set. A damaged manifest counts, but another program's manifest does not. */
 async function isSet(path: string): Promise<boolean> {
   if (isPartialFolderName(basename(path))) return true;
   if ((await ifExists(stat(join(path, manifestName)))) === undefined) return false;

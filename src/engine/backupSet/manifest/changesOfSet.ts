@@ -15,40 +15,44 @@ import { readManifest } from './manifestFile';
 import { groupBy } from '../../util/groupBy';
 
 const filesAtOnce = 16;
-/** Up to here a file that was written to is read, to see whether it is another one; archives are mostly larger. */
+/** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
 const smallBytes = 1024 * 1024;
-/** Some file systems keep times to two seconds. */
+/** Timestamp tolerance. Some file systems have a resolution of two seconds. */
 const timeStepMs = 2000;
-/** What file managers and people leave in any folder: names with a dot in front, and these. */
+/** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
 const litter = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
 
-/** A file of a set that is not what was backed up. The path is the manifest's. */
+/** A file of a set that differs from what was backed up. Its path is as in the manifest. */
 export interface ChangedFile extends FileProblem {
-  /** Whose file it is, where it is a stream's. */
+  /** Stream that the file belongs to, if any. */
   stream?: string;
 }
 
-/** What became of a set since it was written, as far as that shows without reading its archives. */
+/** Changes to a set since it was written, as far as they can be detected without reading its archives. */
 export interface SetChanges {
-  /** The same for as long as no file came, went or was written to. */
+  /** Fingerprint that changes whenever a file is added, removed or modified. */
   stamp: string;
   problems: ChangedFile[];
-  /** Those that are a stream's, by its name. */
+  /** Problems that belong to a stream, by stream name. */
   byStream: ReadonlyMap<string, readonly ChangedFile[]>;
-  /** Files that came later, relative to the set's folder. They hurt nothing. */
+  /** Files added after the backup, relative to the set's folder. They are harmless. */
   added: string[];
-  /** Archives that have their size, but that nobody proved since they were written: absolute paths, with the reason. */
+  /**
+   * Archives that have the expected size but were not verified since they were last written. Maps each absolute path to
+   * the reason.
+   */
   unproved: ReadonlyMap<string, string>;
   /** Returns the stream that a file belongs to, given its path in the manifest. */
   streamOf: (path: string) => string | undefined;
 }
 
 /**
- * Compares a set with its manifest by names, sizes and times. Small files that were written to later are hashed too.
+ * Compares a set with its manifest by file names, sizes and times. Also hashes small files that were modified after the
+ * backup.
  *
- * @param known what was found before: it is given back where nothing changed, without reading a file
- * @param visit called with each folder before it is listed
- * @throws BackupError `fileAccess`, and what {@link readManifest} throws
+ * @param known Previous result. If nothing has changed, it is returned without reading any file.
+ * @param visit Called with each folder before it is listed.
+ * @throws BackupError `fileAccess`, or any error of {@link readManifest}.
  */
 export async function changesOfSet(
   set: string,
@@ -82,13 +86,13 @@ export async function changesOfSet(
 
 interface FileState {
   size: number;
-  /** Milliseconds since 1970. */
+  /** Modification time in milliseconds since the Unix epoch. */
   modified: number;
-  /** With the time at which anything about it was changed, which nobody can set. */
+  /** Fingerprint of the file. It includes the ctime, which users cannot set. */
   stamp: string;
 }
 
-/** By their path in the set, which has folders in two levels. */
+/** Returns the state of each file by its path in the set, descending two folder levels. */
 async function filesIn(set: string, visit?: (folder: string) => void): Promise<Map<string, FileState>> {
   const list = async (folder: string, depth: number): Promise<string[]> => {
     visit?.(join(set, folder));
@@ -130,7 +134,7 @@ export function createStreamLookup(manifest: Manifest): SetChanges['streamOf'] {
 
 async function withStreams(streamOf: SetChanges['streamOf'], found: readonly FileProblem[]): Promise<ChangedFile[]> {
   if (found.length === 0) return [];
-  // Of 10,000 streams this takes a while: other work of this thread has its turn before.
+  // Yield to the event loop first, because building the index is slow for 10,000 streams.
   await setImmediate();
   return await inTurns(found, (each) => {
     const stream = streamOf(each.path);
@@ -138,14 +142,17 @@ async function withStreams(streamOf: SetChanges['streamOf'], found: readonly Fil
   });
 }
 
-/** What stands for the stream in the path of one of its files. */
+/** Returns the stream part of a file's path. */
 function streamPart(path: string): string | undefined {
   const [folder, name = ''] = path.split('/');
   if (folder === configFolder) return partsOfFileName(name)?.stream;
   return folder === dataFolder ? name : undefined;
 }
 
-/** A folder among the data of streams that is none of them keeps the `nats` command line from restoring the account. */
+/**
+ * Finds files that are not in the manifest. An unknown folder in `data` is a problem, because it prevents the NATS CLI
+ * from restoring the account.
+ */
 async function whatCame(
   set: string,
   manifest: Manifest,

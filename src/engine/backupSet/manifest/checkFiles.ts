@@ -9,16 +9,18 @@ import { withFileErrors } from '../../disk/fileError';
 import type { ManifestFile } from './manifest';
 
 export interface CheckOptions {
-  /** The files to check; without it all. Archives are better left to a worker, which verifies them as it hashes. */
+  /**
+   * Selects the files to check. Default: all. Archives are better left to a worker, which verifies them while hashing.
+   */
   only?: (file: ManifestFile) => boolean;
   signal?: AbortSignal;
   /** Called with the size of each chunk that was hashed. */
   onRead?: (bytes: number) => void;
 }
 
-/** A file of a set that is not what its manifest says. */
+/** A file of a set that does not match the manifest. */
 export interface FileProblem {
-  /** As in the manifest. */
+  /** Path as it appears in the manifest. */
   path: string;
   problem: BackupError;
 }

@@ -10,13 +10,13 @@ import { assignStreamNames, partsOfFileName, streamFileName } from '../layout/na
 import { ifExists } from '../../disk/readJson';
 
 /**
- * Files that a set must have and that its manifest does not list, so that nobody could tell if they were changed: each
- * stream's configuration and those of its consumers, and `backup.json` of those with data. (The archive's name follows
- * from its format.)
+ * Returns an error for each required file that the manifest does not list, because changes to such a file would go
+ * undetected. Required are the configurations of each stream and its consumers, and `backup.json` for streams with
+ * data. The archive's name follows from its format.
  */
 export async function unlistedFiles({ streams, files }: Manifest): Promise<BackupError[]> {
   const parts = assignStreamNames(streams.map(({ name }) => name));
-  // Of 10,000 streams each part takes a while: other work of this thread has its turn in between.
+  // Yield to the event loop between steps, because each is slow for 10,000 streams.
   await setImmediate();
   const listed = new Set(files.map(({ path }) => path));
   const counts = countConfigurations(files);
@@ -25,7 +25,11 @@ export async function unlistedFiles({ streams, files }: Manifest): Promise<Backu
   return texts.map((text) => new BackupError('archiveMismatch', `${manifestName} ${text}. The manifest was changed.`));
 }
 
-/** @param part what stands for the stream in names of files */
+/**
+ * Describes the files of one stream that the manifest fails to list.
+ *
+ * @param part The stream's part of file names.
+ */
 function missingOf(
   { name, outcome, folder, configurations }: ManifestStream,
   part: string,
@@ -49,7 +53,7 @@ function missingOf(
   ];
 }
 
-/** Files in `config/` by the stream's part of their names. */
+/** Counts the files in `config/` by the stream part of their names. */
 function countConfigurations(files: Manifest['files']): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { path } of files) {
@@ -60,16 +64,16 @@ function countConfigurations(files: Manifest['files']): Map<string, number> {
   return counts;
 }
 
-/** What is in a folder of streams' folders and does not belong there. */
+/** Unexpected entries in a folder that should contain only stream folders. */
 export interface Strays {
-  /** Folders that hold something, but no stream's backup; `path` is absolute. */
+  /** Nonempty folders that contain no stream backup. Each `path` is absolute. */
   folders: FileProblem[];
-  /** Absolute paths. They hurt nothing here, but the `nats` command line restores no account beside them. */
+  /** Absolute paths of stray files. They are harmless here but prevent the NATS CLI from restoring the account. */
   files: string[];
 }
 
 /**
- * Looks for what does not belong in a folder of streams' folders. A folder that does not exist has nothing in it.
+ * Finds unexpected entries in a folder that should contain only stream folders. A missing folder is treated as empty.
  *
  * @throws BackupError `fileAccess`
  */

@@ -5,8 +5,7 @@ import type { Compared } from '../../results';
 import { JsonMember } from './jsonMember';
 
 /**
- * A manifest out of a file, believed only after a look at each of its values. Unknown members are dropped. `path` is the
- * file's, for messages.
+ * Validates every value of a parsed manifest and drops unknown members. `path` is the file's path, for error messages.
  *
  * @throws BackupError `notABackup`, `notSupported`, `archiveDamaged`
  */
@@ -55,7 +54,8 @@ function streamOf(stream: JsonMember): ManifestStream {
   const folder = outcome === 'backedUp' ? stream.get('folder').fileName() : undefined;
   const name = stream.get('name');
   return {
-    // What was not backed up may have been asked for by any name; nothing is restored by it.
+    // A stream that was not backed up may have been requested by an invalid name. That name is never used for a
+    // restore.
     name: outcome === 'backedUp' ? name.nameOf('stream') : name.text(),
     outcome,
     ...optional('error', error === undefined ? undefined : errorOf(error)),
@@ -106,7 +106,7 @@ function consumerOf(consumer: JsonMember): ConsumerSnapshot {
   const name = consumer.get('name').nameOf('consumer');
   const member = consumer.get('config');
   const config = member.configuration('consumer');
-  // The request that makes the consumer takes its name from here.
+  // The request that creates the consumer takes its name from the configuration, so the names must agree.
   for (const field of ['durable_name', 'name']) if (Object.hasOwn(config, field)) member.get(field).oneOf([name, '']);
   return { name, config, position: checked };
 }

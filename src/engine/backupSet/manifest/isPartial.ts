@@ -1,8 +1,8 @@
 import type { ManifestStream } from './manifest';
 
 /**
- * Whether a stream's backup was kept although it lacks consumers or subjects; its `error` says which. The configuration of a
- * memory stream that its server cannot snapshot has an error too, but is complete as a configuration backup.
+ * Returns whether a stream's backup was kept although it lacks consumers or subjects, as described in its `error`. A
+ * memory stream that its server cannot snapshot also has an error, but is complete as a configuration backup.
  */
 export function isPartial({ outcome, error }: Pick<ManifestStream, 'outcome' | 'error'>): boolean {
   if (error === undefined) return false;

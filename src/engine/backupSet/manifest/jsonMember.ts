@@ -7,12 +7,15 @@ import type { JsonObject, JsonValue } from '../../model';
 import { wrongName } from '../../util/heldName';
 import { isObject } from '../../util/isObject';
 
-/** What makes a path lead elsewhere: an empty part, `.` or `..`, and on Windows a backslash, a drive or a stream. */
+/**
+ * Matches paths that could escape their folder: an empty, `.` or `..` segment, a NUL, or a Windows backslash, drive or
+ * alternate data stream.
+ */
 const leads = /(?:^|\/)\.{0,2}(?:\/|$)|[\\:\0]/;
 
 /**
- * A value in a JSON file that is not believed yet. Each question gives the value if it is what was asked for, else
- * throws BackupError `archiveDamaged` with the file and the value's place in it.
+ * An untrusted value in a JSON file. Each accessor returns the value if it has the expected type. Otherwise it throws
+ * BackupError `archiveDamaged` with the file name and the value's location.
  */
 export class JsonMember {
   private constructor(
@@ -22,7 +25,7 @@ export class JsonMember {
     private readonly parent?: JsonMember,
   ) {}
 
-  /** The whole of a file's object; `path` is the file's, for messages. */
+  /** Wraps the root object of a file. `path` is the file's path, for error messages. */
   static root(value: JsonObject, path: string): JsonMember {
     return new JsonMember(value, path, '');
   }
@@ -40,7 +43,9 @@ export class JsonMember {
     return isObject(this.value) ? this.value : this.fail('is no object');
   }
 
-  /** An object whose members are to a server what they are to us. */
+  /**
+   * Returns a configuration object, rejecting field spellings that a server would interpret differently than this code.
+   */
   configuration(kind: ConfigurationKind): JsonObject {
     const config = this.object();
     const misspelt = misspelling(kind, config);
@@ -51,7 +56,7 @@ export class JsonMember {
     return this.elements().map((element, index) => read(new JsonMember(element, this.file, index, this)));
   }
 
-  /** A list that may be long: other work of this thread gets its turn in between. */
+  /** Reads a potentially long list, yielding to the event loop periodically. */
   async longList<T>(read: (element: JsonMember) => T): Promise<T[]> {
     const list: T[] = [];
     for (const [index, element] of this.elements().entries()) {
@@ -65,7 +70,7 @@ export class JsonMember {
     return typeof this.value === 'string' ? this.value : this.fail('is no text');
   }
 
-  /** A name that a server may have given to one. */
+  /** Returns a valid stream or consumer name. */
   nameOf(kind: 'stream' | 'consumer'): string {
     const name = this.text();
     const wrong = wrongName(kind, name);
@@ -82,13 +87,13 @@ export class JsonMember {
     return Number.isNaN(Date.parse(text)) ? this.fail('is no time') : text;
   }
 
-  /** A number that counts something: whole, not negative, exact. */
+  /** Returns a nonnegative safe integer. */
   count(): number {
     const count = this.value;
     return typeof count === 'number' && Number.isSafeInteger(count) && count >= 0 ? count : this.fail('is no count');
   }
 
-  /** A decimal string of at most 64 bits. */
+  /** Parses a decimal string as an unsigned 64-bit integer. */
   sequence(): bigint {
     const sequence = BigInt(this.matching(/^\d{1,20}$/));
     return sequence < 2n ** 64n ? sequence : this.fail('is beyond 64 bits');
@@ -98,21 +103,21 @@ export class JsonMember {
     return values.find((value) => value === this.value) ?? this.fail(`is none of ${values.join(', ')}`);
   }
 
-  /** A relative path with forward slashes that stays where it is, on Windows too. */
+  /** Returns a relative path with forward slashes that cannot escape its folder, even on Windows. */
   path(): string {
     const path = this.text();
     return leads.test(path) ? this.fail('is no path inside the set') : path;
   }
 
-  /** A path of one part. */
+  /** Returns a path that has a single segment. */
   fileName(): string {
     const name = this.path();
     return name.includes('/') ? this.fail('is no file name') : name;
   }
 
   /**
-   * Fails if two elements, which came out of this list, have the same name; undefined is none. Other work of this thread
-   * gets its turn in between.
+   * Throws if two elements read from this list have the same name. Ignores undefined names and yields to the event loop
+   * periodically.
    */
   async distinct<T>(list: readonly T[], nameOf: (element: T) => string | undefined): Promise<void> {
     const seen = new Set<string>();

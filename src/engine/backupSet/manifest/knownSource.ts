@@ -4,30 +4,30 @@ import { configFolder, dataFolder, manifestName, setFolderName } from '../layout
 import { readManifest } from './manifestFile';
 import { ifExists } from '../../disk/readJson';
 
-/** What people know a backup set by. */
+/** Details by which users recognize a backup set. */
 export interface SetIdentity {
-  /** Absolute path of its folder. */
+  /** Absolute path of the set's folder. */
   path: string;
-  /** The context that it was made from. */
+  /** Name of the context that was backed up. */
   context: string;
-  /** RFC 3339, UTC. */
+  /** Start time (RFC 3339, UTC). */
   started: string;
-  /** The folder's name, where somebody gave it another: that tells a copy from the set itself. */
+  /** Folder name, if the set was renamed. It distinguishes a copy from the original. */
   renamed?: string;
 }
 
-/** Something that is restored from, with what people know it by. */
+/** A restore source, with the details by which users recognize it. */
 export interface KnownSource {
-  /** Absolute. */
+  /** Absolute path of the source. */
   path: string;
-  /** The set that it is, or is a part of. Absent for any other folder, and where its manifest cannot be read. */
+  /** The set that is or contains the source. Absent for any other folder, and if the manifest is unreadable. */
   set?: SetIdentity;
 }
 
-/** From a set down to a file in it: `data`, a stream's folder, the file. */
+/** Number of levels from a set to its deepest file: `data`, a stream's folder, the file. */
 const levelsInSet = 3;
 
-/** Tells which set a path is, or is in, by what the manifest says now: a folder may have been renamed. */
+/** Identifies the set that is or contains a path. Reads the manifest, because the folder may have been renamed. */
 export async function knownSource(source: string): Promise<KnownSource> {
   const path = resolve(source);
   const folder = await setAround(path);
@@ -39,7 +39,7 @@ export async function knownSource(source: string): Promise<KnownSource> {
   return { path, set: { path: folder, context, started, ...renamed } };
 }
 
-/** The folder with a manifest that a path is, or is in; whose manifest it is, is not looked at. */
+/** Returns the folder with a manifest that is or contains a path. Does not check which program wrote the manifest. */
 export async function setAround(source: string): Promise<string | undefined> {
   const path = resolve(source);
   let folder = path;

@@ -3,37 +3,37 @@ import type { ArchiveFormat, ConsumerSnapshot, JsonObject } from '../../model';
 import type { SafetyReason } from '../../recoveryResults';
 import type { ComparedArchive } from '../../results';
 
-/** Tells our manifest from any other `manifest.json`. */
+/** Marker that distinguishes our manifest from any other `manifest.json`. */
 export const manifestKind = 'jetstream-backup-set';
 
-/** Raised when an older reader would misread what a newer writer wrote. */
+/** Format version. Increment it if an older reader would misread the new format. */
 export const manifestVersion = 1;
 
 export type StreamOutcome = 'backedUp' | 'configurationOnly' | 'failed' | 'cancelled';
 
-/** A stream that the backup was asked for. Sequences are decimal strings, because they pass 2^53. */
+/** A stream that was requested for the backup. Sequences are decimal strings because they can exceed 2^53. */
 export interface ManifestStream extends Partial<ComparedArchive> {
   name: string;
   outcome: StreamOutcome;
-  /** Why it failed, or what it lacks if it was saved only in part. */
+  /** Reason why the stream failed, or what its backup lacks if it was saved only in part. */
   error?: { code: ErrorCode; message: string; serverCode?: number };
-  /** Its folder in `data/`; only if it was backed up. */
+  /** Name of the stream's folder in `data/`. Present only if its data was backed up. */
   folder?: string;
-  /** Files in `config/`: its own and its consumers'. Absent in older sets. */
+  /** Number of files in `config/` for the stream and its consumers. Absent in older sets. */
   configurations?: number;
   format?: ArchiveFormat;
   messages: number;
   bytes: number;
   firstSeq: string;
   lastSeq: string;
-  /** Consumers in the archive. */
+  /** Number of consumers in the archive. */
   consumers: number;
   archiveBytes: number;
   uncompressedBytes: number;
   chunks: number;
-  /** Whether the archive was proved whole while it was written. */
+  /** Whether the archive was verified while it was written. */
   verified: boolean;
-  /** When its snapshot began (RFC 3339, UTC); absent in older sets. */
+  /** Start of the snapshot (RFC 3339, UTC). Absent in older sets. */
   takenAt?: string;
   /** The fields of `backup.json` that the catalog needs, so that it reads one file per set. Undefined in older sets. */
   sample?: JsonObject;
@@ -44,29 +44,29 @@ export interface ManifestStream extends Partial<ComparedArchive> {
 }
 
 export interface ManifestFile {
-  /** Relative to the set's folder, with forward slashes. */
+  /** Path relative to the set's folder, with forward slashes. */
   path: string;
   size: number;
-  /** Lowercase hex. */
+  /** SHA-256 of the file, in lowercase hex. */
   sha256: string;
 }
 
-/** What was backed up, from where, when, and how it went. Never holds a credential. */
+/** Record of a backup's contents, origin, time and outcome. Never contains credentials. */
 export interface Manifest {
   tool: { name: string; version: string };
   context: string;
   server: { name: string; version: string; cluster?: string };
-  /** RFC 3339, UTC. */
+  /** Start and end times (RFC 3339, UTC). */
   started: string;
   finished: string;
-  /** What the run was asked to do. */
+  /** Options that the backup was run with. */
   options: JsonObject;
-  /** Every stream that was asked for. */
+  /** Every requested stream. */
   streams: ManifestStream[];
-  /** Why the account may have had a stream that is not among them; absent where its listing was sure. */
+  /** Reason why `streams` may omit a stream of the account. Absent if the listing was complete. */
   mayLackStreams?: string;
   /** The operation before which the set was taken automatically. Undefined for an ordinary backup. */
   safety?: SafetyReason;
-  /** Every file of the set but the manifest and `.gitignore`. */
+  /** Every file of the set except the manifest and `.gitignore`. */
   files: ManifestFile[];
 }

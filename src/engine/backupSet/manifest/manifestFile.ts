@@ -8,10 +8,10 @@ import { manifestKind, manifestVersion, type Manifest, type ManifestStream } fro
 import { writePrivateFile } from '../../disk/privateFile';
 import { readJsonObject } from '../../disk/readJson';
 
-/** About a million files. */
+/** Maximum size of a manifest, enough for about a million files. */
 const maxBytes = 256 * 1024 * 1024;
 
-/** Writes the manifest into a set's folder; `flush` is the caller's. */
+/** Writes the manifest into a set's folder. The caller must flush it. */
 export async function writeManifest(folder: string, manifest: Manifest): Promise<void> {
   const streams = await inTurns(manifest.streams, plain);
   const content = { kind: manifestKind, version: manifestVersion, ...manifest, streams };
@@ -19,10 +19,10 @@ export async function writeManifest(folder: string, manifest: Manifest): Promise
 }
 
 /**
- * Reads and checks a set's manifest: no path in it leaves the set's folder.
+ * Reads and validates a set's manifest. No path in the result leads outside the set's folder.
  *
- * @throws BackupError `fileAccess`; `limitExceeded`; `notABackup` if it is some other program's; `notSupported` if a
- *   newer version of this extension wrote it; `archiveDamaged`
+ * @throws BackupError `notABackup` if another program wrote the file; `notSupported` if a newer version of this
+ * extension wrote it; `fileAccess`, `limitExceeded` or `archiveDamaged`.
  */
 export async function readManifest(folder: string): Promise<Manifest> {
   const path = join(folder, manifestName);

@@ -9,17 +9,20 @@ import { settledWithin } from '../../util/withTimeout';
 import { isReadSign, readSignOf } from '../layout/layout';
 import { setAround } from './knownSource';
 
-/** A disk that hangs does not hold up who has ended. A busy one is waited for: the set may be deleted next. */
+/**
+ * Timeouts for releasing the locks, normally and after cancellation. A hung disk must not block a finished run, but a
+ * busy one is awaited because the set may be deleted next.
+ */
 const [endMs, afterCancelMs] = [5000, 300];
 
 const ignoreFile = '.gitignore';
 
 /**
- * Runs `body`, which reads a backup, and has a folder beside the set say so for as long: then nobody deletes or renames it, in
- * whatever window or on whatever machine. Where no such folder can be made, nobody can delete the set from there either.
+ * Runs `body` while holding a read lock, a folder next to the set that prevents any window or machine from deleting or
+ * renaming it. If the lock cannot be created, this process cannot delete the set either.
  *
- * @param source the set, or anything in it; of what is part of no set nothing is said
- * @param signal ends the wait for a disk that takes no write; what a cancel means is for `body` to say
+ * @param source The set or any path inside it. Paths outside a set are not locked.
+ * @param signal Ends the wait for an unresponsive disk. `body` must handle cancellation itself.
  */
 export async function whileRead<T>(
   source: string | readonly string[],
@@ -42,7 +45,7 @@ export async function holdSet(source: string): Promise<() => Promise<void>> {
 }
 
 /**
- * Has a set be left alone while somebody reads it. Signs of processes that are gone are removed.
+ * Checks that no process holds a read lock on a set. Removes stale locks of exited processes.
  *
  * @throws BackupError `fileAccess`
  */
@@ -52,7 +55,7 @@ export async function assertNotRead(set: string): Promise<void> {
   throw new BackupError('fileAccess', text);
 }
 
-/** Removes the signs of processes that are gone, and tells how many are left. */
+/** Removes the stale locks of exited processes and returns the number of remaining locks. */
 async function sweepSigns(set: string): Promise<number> {
   const entries = await readdir(dirname(set), { withFileTypes: true }).catch(() => []);
   let left = 0;
@@ -64,13 +67,17 @@ async function sweepSigns(set: string): Promise<number> {
   return left;
 }
 
-/** Only what a sign has: a folder of somebody else that has such a name stays. Never throws. */
+/** Removes only a lock's own files, so that an unrelated folder with such a name is kept. Never throws. */
 async function removeSign(path: string): Promise<void> {
   await Promise.allSettled([ownerFile, ignoreFile].map((name) => rm(join(path, name))));
   await rmdir(path).catch(() => undefined);
 }
 
-/** @returns what takes it away again; undefined where none can be put there */
+/**
+ * Creates a read lock.
+ *
+ * @returns A function that releases the lock, or undefined if it could not be created.
+ */
 async function putSign(source: string): Promise<(() => Promise<void>) | undefined> {
   const set = await setAround(source).catch(() => undefined);
   if (set === undefined) return undefined;

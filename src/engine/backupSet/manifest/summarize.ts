@@ -1,10 +1,10 @@
 import { isPartial } from './isPartial';
 import type { Manifest, StreamOutcome } from './manifest';
 
-/** A set in a line or two. */
+/** Brief summary of a set. */
 export interface SetSummary {
   context: string;
-  /** RFC 3339, UTC. */
+  /** Start and end times (RFC 3339, UTC). */
   started: string;
   finished: string;
   serverVersion: string;
@@ -12,11 +12,11 @@ export interface SetSummary {
   safety?: Manifest['safety'];
   /** Present if the backup was taken without consumers. */
   withoutConsumers?: true;
-  /** Streams asked for, by what became of them. */
+  /** Number of requested streams by outcome. */
   outcomes: Record<StreamOutcome, number>;
-  /** Of those backed up, how many were proved whole while they were written. */
+  /** Number of backed-up streams that were verified while they were written. */
   verified: number;
-  /** Streams that were saved only in part. */
+  /** Number of streams that were saved only in part. */
   partial: number;
   messages: number;
   bytes: number;

@@ -6,7 +6,7 @@ import { findBackups } from './findBackups';
 import { isPartialFolderName } from '../layout/layout';
 import { isAbandoned } from '../../disk/owner';
 
-/** Temporary folders of backups in a backup folder whose process is gone. */
+/** Finds the partial sets in a backup folder whose owning process has exited. */
 export async function findAbandonedSets(backupFolder: string): Promise<string[]> {
   const abandoned: string[] = [];
   for await (const found of findBackups(backupFolder, { depth: 2 })) {
@@ -16,9 +16,9 @@ export async function findAbandonedSets(backupFolder: string): Promise<string[]>
 }
 
 /**
- * Removes such a folder; its owner is looked for once more first.
+ * Removes an abandoned partial set after checking again that it has no live owner.
  *
- * @throws BackupError `invalidOption` if it is no such folder, or its owner lives; `fileAccess`
+ * @throws BackupError `invalidOption` if the folder is not a partial set or its owner is alive; `fileAccess`.
  */
 export async function removeAbandoned(path: string): Promise<void> {
   const found = await withFileErrors('remove the folder', path, () => lstat(path));

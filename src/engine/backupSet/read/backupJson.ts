@@ -11,21 +11,22 @@ import { sha256Of, writePrivateFileSync, type WrittenFile } from '../../disk/pri
 import { parseJsonObject, readSmallFile } from '../../disk/readJson';
 import { isObject } from '../../util/isObject';
 
-/** A state may list millions of deleted sequences; past this nothing is a backup.json any more. */
+/** Maximum size of a `backup.json`. The state can list millions of deleted sequences. */
 const maxBytes = 64 * 1024 * 1024;
 
-/** What `backup.json` holds: the server's answer to the snapshot request. */
+/** Content of `backup.json`: the server's response to the snapshot request. */
 export interface BackupJson {
   config: StreamConfig;
-  /** As the server wrote it; all zero times in a recording of `nats sub --backup`. */
+  /** Stream state as the server sent it. In a recording from `nats sub --backup`, all times are zero. */
   state: JsonObject;
 }
 
 /**
- * Writes `backup.json` into a stream's folder, on the calling thread, flushed unless told otherwise. `answer` is the server's answer, as text
- * or parsed by `parseReplyJson`; of its members `config` and `state` are kept, exactly as the server sent them.
+ * Writes `backup.json` synchronously into a stream's folder, and flushes it by default. `answer` is the server's
+ * response, as text or parsed by `parseReplyJson`. Only its `config` and `state` are kept, exactly as the server sent
+ * them.
  *
- * @throws BackupError `archiveDamaged` if the answer has no config or state; `diskFull`, `fileAccess`
+ * @throws BackupError `archiveDamaged` if the response has no config or state; `diskFull` or `fileAccess`.
  */
 export function writeBackupJson(folder: string, answer: string | JsonObject | BackupJson, flushes = true): WrittenFile {
   const path = join(folder, backupJsonName);

@@ -6,7 +6,7 @@ import { isConfigurationName, isSetFolderName } from '../layout/layout';
 import { lookInto, type FolderLook } from '../layout/lookInto';
 import { ifExists } from '../../disk/readJson';
 
-/** How many streams' and consumers' files a folder has, as their names say. */
+/** Counts the stream and consumer configuration files in a folder, by file name. */
 export function countConfigurations({ files }: Pick<FolderLook, 'files'>): { streams: number; consumers: number } {
   const named = files.filter(isConfigurationName);
   const consumers = named.filter(isConsumerName).length;
@@ -14,9 +14,9 @@ export function countConfigurations({ files }: Pick<FolderLook, 'files'>): { str
 }
 
 /**
- * The configuration files of a folder by name, each stream's before its consumers'.
+ * Lists the configuration files of a folder by name, with each stream before its consumers.
  *
- * @throws BackupError `fileAccess` if the folder cannot be listed
+ * @throws BackupError `fileAccess` if the folder cannot be listed.
  */
 export async function configurationFilesIn(folder: string): Promise<StreamFile[]> {
   const names = (await lookInto(folder)).files.filter(isConfigurationName);
@@ -28,7 +28,7 @@ export async function configurationFilesIn(folder: string): Promise<StreamFile[]
   });
 }
 
-/** Names of the folders below `undo` that hold what was before a change, the newest first. */
+/** Returns the names of the `undo` subfolders that hold configurations from before a change, newest first. */
 export function savedFolders({ folders }: Pick<FolderLook, 'folders'>): string[] {
   return folders.filter(isSetFolderName).sort(newestFirst);
 }
@@ -37,7 +37,7 @@ function isConsumerName(name: string): boolean {
   return name.includes('_consumer_');
 }
 
-/** `…Z-10` is newer than `…Z-9`. */
+/** Compares numerically, so that `…Z-10` is newer than `…Z-9`. */
 function newestFirst(a: string, b: string): number {
   return b.localeCompare(a, 'en', { numeric: true });
 }

@@ -10,22 +10,22 @@ import type { BackupSource } from './source';
 
 export type StreamFileKind = 'archive' | 'backupJson' | 'streamConfiguration' | 'consumerConfiguration' | 'other';
 
-/** One file of a backed up stream. */
+/** One file of a backed-up stream. */
 export interface StreamFile {
-  /** Absolute. */
+  /** Absolute path of the file. */
   path: string;
-  /** By its place and name. */
+  /** Kind of file, derived from its location and name. */
   kind: StreamFileKind;
-  /** Absent where the file is missing. */
+  /** Size of the file. Absent if the file is missing. */
   bytes?: number;
 }
 
 /**
- * The files that belong to a stream of a backup: what is in its folder for data, if it has one, then its configuration
- * and its consumers' as the manifest lists them, whether they are there or not.
+ * Lists the files of a stream in a backup: the contents of its data folder, if any, then the stream and consumer
+ * configurations that the manifest lists, even if they are missing.
  *
- * @param folder the stream's folder for data, absolute
- * @throws BackupError `fileAccess` if the folder cannot be listed
+ * @param folder Absolute path of the stream's data folder.
+ * @throws BackupError `fileAccess` if the folder cannot be listed.
  */
 export async function filesOfStream(
   source: Pick<BackupSource, 'kind' | 'path' | 'manifest'>,
@@ -44,7 +44,10 @@ export async function filesOfStream(
   });
 }
 
-/** By name: whose `stream.tar.s2` it is in such a folder, only `backup.json` tells. */
+/**
+ * Returns whether a file in a flat folder is named for the stream. Only `backup.json` identifies the stream of a
+ * `stream.tar.s2`.
+ */
 function isInFlatFolder(name: string, stream: string): boolean {
   const own = [streamFileName(stream), consumerFileName(stream, '').replace(/\.json$/, '')];
   return nameOfLoneArchive(name) === stream || name === own[0] || name.startsWith(own[1] ?? '');
@@ -62,7 +65,10 @@ function kindOfConfiguration(name: string): StreamFileKind | undefined {
   return name.includes('_consumer_') ? 'consumerConfiguration' : 'streamConfiguration';
 }
 
-/** First the stream's own, then its consumers'. The names of both hang on those of all streams of the set. */
+/**
+ * Returns the stream's configuration file, then its consumers' files. Their names depend on the names of all streams in
+ * the set.
+ */
 function configurationsOf(set: string, manifest: Manifest, stream: string): StreamFile[] {
   const part = assignStreamNames(manifest.streams.map(({ name }) => name)).get(stream);
   if (part === undefined) return [];

@@ -20,31 +20,36 @@ import { readStreamFolder } from './readStreamFolder';
 import type { SetSummary } from '../manifest/summarize';
 import { KnownSummaries } from './knownSummaries';
 
-/** What a search found. `inspectSource` tells more of each but the last two. */
+/**
+ * A result of a search for backups. `inspectSource` returns the details of a set or a stream, account or flat folder.
+ */
 export type FoundBackup =
   /** `isLink` is true if the set's own folder is a symbolic link. Such a set can be read, but not deleted or renamed. */
   | { kind: 'set'; path: string; summary: SetSummary; isLink?: true }
   | { kind: 'streamFolder'; path: string }
   | { kind: 'accountFolder'; path: string; streamFolders: number }
-  /** Configurations and archives side by side, as `nats backup` wrote them until 2022; those of streams by name. */
+  /**
+   * Configurations and archives in one folder, as `nats backup` wrote them until 2022. The counts are of streams, by
+   * file name.
+   */
   | { kind: 'flatFolder'; path: string; archives: number; configurations: number }
-  /** Configuration files that are in no set, such as those that are kept in git. The figures are by name. */
+  /** Configuration files outside a set, such as those kept in Git. The counts are based on file names. */
   | { kind: 'configurationFolder'; path: string; streams: number; consumers: number }
-  /** Configurations as they were before changes: names of the folders in it, the newest first. */
+  /** Configurations from before changes. `saved` lists the subfolder names, newest first. */
   | { kind: 'undoFolder'; path: string; saved: string[] }
   /** A set whose manifest cannot be read, or a folder that cannot be listed. */
   | { kind: 'damaged'; path: string; problem: BackupError }
-  /** A set that is being written, or that nobody writes any more and that may be removed. */
+  /** A set that is being written, or that was abandoned and may be removed. */
   | { kind: 'partial'; path: string; abandoned: boolean };
 
 export interface FindOptions {
-  /** Levels of folders below the first; 3 unless told: a context's folder, a set, and one more. */
+  /** Number of folder levels to search below the root. Default: 3 (a context's folder, a set, and one more). */
   depth?: number;
-  /** Called with each folder before it is listed, so that a caller who watches it from then on misses nothing. */
+  /** Called with each folder before it is listed, so that a caller that starts watching it misses no change. */
   visit?: (folder: string) => void;
   /** Called with each symbolic link before it is followed. Recursive file watchers do not follow links. */
   visitLink?: (link: string) => void;
-  /** Of an earlier search: a manifest that is as it was is not read again. */
+  /** Cache from an earlier search, which avoids rereading unchanged manifests. */
   summaries?: Pick<KnownSummaries, 'of'>;
   signal?: AbortSignal;
 }
@@ -57,17 +62,21 @@ interface Search extends FindOptions {
 /** A link may be a context folder or a set. Searching deeper would mix the sets of another location into this one. */
 const maxDepthBelowLink = 1;
 const foldersAtOnce = 16;
-/** Each may be of 10,000 streams, and then has its few milliseconds in every turn of the thread. */
+/**
+ * Maximum number of manifests read concurrently. Each may list 10,000 streams and then takes a few milliseconds per
+ * event loop iteration.
+ */
 const manifestsAtOnce = 4;
 
-/** Folders that are large and hold no backups. */
+/** Folders that the search skips, because they are large or hold no backups. */
 export const passedOver: ReadonlySet<string> = new Set(['.git', 'node_modules', catalogFolderName]);
 
 /**
- * Looks for backups in a folder and below, without opening an archive. Every step waits for the disk off this thread,
- * so that it is never held up. A folder that does not exist holds none.
+ * Searches a folder recursively for backups without opening any archive. All disk access is asynchronous. A missing
+ * folder yields no results.
  *
- * Symbolic links are followed last. A backup that several paths lead to is reported once, preferably by a path without a link.
+ * Symbolic links are followed last. A backup that several paths lead to is reported once, preferably by a path without
+ * a link.
  *
  * @throws BackupError `cancelled`
  */
@@ -106,7 +115,11 @@ async function hasManifest(folder: string): Promise<boolean> {
   );
 }
 
-/** @param set what its manifest makes of the folder */
+/**
+ * Classifies a folder and searches below it.
+ *
+ * @param set The result of reading the folder's manifest, if it has one.
+ */
 async function* search(
   look: Look,
   set: FoundBackup | undefined,
@@ -160,8 +173,8 @@ async function* searchBelow(look: FolderLook, depth: number, options: Search): A
 }
 
 /**
- * Streams' folders side by side are an account's backup if nothing else is among them, and each is named for its
- * stream, as the `nats` command line does it. Else each is a backup by itself. A few of the names tell.
+ * Returns whether sibling stream folders form an account backup: there is nothing else among them, and each is named
+ * for its stream as the NATS CLI does. Otherwise each is a separate backup. Checks only the first few names.
  */
 async function isAccountFolder(below: Look[], streamFolders: FolderLook[]): Promise<boolean> {
   const alone = below.every((child) => isStreamLook(child) || (!('problem' in child) && isEmptyFolder(child)));
@@ -182,7 +195,7 @@ function beforeListing(path: string, { visit, signal }: FindOptions): void {
   visit?.(path);
 }
 
-/** Undefined without a manifest, or with another program's. */
+/** Reads a folder as a set. Returns undefined if it has no manifest or another program's manifest. */
 async function setIn(
   look: Look,
   { summaries = new KnownSummaries(), signal }: FindOptions,

@@ -17,8 +17,9 @@ import type { BackupSource, SourceStream } from './source';
 const filesAtOnce = 16;
 
 /**
- * How many archives a folder seems to hold side by side with configurations, as `nats backup` wrote it until 2022: each
- * stream's as `stream_<name>.tgz`, later only the last one's. 0 if it is no such folder.
+ * Counts the archives in a flat folder, or returns 0 if the folder is not flat. Until 2022, `nats backup` wrote
+ * archives next to the configurations: at first one `stream_<name>.tgz` per stream, and in later versions only the last
+ * stream's archive.
  */
 export function archivesInFlatFolder(look: FolderLook): number {
   const lone = look.files.filter((name) => nameOfLoneArchive(name) !== undefined).length;
@@ -26,7 +27,7 @@ export function archivesInFlatFolder(look: FolderLook): number {
   return isStreamFolder(look) && look.files.some(isConfigurationName) ? 1 : 0;
 }
 
-/** Reads a folder of which {@link archivesInFlatFolder} says that it holds some. Archives are not opened. */
+/** Reads a folder in which {@link archivesInFlatFolder} found archives. Does not parse the archives. */
 export async function readFlatFolder(look: FolderLook): Promise<BackupSource> {
   const { path } = look;
   const read = await inParallel(look.files.filter(isConfigurationName), filesAtOnce, (name) =>
@@ -43,7 +44,7 @@ export async function readFlatFolder(look: FolderLook): Promise<BackupSource> {
   return { kind: 'flatFolder', path, streams: all, configurationOnly };
 }
 
-/** An archive by itself, with the configuration that may stand beside it. */
+/** Reads a standalone archive and the configuration file next to it, if there is one. */
 export async function readLoneArchive(path: string): Promise<SourceStream> {
   const guess = nameOfLoneArchive(basename(path));
   const beside = guess === undefined ? undefined : join(path, '..', streamFileName(guess));

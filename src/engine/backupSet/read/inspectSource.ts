@@ -16,12 +16,11 @@ import type { BackupSource, SourceStream } from './source';
 import { countOf } from '../../util/countOf';
 
 /**
- * Finds out what it is that somebody wants to restore from or to verify: a set of ours (or its `data` folder), a
- * stream's folder, an account's folder of the `nats` command line, a flat folder of its old `nats backup`, or an archive
- * by itself. Archives are not opened. What is wrong with a
- * single stream is in its entry.
+ * Identifies a source to restore or verify: a backup set (or its `data` folder), a stream's folder, an account backup
+ * from the NATS CLI, a flat folder from the legacy `nats backup`, or a standalone archive. Does not parse archives. A
+ * problem with one stream is reported in that stream's entry.
  *
- * @throws BackupError `notABackup`, saying what was found instead; `fileAccess`
+ * @throws BackupError `notABackup`, describing what was found instead; `fileAccess`.
  */
 export async function inspectSource(source: string): Promise<BackupSource> {
   const path = resolve(source);
@@ -36,7 +35,7 @@ export async function inspectSource(source: string): Promise<BackupSource> {
   const setAround = around?.hasManifest === true ? await readSet(around.path) : undefined;
   if (setAround !== undefined) return setAround;
   const streams = await readAccountFolder(path);
-  // A stream that is damaged is one all the same: what is wrong with it is told by name.
+  // A damaged stream still counts, so that its problem is reported under its name.
   const isStream = ({ archivePath, config, problem }: SourceStream) =>
     archivePath !== undefined || config !== undefined || problem?.code === 'archiveDamaged';
   if (streams.some(isStream)) {
@@ -45,7 +44,7 @@ export async function inspectSource(source: string): Promise<BackupSource> {
   throw new BackupError('notABackup', `${path} holds no backup of a stream: ${whatIsIn(look)}`);
 }
 
-/** A stream's folder knows more where it is part of a set: its SHA-256, and consumers that the archive lacks. */
+/** Reads a stream's folder. If it is part of a set, adds the SHA-256 and the omitted consumers from the manifest. */
 async function streamFolder(path: string): Promise<BackupSource> {
   const setPath = dirname(dirname(path));
   if (basename(dirname(path)) === dataFolder && (await ifExists(stat(join(setPath, manifestName)))) !== undefined) {
@@ -79,7 +78,10 @@ function whatIsIn({ files, folders, linkedFolders }: FolderLook): string {
   return `found are ${countOf(files.length, 'file')} and ${countOf(count, 'folder')} (${named}). Choose a backup set or a stream's folder.`;
 }
 
-/** An archive that belongs to a stream's folder is restored from there, with its configuration. */
+/**
+ * Reads a standalone archive. Rejects an archive in a stream's folder, which must be restored from that folder with its
+ * configuration.
+ */
 async function archiveAlone(path: string): Promise<BackupSource> {
   const inFolder =
     Object.values(archiveNames).includes(basename(path)) && (await lookInto(dirname(path))).hasBackupJson;

@@ -1,7 +1,7 @@
 import { open, stat } from 'node:fs/promises';
 import { withFileErrors } from '../../disk/fileError';
 
-/** What the first bytes of a file say it is, to complete "This is …". */
+/** Describes a file's type from its first bytes, as a phrase that completes "This is …". */
 export async function kindOfFile(path: string): Promise<string> {
   const found = await stat(path);
   if (!found.isFile()) return 'no regular file';

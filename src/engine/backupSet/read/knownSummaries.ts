@@ -4,11 +4,15 @@ import { manifestName } from '../layout/layout';
 import { readManifest } from '../manifest/manifestFile';
 import { summarize, type SetSummary } from '../manifest/summarize';
 
-/** What manifests say in short. One is read again only when its file changed. */
+/** Cache of set summaries. A manifest is reread only if its file has changed. */
 export class KnownSummaries {
   private readonly known = new Map<string, { stamp: string; summary: SetSummary }>();
 
-  /** @throws BackupError what `readManifest` throws */
+  /**
+   * Returns the summary of a set.
+   *
+   * @throws BackupError in the same cases as `readManifest`.
+   */
   async of(set: string): Promise<SetSummary> {
     const stamp = await fileStamp(join(set, manifestName));
     const known = this.known.get(set);

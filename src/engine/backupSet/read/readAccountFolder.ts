@@ -10,10 +10,10 @@ import type { SourceStream } from './source';
 const foldersAtOnce = 16;
 
 /**
- * The streams in a folder of streams' folders, in the order of the folders' names. Empty folders are among them, each
- * with its problem; what is no stream's folder is not, nor what is not `wanted` (asked with the folder's path).
+ * Reads the streams in a folder of stream folders, ordered by folder name. An empty folder is included with a problem.
+ * Other folders are skipped, as are those whose path `wanted` rejects.
  *
- * @param backup the folder that somebody chose, which no link may lead out of
+ * @param backup The folder that the user selected. No link may lead outside it.
  * @throws BackupError `fileAccess`
  */
 export async function readAccountFolder(
@@ -31,7 +31,7 @@ export async function readAccountFolder(
   return withoutDoubles(await inParallel(ofStreams, foldersAtOnce, read));
 }
 
-/** Of two folders or archives with the same stream nobody can say which is meant: neither is taken. */
+/** Marks folders or archives that contain the same stream with a problem, because it is ambiguous which one to use. */
 export function withoutDoubles(streams: SourceStream[]): SourceStream[] {
   const first = new Map<string, string>();
   const last = new Map<string, string>();
@@ -49,7 +49,10 @@ export function withoutDoubles(streams: SourceStream[]): SourceStream[] {
   });
 }
 
-/** Several archives may be in one folder, which then does not tell them apart. */
+/**
+ * Returns a stream's location: the archive's path for a standalone archive, since several can share a folder, and
+ * otherwise the folder.
+ */
 function placeOf({ folder, archivePath }: SourceStream): string {
   return archivePath !== undefined && nameOfLoneArchive(basename(archivePath)) !== undefined ? archivePath : folder;
 }

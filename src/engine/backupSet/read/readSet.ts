@@ -13,10 +13,10 @@ import type { BackupSource, SourceStream } from './source';
 const foldersAtOnce = 16;
 
 /**
- * Reads a set: its manifest and each stream's `backup.json`. A manifest that is damaged does not hide the streams,
- * since each folder in `data` stands for itself; what is wrong with it is the source's `problem`.
+ * Reads a set's manifest and each stream's `backup.json`. If the manifest is damaged, the error becomes the source's
+ * `problem` and the streams are still returned, because each folder in `data` is self-contained.
  *
- * @returns undefined if the folder's `manifest.json` is another program's
+ * @returns Undefined if the folder's `manifest.json` belongs to another program.
  */
 export async function readSet(path: string): Promise<BackupSource | undefined> {
   let manifest: Manifest;
@@ -38,10 +38,7 @@ async function streamsOf(path: string, manifest: Manifest): Promise<SourceStream
   return [...listed, ...others.map(unlisted)];
 }
 
-/**
- * Reads some streams of a set whose manifest is known, in their order. The problem of one also says where it is not what
- * the manifest names.
- */
+/** Reads the given streams of a set, in order. A stream that does not match the manifest gets a `problem`. */
 export async function readListedStreams(
   path: string,
   manifest: Manifest,
@@ -80,7 +77,10 @@ async function readListed(
   }
 }
 
-/** The configuration that would be restored is proved here; the archive is proved when it is read. */
+/**
+ * Checks the hash of `backup.json`, which holds the configuration to restore. The archive is verified later, when it is
+ * read.
+ */
 function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: ManifestFile | undefined): void {
   if (file !== undefined && file.sha256 === backupJsonSha256) return;
   const path = join(folder, backupJsonName);

@@ -9,11 +9,11 @@ import { regularFile } from '../../disk/readJson';
 import type { SourceStream } from './source';
 
 /**
- * Reads one stream's folder, not its archive. What is wrong with it is the entry's `problem`, so that one damaged
+ * Reads one stream's folder without opening its archive. An error becomes the entry's `problem`, so that one damaged
  * stream does not hide the others.
  *
- * @param fallbackName the name where `backup.json` gives none
- * @param backup the folder that somebody chose, which no link may lead out of
+ * @param fallbackName Name to use if `backup.json` does not provide one.
+ * @param backup The folder that the user selected. No link may lead outside it.
  */
 export async function readStreamFolder(folder: string, fallbackName: string, backup = folder): Promise<SourceStream> {
   const stream: SourceStream = { name: fallbackName, folder, archiveBytes: 0, missingConsumers: [] };
@@ -38,7 +38,7 @@ export async function readStreamFolder(folder: string, fallbackName: string, bac
   return stream;
 }
 
-/** The one archive that can be restored together with a `backup.json`. */
+/** Returns the path of the folder's archive. Throws unless there is exactly one archive and a `backup.json`. */
 function onlyArchive(look: FolderLook): string {
   const [format, another] = look.archives;
   if (isEmptyFolder(look)) {

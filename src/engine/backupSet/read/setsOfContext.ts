@@ -6,9 +6,9 @@ import { contextFolderName } from '../layout/names';
 import { realPathOf, resolveLinks } from '../layout/resolveLinks';
 
 /**
- * The absolute paths of a context's sets that are named for their time, the newest first. None is opened, so damaged ones are
- * among them. Dates in the future are left out: such a set would stay the newest for good. A linked set is included unless
- * it is a second name for another set.
+ * Returns the absolute paths of a context's timestamp-named sets, newest first. The sets are not opened, so damaged
+ * ones are included. Sets dated in the future are omitted, because they would always be the newest. A linked set is
+ * included unless it is an alias of another set.
  *
  * @throws BackupError `fileAccess`
  */
@@ -33,7 +33,11 @@ async function findSetNames(look: FolderLook): Promise<string[]> {
   return [...names.values()];
 }
 
-/** The first of {@link setsOfContext}. @throws BackupError `notABackup`, `fileAccess` */
+/**
+ * Returns the newest set from {@link setsOfContext}.
+ *
+ * @throws BackupError `notABackup`, `fileAccess`
+ */
 export async function newestSetOf(backupFolder: string, context: string): Promise<string> {
   const [newest] = await setsOfContext(backupFolder, context);
   if (newest !== undefined) return newest;

@@ -3,25 +3,28 @@ import type { BackupError } from '../../errors';
 import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../model';
 import type { Manifest, ManifestStream } from '../manifest/manifest';
 
-/** A stream's data in a source. Where `problem` is set it cannot be restored, and what is missing was not found. */
+/**
+ * A stream's data in a backup source. If `problem` is set, the stream cannot be restored and optional fields may be
+ * missing.
+ */
 export interface SourceStream {
-  /** From `backup.json`; where that cannot be read, the manifest's or else the folder's or file's. */
+  /** Stream name from `backup.json`, or else from the manifest, or else from the folder or file name. */
   name: string;
   /** Absolute path of the stream's folder. */
   folder: string;
-  /** Absolute. Its name does not tell its format. */
+  /** Absolute path of the archive. The file name does not determine the format. */
   archivePath?: string;
   archiveBytes: number;
-  /** Absent also where only the archive has it. */
+  /** Stream configuration. Absent if it is unreadable or exists only inside the archive. */
   config?: StreamConfig;
-  /** As the server sent it; absent where nothing but the archive tells. */
+  /** Stream state as the server sent it. Absent if it exists only inside the archive. */
   state?: JsonObject;
-  /** Of `backup.json` as it was read. */
+  /** SHA-256 of `backup.json` as it was read. */
   backupJsonSha256?: string;
-  /** The archive's, from the set's manifest: lowercase hex. */
+  /** SHA-256 of the archive from the set's manifest, in lowercase hex. */
   sha256?: string;
   manifestEntry?: ManifestStream;
-  /** Consumers that the archive lacks, which a restore has to create. Only a manifest knows them. */
+  /** Consumers that the archive lacks and that a restore must create. Available only from a manifest. */
   missingConsumers: ConsumerSnapshot[];
   problem?: BackupError;
   /** Absolute path of the file or folder that `problem` is about. */
@@ -29,27 +32,30 @@ export interface SourceStream {
 }
 
 /**
- * Something that can be restored from or verified: one of our sets, one stream's folder, a folder of such folders as
- * `nats account backup` writes it, or a flat folder as `nats backup` wrote it until 2022: configurations, and archives
- * (`stream_*.tgz`, or that of the last stream) side by side.
+ * A source to restore or verify: a backup set, one stream's folder, a folder of stream folders as written by `nats
+ * account backup`, or a flat folder as written by `nats backup` until 2022. A flat folder holds configurations next to
+ * archives (`stream_*.tgz`, or only the last stream's archive).
  */
 export interface BackupSource {
   kind: 'set' | 'streamFolder' | 'accountFolder' | 'flatFolder';
-  /** Absolute. The set's folder also where its `data` folder was asked for; an archive's, where it stands by itself. */
+  /**
+   * Absolute path. For a set, this is its folder even if `data` was specified. For a standalone archive, it is the
+   * file.
+   */
   path: string;
-  /** Of a set, and of the set that a stream's folder is part of. */
+  /** Manifest of the set that is or contains the source. */
   manifest?: Manifest;
-  /** Why the set's manifest cannot be read. The streams are then what `data` holds. */
+  /** Reason why the set's manifest is unreadable. The streams are then read directly from `data`. */
   problem?: BackupError;
-  /** Those with data, in the manifest's order, else in the order of their folders. */
+  /** Streams with data, in manifest order or else in folder order. */
   streams: SourceStream[];
-  /** Of a flat folder: streams of which it has the configuration and no data. */
+  /** Streams for which a flat folder has a configuration but no data. */
   configurationOnly?: string[];
   /** True if `streams` comes from the manifest alone and no stream's files were read. */
   isOutline?: true;
 }
 
-/** The folder of the set that a source with a manifest is, or is part of. */
+/** Returns the folder of the set that is or contains a source with a manifest. */
 export function setFolderOf({ kind, path }: Pick<BackupSource, 'kind' | 'path'>): string {
   return kind === 'streamFolder' ? dirname(dirname(path)) : path;
 }

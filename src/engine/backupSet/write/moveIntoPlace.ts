@@ -4,16 +4,16 @@ import { errorNumber, withFileErrors } from '../../disk/fileError';
 import { ifExists } from '../../disk/readJson';
 import { renameWhenFree } from '../../disk/renameWhenFree';
 
-/** What a rename says when something is there already: a folder with content, or (Windows) anything. */
+/** Error codes of a rename whose target exists: a nonempty folder or, on Windows, anything. */
 const taken = ['ENOTEMPTY', 'EEXIST'];
 
-/** A scanner reads every file of a new set. */
+/** Maximum rename attempts. A virus scanner reads every file of a new set and can block the rename. */
 const tries = 10;
 
 /**
- * Renames a folder to `path`, or where that is taken to `path-2`, `path-3` …; nothing that exists is replaced.
+ * Renames a folder to `path`, or to `path-2`, `path-3` and so on if that exists. Never overwrites anything.
  *
- * @returns the name it has now
+ * @returns The folder's new path.
  * @throws BackupError `fileAccess`
  */
 export async function moveIntoPlace(folder: string, path: string): Promise<string> {
@@ -25,15 +25,21 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
   });
 }
 
-/** Renames a folder unless something has the other name. @returns whether it has it now @throws BackupError `fileAccess` */
+/**
+ * Renames a folder unless the target exists.
+ *
+ * @returns Whether the folder was renamed.
+ * @throws BackupError `fileAccess`
+ */
 export async function moveIfFree(folder: string, path: string): Promise<boolean> {
   return await withFileErrors('give the backup set its name', path, async () => {
-    // A rename would replace an empty folder, so look first. Of two that see no folder one still fails with `taken`.
+    // Check first, because a rename would replace an empty folder. If two callers race, one rename still fails with a
+    // code in `taken`.
     return (await ifExists(lstat(path))) === undefined && (await renamed(folder, path));
   });
 }
 
-/** Removes a folder with all in it, then the empty folders above it up to and with `topmost`. Never throws. */
+/** Removes a folder recursively, then its empty parents up to and including `topmost`. Never throws. */
 export async function removeUpTo(folder: string, topmost: string): Promise<void> {
   try {
     await rm(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -44,7 +50,7 @@ export async function removeUpTo(folder: string, topmost: string): Promise<void>
       await rmdir(above);
     }
   } catch {
-    // What is in use meanwhile stays; a temporary folder without a live owner is offered for removal later.
+    // Keep anything that is in use. A partial set without a live owner is offered for removal later.
   }
 }
 

@@ -10,24 +10,24 @@ import { renameWhenFree } from '../../disk/renameWhenFree';
 
 const partialEnding = '.partial';
 
-/** A stream's archive while it is written. One of `finish` and `abort` must be called. */
+/** A stream's archive that is being written. The caller must call either `finish` or `abort`. */
 export interface ArchiveSink {
   /** Bytes written so far. */
   readonly bytes: number;
-  /** Until it is finished. */
+  /** Temporary path, valid until the archive is finished. */
   readonly path: string;
   /**
-   * Writes all of the bytes before it returns, so that a slow disk holds back whoever brings them. The caller may reuse
-   * the slice afterwards.
+   * Writes all bytes synchronously, so that a slow disk applies backpressure to the producer. The caller may reuse the
+   * buffer afterward.
    *
    * @throws BackupError `diskFull`, `fileAccess`
    */
   write(bytes: Uint8Array): void;
   /**
-   * Flushes the file, which may take long, and gives it the name of its format. Nothing is overwritten.
+   * Flushes the file, which may be slow, and renames it according to its format. Never overwrites anything.
    *
-   * @param sha256 of all that was written, where the caller has hashed it
-   * @throws BackupError `diskFull`, `fileAccess`; the file is then still there for `abort` to remove
+   * @param sha256 Hash of all written bytes, if the caller computed it.
+   * @throws BackupError `diskFull` or `fileAccess`. The file then remains for `abort` to remove.
    */
   finish(format: ArchiveFormat, sha256?: string): Promise<WrittenFile>;
   /** Closes and removes the file unless it is finished. Never throws; safe to call twice. */
@@ -35,10 +35,10 @@ export interface ArchiveSink {
 }
 
 /**
- * Starts the archive of the stream whose folder this is. Meant for a thread that has nothing else to do: everything
- * waits for the disk there, and not in the few threads for files that the whole process shares.
+ * Opens a new archive in a stream's folder. Intended for a dedicated thread: it uses blocking I/O instead of the small
+ * thread pool that the whole process shares.
  *
- * @param hashes false where the caller does that
+ * @param hashes False if the caller computes the hash.
  * @throws BackupError `diskFull`, `fileAccess`
  */
 export function openArchiveFile(folder: string, hashes = true): ArchiveSink {
@@ -55,7 +55,7 @@ class FileSink implements ArchiveSink {
     private readonly folder: string,
     private readonly hashes: boolean,
   ) {
-    // Of its own name: the thread of an attempt that was given up may still be there.
+    // Use a unique name, because the thread of an abandoned attempt may still be running.
     this.path = join(folder, `archive-${randomBytes(4).toString('hex')}${partialEnding}`);
     try {
       this.file = openSync(this.path, createNew, privateFileMode);
@@ -95,7 +95,7 @@ class FileSink implements ArchiveSink {
       this.close();
       rmSync(this.path, { force: true });
     } catch {
-      // The whole set is removed later, or found to be abandoned.
+      // The set is removed later, or detected as abandoned.
     }
   }
 

@@ -6,10 +6,10 @@ import { manifestName } from '../layout/layout';
 import { removeUpTo } from './moveIntoPlace';
 
 /**
- * Removes a backup set with all in it, and the folder of its context where nothing else is there. What another program
- * holds stays.
+ * Removes a backup set, and its context's folder if that becomes empty. Files that another program has locked are left
+ * behind.
  *
- * @throws BackupError `invalidOption` where it is no set
+ * @throws BackupError `invalidOption` if the folder is not a set.
  */
 export async function removeSet(directory: string): Promise<void> {
   const manifest = await ifExists(lstat(join(directory, manifestName)));

@@ -6,10 +6,10 @@ import type { ArchiveFormat } from '../../model';
 import { archiveNames } from '../layout/layout';
 
 /**
- * Writes a small archive that is proved into the stream's folder, on the calling thread. It is on the disk only after
+ * Writes a small, verified archive synchronously into the stream's folder. It is durable only after
  * `BackupSetWriter.flushStream`.
  *
- * @throws BackupError `diskFull`, `fileAccess`; then there is none
+ * @throws BackupError `diskFull` or `fileAccess`. No file is left behind in that case.
  */
 export function writeArchive(folder: string, format: ArchiveFormat, bytes: Uint8Array): WrittenFile {
   const name = archiveNames[format];

@@ -23,55 +23,67 @@ import { renameWhenFree, whenFree } from '../../disk/renameWhenFree';
 import { flush, makePrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
 
 export interface NewSet {
-  /** Absolute; made if it does not exist. */
+  /** Absolute path of the backup location, which is created if necessary. */
   backupFolder: string;
   context: string;
   startedAt: Date;
-  /** Every stream that the run is asked for: their folder names depend on one another. */
+  /** All requested streams. They are needed up front because their folder names depend on one another. */
   streams: Iterable<string>;
 }
 
-/** A journal takes several at once for hardly more than one; Node has four threads for them. */
+/**
+ * Maximum number of concurrent flushes. A journaling file system commits several for little more than the cost of one,
+ * and Node.js has four threads for them.
+ */
 export const flushesAtOnce = 8;
 
-/** What a run knows at its end; paths and files are the writer's. */
+/** Manifest fields that the run provides when it ends. The writer adds the paths and files. */
 export type ManifestContent = Omit<Manifest, 'files' | 'streams'> & {
   streams: Omit<ManifestStream, 'folder' | 'configurations'>[];
 };
 
 /**
- * A backup set while it is written, in a temporary folder beside its final name. It ends with `finish` or `discard`;
- * after a `finish` that failed `discard` is still wanted.
+ * Writes a backup set in a temporary folder next to its final location. The caller must end with `finish` or `discard`,
+ * and must call `discard` if `finish` fails.
  */
 export interface BackupSetWriter {
   /** The temporary folder. */
   readonly path: string;
-  /** Name of the stream's folder in `data/`, and its part of file names. */
+  /** Returns the name of the stream's folder in `data/`, which is also its part of file names. */
   folderOf(stream: string): string;
   /** Writes the stream's configuration file and one for each given consumer, replacing any written before. */
   writeConfiguration(stream: string, config: StreamConfig, consumers: ConsumerConfig[]): Promise<void>;
-  /** Makes the stream's folder for data; a worker may then write there (`openArchiveFile`, `writeBackupJson`). */
+  /**
+   * Creates the stream's data folder, which a worker can then write to with `openArchiveFile` and `writeBackupJson`.
+   */
   makeStreamFolder(stream: string): Promise<string>;
-  /** Takes a file that was written into the stream's folder into the manifest. It is flushed, or will be by {@link flushStream}. */
+  /**
+   * Adds a file in the stream's folder to the manifest. The file must already be flushed, or be flushed later with
+   * {@link flushStream}.
+   */
   addDataFile(stream: string, file: WrittenFile): void;
-  /** Flushes the stream's files for data. @throws BackupError `diskFull`, `fileAccess` */
+  /**
+   * Flushes the stream's data files.
+   *
+   * @throws BackupError `diskFull`, `fileAccess`
+   */
   flushStream(stream: string): Promise<void>;
   /**
-   * Removes the stream's folder for data and all in it; its configuration stays. Never throws: what another program holds
-   * meanwhile, such as a virus scanner, is removed at the end, or left outside the set.
+   * Removes the stream's data folder but keeps its configuration. Never throws. Files locked by another program, such
+   * as a virus scanner, are removed when the set is finished or are left outside it.
    */
   discardStream(stream: string): Promise<void>;
   /**
-   * Completes the set and moves it to its final name, the UTC time of its start; where that is taken `-2`, `-3` … is
-   * added. Folders of streams that were not backed up are removed.
+   * Completes the set and renames it to its UTC start time, with a suffix such as `-2` or `-3` if that name exists.
+   * Removes the folders of streams that were not backed up.
    *
-   * @returns the final path
+   * @returns The final path.
    * @throws BackupError `diskFull`, `fileAccess`
    */
   finish(content: ManifestContent): Promise<string>;
-  /** Removes everything that was written, and the folders above it that were made for it. Never throws. */
+  /** Removes everything that was written, including parent folders created for the set. Never throws. */
   discard(): Promise<void>;
-  /** Resolves soon, unless the disk hangs. */
+  /** Probes the disk. Resolves promptly unless the disk is unresponsive. */
   answers(): Promise<void>;
 }
 
@@ -173,14 +185,15 @@ class SetWriter implements BackupSetWriter {
       }),
       files: [...this.configFiles.values(), ...this.dataFiles.values()].flat(),
     });
-    // What git should hold is the context's folder of configuration: there each change is one line of a diff.
+    // Keep sets out of Git. The context's configuration folder is meant for Git, because each change there is one line
+    // of a diff.
     await writePrivateFile(join(this.path, '.gitignore'), '*\n');
     await this.flushAll();
     await this.heartbeat.stop();
     await withFileErrors('finish the backup set', this.path, () => rm(join(this.path, ownerFile), { force: true }));
     await flush(this.path, 'folder');
     const path = await moveIntoPlace(this.path, this.finalPath);
-    // From here on the set is there, and every file of it is on the disk. Where this fails, only its name may come late.
+    // The set and all its files are already on disk. If this flush fails, only the rename may be persisted later.
     await flush(dirname(path), 'folder').catch(() => undefined);
     return path;
   }
@@ -190,7 +203,7 @@ class SetWriter implements BackupSetWriter {
   }
 
   async discard(): Promise<void> {
-    // A disk that hangs holds this one request, not one for each file.
+    // Stop the heartbeat first, so that an unresponsive disk blocks one request instead of one per file.
     await this.heartbeat.stop();
     await removeUpTo(this.path, this.path);
     await this.removeAll();
@@ -206,8 +219,9 @@ class SetWriter implements BackupSetWriter {
   }
 
   /**
-   * A folder that another program holds can neither be removed nor, on Windows, be moved with the set. So the set moves
-   * away from it; what stays is a temporary folder that nobody owns, and is offered for removal as such.
+   * Moves the set's contents to a new temporary folder, leaving locked folders behind. A folder locked by another
+   * program cannot be removed or, on Windows, moved with the set. The old folder has no owner and is later offered for
+   * removal.
    */
   private async moveFromHeld(): Promise<void> {
     const next = partialFolderName(this.finalPath, randomBytes(4).toString('hex'));
@@ -231,7 +245,7 @@ class SetWriter implements BackupSetWriter {
     return { ...stream, folder: this.folderOf(stream.name) };
   }
 
-  /** Data files are flushed by those who write them; all others are flushed here, where that can be done side by side. */
+  /** Flushes all files and folders concurrently, except the data files, which their writers flush. */
   private async flushAll(): Promise<void> {
     const written = [...[...this.configFiles.values()].flat().map(({ path }) => path), manifestName, '.gitignore'];
     await inParallel(written, flushesAtOnce, (file) => flush(join(this.path, file), 'file'));
