@@ -8,8 +8,8 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-describe('an assessment of many streams', () => {
-  it('asks by the page, not by the stream', async () => {
+describe('recovery assessment of many streams', () => {
+  it("sends a number of requests that depends on the listing's pages, not on the number of streams", async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await withClient(url, async (_, jsm) => {
         const make = (first: number, end: number) =>
@@ -18,7 +18,7 @@ describe('an assessment of many streams', () => {
             32,
             (name) => jsm.streams.add({ name, subjects: [name] }),
           );
-        // The server counts each request to its API, also the one that asks for the count.
+        // The server counts every API request, including the one that reads the count.
         const requestsOf = async (streams: number) => {
           const before = (await jsm.getAccountInfo()).api.total;
           const { result } = await finishRun(
@@ -27,7 +27,7 @@ describe('an assessment of many streams', () => {
           assert.equal(result.streams.filter(({ verdict }) => verdict === 'healthy').length, streams);
           return (await jsm.getAccountInfo()).api.total - before - 1;
         };
-        // Both are two pages.
+        // Listings of 300 and 500 streams both have two pages.
         await make(0, 300);
         const requests = await requestsOf(300);
         await make(300, 500);

@@ -7,7 +7,7 @@ import { backupRequest, finishRun, plainSettings, runBackup } from '../../suppor
 import { eachServer } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('a stream that its application made anew', (server) => {
+eachServer('recovery assessment of a recreated stream', (server) => {
   const folder = useTempDir();
 
   const publish = async (nc: NatsConnection, count: number) => {
@@ -22,7 +22,7 @@ eachServer('a stream that its application made anew', (server) => {
     return `${stream?.verdict}: ${stream?.why}`;
   };
 
-  it('is told from one that only lost messages as it should, also when it has passed its backup', async () => {
+  it("reports a reset for a recreated stream, even past the backup's last sequence, but not for a purged one", async () => {
     await withClient(server().url, async (nc, jsm) => {
       await make(jsm);
       await publish(nc, 10);

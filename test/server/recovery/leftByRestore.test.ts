@@ -12,11 +12,13 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
-/** More than one block of an archive V2, so that a part of it makes a part of the stream. */
+/**
+ * Enough messages to fill more than one block of a V2 archive, so that a partial upload restores part of the stream.
+ */
 const messages = 60;
 const messageSize = 50_000;
 
-eachCluster('what a restore that failed left', (cluster, version) => {
+eachCluster('leftovers of a failed restore', (cluster, version) => {
   const connections: NatsConnection[] = [];
   let goOn: NodeJS.Timeout | undefined;
 
@@ -49,14 +51,14 @@ eachCluster('what a restore that failed left', (cluster, version) => {
     for (const nc of connections) await nc.close();
   });
 
-  it('is told from new streams and from a restore that goes on, and deleted only where nobody uses it', async () => {
+  it('are distinguished from new streams and restores in progress, and are deleted only if unused', async () => {
     const one = hasArchiveV2(version) ? 'partial' : 'name';
     for (const name of ['THREE', 'USED']) await withClient(cluster().url, (nc) => untilLedWithoutOne(nc, name));
     await withClient(cluster().url, (nc) => eventually(() => nc.jetstream().publish('USED', 'one')));
     const long = { began: '2026-01-01T00:00:00Z', ended: '2026-01-01T00:01:00Z' };
     const failures = new Map([
       ['KNOWN', { ...long, ended: new Date().toISOString() }],
-      // Made anew since.
+      // This stream was created after its failed restore ended.
       ['NEW1', long],
     ]);
     const request = { settings: plainSettings(cluster().url), backups: new Map(), failures };

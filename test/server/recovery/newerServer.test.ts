@@ -9,7 +9,7 @@ import { requireNewerServer } from '../../support/streams/keptOffline';
 import { withClient } from '../../support/streams/sampleStreams';
 
 for (const version of natsServerVersions.slice(1)) {
-  it(`an assessment of nats-server ${version} does not call lost what needs a newer server`, async () => {
+  it(`recovery assessment on nats-server ${version} does not report a stream that needs a newer server as lost`, async () => {
     const server = await startNatsServer({ version });
     try {
       await withClient(server.url, async (_, jsm) => {

@@ -7,7 +7,7 @@ import { startNatsServer, type NatsServer } from '../../support/servers/natsServ
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, makeSampleStreams } from '../../support/streams/sampleStreams';
 
-describe('the assessment of a server that has lost streams', () => {
+describe('recovery assessment of a server that has lost streams', () => {
   const temp = useTempDir();
   let server: NatsServer;
   before(async () => {
@@ -15,7 +15,7 @@ describe('the assessment of a server that has lost streams', () => {
   });
   after(() => server.stop());
 
-  it('names those that only backups have', async () => {
+  it('lists the streams that exist only in backups', async () => {
     await makeSampleStreams(server.url);
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))

@@ -25,12 +25,12 @@ const read = async (url: string, stream: string) => (await readStream(url, strea
 const publish = (url: string, count: number) =>
   withClient(url, async (nc) => {
     for (let id = 1; id <= count; id += 1) {
-      // Where the stream is on another server, its subject takes a moment to be known here.
+      // If the stream is on another server, its subject takes a moment to propagate to this one.
       await eventually(() => nc.jetstream().publish(`orders.${id}`, `message ${id}`));
     }
   });
 
-/** How often the server is asked for one listing of the streams. */
+/** Counts the stream list requests that one inspection of the mirror sends. */
 const listingsOf = (url: string) =>
   withClient(url, async (nc) => {
     let count = 0;
@@ -41,12 +41,12 @@ const listingsOf = (url: string) =>
     return count;
   });
 
-describe('the mirror of a stream whose servers are gone', () => {
+describe("promotion of a mirror whose origin's servers are lost", () => {
   const temp = useTempDir();
   const [oldest = '', older = '', newest = ''] = natsServerVersions;
 
-  // Side by side: most of it is waiting for servers that do not answer.
-  it('takes its place in the cluster, with every message', async () => {
+  // Run the scenarios concurrently, because they mostly wait for unresponsive servers.
+  it('replaces the origin without losing messages, in a cluster and across domains', async () => {
     await Promise.all([
       inCluster(oldest, 'ORDERS'),
       inCluster(older, 'MIRROR'),
@@ -55,7 +55,11 @@ describe('the mirror of a stream whose servers are gone', () => {
     ]);
   });
 
-  /** @param as the name under which it goes on */
+  /**
+   * Runs promotion and failback in a cluster.
+   *
+   * @param as Name under which the mirror is promoted.
+   */
   const inCluster = async (version: string, as: string) => {
     const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
     const { url } = cluster;
@@ -82,7 +86,7 @@ describe('the mirror of a stream whose servers are gone', () => {
       await finishRun(backupConfiguration({ settings: places.here, directory: files, streams: ['ORDERS'] }, never));
       const before = await read(url, 'ORDERS');
       third?.signal('SIGKILL');
-      // It may have led the others.
+      // Retry, because the killed server may have been the meta leader.
       const seen = await eventually(async () => {
         const mirror = await look(url, 'MIRROR');
         assert.equal(mirror.originIs, 'lost');
@@ -100,7 +104,7 @@ describe('the mirror of a stream whose servers are gone', () => {
       const grown = await read(url, as);
       assert.deepEqual(grown.slice(0, messages), before);
       assert.equal(grown.length, messages + 2);
-      // What its servers had is gone also where they come back.
+      // The origin's old data stays deleted even if its server comes back.
       if (as === 'MIRROR') started.push(await third?.again());
       await runSteps(failBackSteps(seen, as), places);
       assert.deepEqual(await read(url, 'ORDERS'), grown);
@@ -112,7 +116,10 @@ describe('the mirror of a stream whose servers are gone', () => {
     }
   };
 
-  /** The stream is behind a leaf node, in a domain of its own, and its mirror has the same name. */
+  /**
+   * Runs promotion and failback across a leaf node connection. The origin is in its own domain, and its mirror has the
+   * same name.
+   */
   const acrossDomains = async (version: string) => {
     const leafNodes = `127.0.0.1:${steadyPort()}`;
     const home = await startNatsServer({ version, domain: 'home', config: `leafnodes { listen: "${leafNodes}" }` });
@@ -154,14 +161,14 @@ describe('the mirror of a stream whose servers are gone', () => {
   };
 });
 
-eachServer('the mirror of a bucket that is gone', (server, version) => {
+eachServer('promotion of the mirror of a deleted KV bucket', (server, version) => {
   const temp = useTempDir();
 
-  it('is a bucket for its clients once it has the name', async () => {
+  it("produces a working bucket under the origin's name", async () => {
     const { url } = server();
     await makeSampleStreams(url);
     await withClient(url, async (_, jsm) => {
-      // Without it a mirror of server 2.9 leaves out what was purged, and calls itself current.
+      // Without this setting, a mirror on server 2.9 omits purge markers but still reports that it is current.
       const allowed = version === natsServerVersions[0] ? { allow_rollup_hdrs: true } : {};
       await jsm.streams.add({ name: 'STANDBY', mirror: { name: 'KV_settings' }, ...allowed });
       const { messages: all } = (await jsm.streams.info('KV_settings')).state;
@@ -176,7 +183,7 @@ eachServer('the mirror of a bucket that is gone', (server, version) => {
       assert.equal((await bucket.get('colour'))?.string(), 'colour 5');
       await bucket.put('colour', 'blue');
       await bucket.purge('colour');
-      // The mirror goes on answering reads, and may be a moment behind.
+      // The mirror continues to serve reads and may lag briefly.
       await eventually(async () => assert.equal((await bucket.get('colour'))?.operation, 'PURGE'));
     });
   });

@@ -32,7 +32,7 @@ const configOf = (server: string) => `
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
+describe(`runbook for a nats-server ${version} cluster @full`, () => {
   const folder = useTempDir();
   let cluster: Cluster;
   let runbook: Runbook | undefined;
@@ -58,7 +58,9 @@ describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
     await cluster.stop();
   });
 
-  /** Looks until the steps are these: `+` is done, `…` under way, `-` waits for others. */
+  /**
+   * Polls until the runbook has the expected steps. `+` marks a step as done, `…` as in progress and `-` as waiting.
+   */
   const shows = (...expected: string[]) =>
     eventually(async () => {
       const settings = plainSettings(cluster.url);
@@ -76,7 +78,7 @@ describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
   const typed = async (line = '') => {
     const [, ...words] = line.replace(/ --context \S+/, '').split(' ');
     const args = ['--server', cluster.url, '--timeout', '1s', ...words, '--force'];
-    // Who would answer for such a stream is gone: a timeout says nothing.
+    // Ignore errors. The stream's server is down, so the CLI can time out even if the command succeeds.
     await promisify(execFile)(natsCliPath(), args).catch(() => undefined);
   };
   const asSystem = async (subject: string, body: object) => {
@@ -86,7 +88,7 @@ describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
     assert.doesNotMatch(reply.string(), /"error"/);
   };
 
-  it('has all brought back that only a lost server had before that is removed', async () => {
+  it('recovers or deletes the streams that only a lost server held before that server is removed', async () => {
     const streams = ['THREE', 'SAVED'];
     await runBackup(backupRequest(plainSettings(cluster.url), folder('backups'), { streams }));
     await shows('backUp UNSAVED');
@@ -108,12 +110,12 @@ describe(`the runbook of a cluster of nats-server ${version} @full`, () => {
   });
 
   if (serverRules(version).rescuesMeta) {
-    it('has the cluster rescued where no majority is left', async () => {
+    it('guides a rescue of a cluster that has lost its quorum', async () => {
       runbook = undefined;
       await withClient(cluster.url, (_, jsm) => jsm.streams.delete('SAVED'));
       cluster.servers[1]?.signal('SIGTERM');
       await shows('startServers n2', 'regainMajority n2', '-removeServer n2');
-      // It is refused until the leader is forgotten.
+      // The request is rejected until the server no longer recognizes a leader.
       await eventually(() => asSystem('$JS.API.META.RESCUE', { quorum_needed: 1 }));
       await shows('startServers n2', '+regainMajority n2', 'removeServer n2');
       await asSystem('$JS.API.SERVER.REMOVE', { peer: 'n2' });

@@ -19,7 +19,7 @@ const config = `
   no_auth_user: app`;
 
 eachServer(
-  'the context of a system account',
+  'recovery assessment with a system context',
   (server) => {
     const as = (user: string): ConnectionSettings => ({
       ...plainSettings(server().url, user),
@@ -30,7 +30,7 @@ eachServer(
       return (await finishRun(assessRecovery(request, new AbortController().signal))).result;
     };
 
-    it('tells more, and a wrong one takes nothing away', async () => {
+    it('adds server details, and still reports the streams if the system context is unusable', async () => {
       await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'S', subjects: ['s'] }));
       const told = await assess('sys');
       assert.deepEqual(told.notKnown, []);

@@ -6,8 +6,8 @@ const created = '2026-12-01T12:00:00Z';
 const infoOf = (messages: number, last_seq: number, made = created) =>
   toStreamInfo({ config: { name: 'S' }, created: made, state: { messages, last_seq } });
 
-describe('what a failed restore left', () => {
-  it('is deleted only while it is what was found', () => {
+describe('cleanup of a failed restore', () => {
+  it('treats a stream as the leftover only if it is unchanged since it was found', () => {
     const empty = { kind: 'empty' as const, created };
     assert.ok(isAsFound(empty, infoOf(0, 0)));
     assert.ok(!isAsFound(empty, infoOf(1, 1)));

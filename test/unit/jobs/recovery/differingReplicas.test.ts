@@ -3,7 +3,7 @@ import { differingReplicas } from '../../../../src/engine/jobs/recovery/differin
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
 
-/** What three servers hold of one stream, led by n1: last sequence and messages each. */
+/** Builds the reports of three servers for one stream led by n1, from each server's last sequence and message count. */
 function reports(...held: [lastSeq: number, messages: number][]): ServerReport[] {
   return held.map(([last_seq, messages], index) => {
     const others = ['n2', 'n3'].map((name) => ({ name, current: true }));
@@ -17,24 +17,24 @@ function reports(...held: [lastSeq: number, messages: number][]): ServerReport[]
   });
 }
 
-describe('replicas that call themselves current', () => {
+describe('differingReplicas', () => {
   const found = async (first: ServerReport[], second: ServerReport[]) =>
     Object.fromEntries(await differingReplicas(first, () => Promise.resolve(second)));
 
-  it('differ where they still lack what their leader had before', async () => {
+  it("reports a replica that is still behind the leader's earlier position on the second check", async () => {
     assert.deepEqual(await found(reports([9, 9], [9, 9], [7, 7]), reports([12, 12], [12, 12], [8, 8])), { S: ['n3'] });
   });
 
-  it('differ where nothing is published, and they hold another number of messages', async () => {
+  it('reports a replica with a different message count if the stream is idle', async () => {
     const resting = () => reports([9, 9], [9, 8], [9, 9]);
     assert.deepEqual(await found(resting(), resting()), { S: ['n2'] });
   });
 
-  it('do not differ where messages arrived while they answered', async () => {
+  it('ignores differences caused by messages that arrive while the servers respond', async () => {
     assert.deepEqual(await found(reports([9, 9], [9, 9], [7, 7]), reports([12, 12], [11, 11], [10, 10])), {});
   });
 
-  it('are asked once where all hold the same', async () => {
+  it('does not query the servers again if all replicas match', async () => {
     const never = () => Promise.reject(new Error('asked again'));
     assert.deepEqual([...(await differingReplicas(reports([9, 9], [9, 9], [9, 9]), never))], []);
   });

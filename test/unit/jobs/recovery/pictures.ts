@@ -12,7 +12,10 @@ export const backup: VerifiedBackup = {
 };
 export const holds = { messages: 10, bytes: 500, firstSeq: '1', lastSeq: '10', firstTime: '2026-12-01T11:00:00Z' };
 
-/** `n1 n2? n3-`: the leader is the first that is there, `?` lags, `-` is offline. */
+/**
+ * Parses a peer list such as `n1 n2? n3-`, in which `?` means lagging and `-` means offline. The first current peer is
+ * the leader.
+ */
 export function peersOf(text: string): RecoveryPeer[] {
   return text
     .split(' ')
@@ -37,7 +40,7 @@ export function stream(peers: string, more: Partial<SeenStream> = {}): SeenStrea
   };
 }
 
-/** A cluster with these servers, of which the system account told. */
+/** Builds the state of a cluster with these servers, as seen with a system account. */
 export function picture(servers: string, more: Partial<RecoveryPicture> = {}): RecoveryPicture {
   const peers = peersOf(servers);
   return {

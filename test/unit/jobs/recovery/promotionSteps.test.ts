@@ -20,8 +20,8 @@ const elsewhere: SeenMirror = { ...lost, name: 'ORDERS', originIs: 'elsewhere', 
 const commandsOf = (steps: readonly GuidedStep[]) => steps.flatMap(({ command }) => (command ? [command] : []));
 const texts = (steps: readonly GuidedStep[]) => steps.map(({ text, why }) => `${text} ${why}`).join('\n');
 
-describe('the steps to work on with a mirror', () => {
-  it('begin with what may still be saved, and end with a backup', () => {
+describe('promotionSteps', () => {
+  it("starts with recovering the origin's servers and ends with a backup", () => {
     const steps = promotionSteps({ ...lost, lag: 3 }, 'ORDERS');
     assert.match(steps[0]?.text ?? '', /^Start the servers of ORDERS/);
     assert.match(steps[0]?.why ?? '', /lacks 3 messages or more/);
@@ -34,7 +34,7 @@ describe('the steps to work on with a mirror', () => {
     ]);
   });
 
-  it('tell by version what a copy and a change cost', () => {
+  it('describes the consequences of copying or promoting in place for the server version', () => {
     const copied = (serverVersion: string) => texts(promotionSteps({ ...lost, serverVersion }, 'ORDERS'));
     assert.match(copied('2.15.2'), /copy all of it again/);
     assert.doesNotMatch(copied('2.14.9'), /copy all of it again/);
@@ -44,24 +44,24 @@ describe('the steps to work on with a mirror', () => {
     assert.match(texts(promotionSteps(lost, 'COPY')), /opt_start_seq 11/);
   });
 
-  it('are none while the stream answers', () => {
+  it('returns no commands while the origin is available', () => {
     assert.deepEqual(commandsOf(promotionSteps({ ...lost, originIs: 'there' }, 'ORDERS')), []);
   });
 });
 
-describe('the steps back from a mirror', () => {
-  it('are none where the stream is there again under its name', () => {
+describe('failBackSteps', () => {
+  it('requires no action if the stream was recovered under its original name', () => {
     assert.match(texts(failBackSteps(lost, 'ORDERS')), /^Nothing: ORDERS is there/);
   });
 
-  it('free the subjects before they copy within an account', () => {
+  it('releases the subjects before copying within an account', () => {
     assert.deepEqual(
       commandsOf(failBackSteps(lost, 'COPY')).map(({ id }) => id),
       ['changeStreams', 'copyStream', 'copyStream'],
     );
   });
 
-  it('keep what came back elsewhere, and where the mirror reads from', () => {
+  it('replaces a remote origin and recreates the mirror with its original mirror configuration', () => {
     const [home, mirror] = commandsOf(failBackSteps(elsewhere, 'ORDERS'));
     assert.deepEqual(home?.options, { streams: ['ORDERS'], renameTo: 'ORDERS', existing: 'replace' });
     const config = { subjects: null, mirror: external };
@@ -69,13 +69,13 @@ describe('the steps back from a mirror', () => {
   });
 });
 
-describe('the promotion of a mirror', () => {
+describe('decidePromotion', () => {
   const decide = (seen: SeenMirror, as: string, serverVersion: string, confirmed = ['ORDERS', 'COPY']) =>
     decidePromotion({ ...seen, serverVersion }, { as, confirmed });
   const fails = (code: string, option?: string) => (error: { code: string; option?: string }) =>
     error.code === code && error.option === option;
 
-  it('is an update where the server takes one, else a copy', () => {
+  it('updates the mirror in place if the server supports it, and otherwise copies it', () => {
     assert.deepEqual(decide(lost, 'COPY', '2.12.0'), { way: 'update', subjects: ['orders.>'] });
     assert.deepEqual(decide({ ...lost, isDirect: true }, 'ORDERS', '2.15.2'), {
       way: 'copy',
@@ -90,13 +90,13 @@ describe('the promotion of a mirror', () => {
     assert.ok(inPlace.way === 'copy' && inPlace.restore.existing === 'replace' && !('renameTo' in inPlace.restore));
   });
 
-  it('replaces nothing that it was not told to', () => {
+  it('does not replace a stream unless that was requested', () => {
     const copied = decide({ ...lost, originIs: 'gone' }, 'ORDERS', '2.15.2', []);
     assert.ok(copied.way === 'copy' && copied.restore.existing === 'fail');
     assert.throws(() => decide(lost, 'THIRD', '2.15.2'), fails('invalidOption', 'as'));
   });
 
-  it('is refused where it is not needed, would lose something, or is not confirmed', () => {
+  it('rejects a promotion that is unnecessary, would lose data or is not confirmed', () => {
     const refused =
       (seen: Partial<SeenMirror>, as = 'COPY', version = '2.15.2', confirmed?: string[]) =>
       () =>

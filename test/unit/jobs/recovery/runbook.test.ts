@@ -19,7 +19,7 @@ const report = (around: RecoveryPicture, ...streams: SeenStream[]): RecoveryRepo
   return { ...around, streams: streams.map((each) => judgeStream(each, around, all)) };
 };
 
-/** `2 restore SAVED; 3 removeServer n3 (waits for 2)` */
+/** Formats each step as one line, such as `2 restore SAVED` or `3 removeServer n3 (waits for 2)`. */
 const inShort = ({ steps }: Pick<Runbook, 'steps'>) =>
   steps.map(({ kind, state, open, underWay, done, after }, index) => {
     const names = [...open, ...underWay.map((name) => `~${name}`), ...done.map((name) => `+${name}`)].join(' ');
@@ -28,7 +28,7 @@ const inShort = ({ steps }: Pick<Runbook, 'steps'>) =>
 const commandsOf = ({ steps }: Pick<Runbook, 'steps'>) =>
   Object.fromEntries(steps.flatMap(({ kind, commands }) => (commands === undefined ? [] : [[kind, commands]])));
 
-describe('the runbook', () => {
+describe('runbookOf', () => {
   const lost = [
     stream('n3-', { name: 'COPIED', mirrors: ['COPY'] }),
     stream('n1', { name: 'COPY', ...saved }),
@@ -39,7 +39,7 @@ describe('the runbook', () => {
   ];
   const cluster = (servers = 'n1 n2 n3-', more = {}) => picture(servers, { serverVersion: '2.14.9', ...more });
 
-  it('brings back what only a dead server had before that is removed', async () => {
+  it('recovers the streams that only a dead server held before removing that server', async () => {
     const runbook = await runbookOf(report(cluster(), ...lost));
     assert.deepEqual(inShort(runbook), [
       '1 startServers n3',
@@ -63,7 +63,7 @@ describe('the runbook', () => {
     assert.deepEqual(runbook.steps[4]?.typed, ['nats stream rm UNSAVED --context test']);
   });
 
-  it('shows as done what the cluster says', async () => {
+  it("marks steps as done when the cluster's state shows that they are", async () => {
     const first = await runbookOf(report(cluster(), ...lost));
     const removed = cluster('n1 n2 n4', { servers: cluster('n1 n2 n3- n4').servers });
     const healed = [
@@ -73,7 +73,7 @@ describe('the runbook', () => {
     ];
     const later = await runbookOf(report(removed, ...healed), first);
     assert.deepEqual(inShort(later), [
-      // Given up and not there yet: nobody but the runbook still knows of them.
+      // These streams were deleted and are not yet restored, so only the runbook still tracks them.
       '1 restore SAVED',
       '2 fromMirror COPIED',
       '3 keepDisks +UNSAVED',
@@ -89,20 +89,20 @@ describe('the runbook', () => {
     assert.ok(last.steps.slice(0, 6).every(({ state }) => state === 'done'));
   });
 
-  it('has nothing but a start for a server that comes back', async () => {
+  it('marks the steps as done and adds none if the lost server comes back', async () => {
     const [first, whole] = [stream('n3-', { name: 'SAVED', ...saved }), stream('n3', { name: 'SAVED', ...saved })];
     const before = await runbookOf(report(cluster(), first));
     const after = await runbookOf(report(cluster('n1 n2 n3'), whole), before);
     assert.deepEqual(inShort(after), ['1 startServers +n3', '2 restore +SAVED']);
   });
 
-  it('takes a dead server out of like streams at once, where another one is free', async () => {
+  it('removes a dead peer from several streams with one command if another server is free', async () => {
     const seen = ['A', 'B'].map((name) => stream('n1 n2 n3-', { name, ...saved }));
     const removal = async (around: RecoveryPicture) =>
       commandsOf(await runbookOf(report(around, ...seen)))['removePeer'];
     const targets = ['A', 'B'].map((name) => ({ stream: name, server: 'n3' }));
     assert.deepEqual(await removal(cluster('n1 n2 n3- n4')), [{ id: 'removePeer', targets }]);
-    // Whether one is free nobody has told, and up to 2.14 the replica would be lost.
+    // It is unknown whether a server is free, and up to 2.14 the replica would be lost if none is.
     const unsure = cluster('n1 n2 n3-', { allServers: false });
     assert.deepEqual(await removal(unsure), [{ id: 'chooseSystemContext', targets: [{}] }]);
     const pair = await runbookOf(
@@ -111,7 +111,7 @@ describe('the runbook', () => {
     assert.deepEqual(commandsOf(pair)['goOnWithRest'], await removal(unsure));
   });
 
-  it('goes by the version where the cluster has no majority', async () => {
+  it('recommends a rescue or a new cluster after quorum loss, depending on the server version', async () => {
     const quorumOfMeta = { held: false, size: 3, needed: 2 };
     const seen = [stream('n1 n2- n3-', { name: 'THREE', ...saved }), stream('n2-', { name: 'SAVED', ...saved })];
     const without = (serverVersion: string) =>
@@ -132,13 +132,13 @@ describe('the runbook', () => {
     assert.deepEqual([restored?.id, restored?.elsewhere, restored?.targets.length], ['restoreStream', true, 2]);
   });
 
-  it('does not take for given up what nobody lists without a majority', async () => {
+  it('does not treat an unlisted stream as deleted while the cluster has no quorum', async () => {
     const first = await runbookOf(report(cluster(), stream('n3-', { name: 'UNSAVED' })));
     const leaderless = picture('n1 n2- n3-', { quorumOfMeta: { held: false } });
     assert.match(inShort(await runbookOf(report(leaderless), first)).join(), /keepDisks UNSAVED/);
   });
 
-  it('tells of other losses than that of a server', async () => {
+  it('includes steps for problems other than the loss of a server', async () => {
     const emptied = stream('n1', { name: 'EMPTIED', ...saved, holds: { ...holds, lastSeq: '0', messages: 0 } });
     const newer = stream('', { name: 'NEWER', needsNewerServer: 'level 9' });
     const seen = report(cluster('n1 n2 n3'), emptied, newer, stream('n1', { name: 'UNSAVED' }));
@@ -154,7 +154,9 @@ describe('the runbook', () => {
 
   const lostOne = cluster('n1 n2 n3- n4');
   const emptied = { ...saved, holds: { ...holds, lastSeq: '0', messages: 0 } };
-  /** A verdict that nobody has a step for would be missing on the worst day: a new one does not compile without. */
+  /**
+   * Expected step for each recovery status. A new status does not compile without an entry, so none can lack a step.
+   */
   const stepOfVerdict: Record<RecoveryVerdict, [RunbookStepKind | undefined, ...SeenStream[]]> = {
     healthy: [undefined, stream('n1 n2', saved)],
     healsByItself: [undefined, stream('n1 n2?', saved)],
@@ -168,7 +170,7 @@ describe('the runbook', () => {
     needsNewerServer: ['updateServer', stream('', { needsNewerServer: 'level 9' })],
   };
   for (const [verdict, [kind, ...streams]] of Object.entries(stepOfVerdict)) {
-    it(`has ${kind === undefined ? 'no step' : `the step ${kind}`} for ${verdict}`, async () => {
+    it(`has ${kind === undefined ? 'no step' : `the step ${kind}`} for the status ${verdict}`, async () => {
       const servers = lostOne.servers.map((server) => ({ ...server, cluster: 'east' }));
       const seen = report({ ...lostOne, servers }, ...streams);
       assert.equal(seen.streams[0]?.verdict, verdict);
@@ -181,7 +183,7 @@ describe('the runbook', () => {
     });
   }
 
-  it('says only of restores that are known that they failed', async () => {
+  it('states that a restore failed only if the failure was recorded', async () => {
     const why = async (left: LeftByRestore) => {
       const seen = report(cluster('n1 n2 n3'), stream('', { leftByRestore: left }));
       return (await runbookOf(seen)).steps.find(({ kind }) => kind === 'redoRestore')?.why ?? '';
@@ -191,7 +193,7 @@ describe('the runbook', () => {
     assert.match(await why({ kind: 'name' }), /^It is as a restore that failed leaves it.*log of its server/);
   });
 
-  it('regains the majority also where nobody tells which servers are gone', async () => {
+  it('includes the step to regain the quorum even if the offline servers are unknown', async () => {
     const leaderless = picture('n1', { quorumOfMeta: { held: false }, allServers: false });
     const { steps } = await runbookOf(report(leaderless, stream('', { name: 'SAVED', ...saved })));
     assert.deepEqual(inShort({ steps }).slice(0, 3), [
@@ -202,16 +204,16 @@ describe('the runbook', () => {
     assert.match(steps[1]?.why ?? '', /needed: as many as still answer/);
   });
 
-  it('types no name for a shell that this would read otherwise', async () => {
+  it('omits names that are unsafe for a shell from command lines', async () => {
     const seen = report(cluster(), stream('n3-', { name: '$(reboot)' }));
     const typed = async (context: string) =>
       (await runbookOf({ ...seen, context })).steps.find(({ kind }) => kind === 'keepDisks')?.typed;
     assert.deepEqual(await typed('east'), ['nats stream rm --context east']);
-    // Without a context the line would delete a stream of the one that is selected.
+    // Without a context, the command would delete a stream in the currently selected one.
     assert.deepEqual(await typed('a;b'), ['nats stream rm --context <CONTEXT>']);
   });
 
-  it('lets other work of the thread go on, however many streams there are', async () => {
+  it('does not block the event loop with 10,000 streams', async () => {
     const around = cluster('n1 n2 n3- n4');
     for (const [peers, kind] of Object.entries({ 'n3-': 'restore', 'n1 n2 n3-': 'removePeer' })) {
       const many = Array.from({ length: 10_000 }, (_, index) => stream(peers, { name: `S${index}`, ...saved }));
@@ -223,10 +225,10 @@ describe('the runbook', () => {
   });
 });
 
-describe('the runbook of an account that no server answers for', () => {
+describe('offlineSteps', () => {
   const backups = new Map([['SAVED', backup]]);
 
-  it('goes by the backups on disk', () => {
+  it('bases the steps on the backups on disk', () => {
     const steps = offlineSteps({ context: 'test', backups });
     assert.deepEqual(inShort({ steps }), [
       '1 findServers ',
@@ -239,7 +241,7 @@ describe('the runbook of an account that no server answers for', () => {
     assert.deepEqual(commandsOf({ steps })['restoreAnew'], [{ id: 'restoreStream', targets, elsewhere: true }]);
   });
 
-  it('names what was seen last and is in no backup', () => {
+  it('lists the last known servers and the streams that have no backup', () => {
     const last = report(picture('n1 n2 n3'), stream('n1', { name: 'SAVED' }), stream('n1', { name: 'UNSAVED' }));
     const steps = offlineSteps({ context: 'test', backups, last });
     assert.deepEqual(inShort({ steps }).slice(1, 3), ['2 startServers n1 n2 n3', '3 keepDisks UNSAVED']);

@@ -15,7 +15,7 @@ const judge = (seen: SeenStream, around: RecoveryPicture, ...others: SeenStream[
   judgeStream(seen, around, new Map([seen, ...others].map((each) => [each.name, each])));
 const inShort = ({ verdict, command }: StreamRecovery) => `${verdict} ${command?.id ?? '-'}`;
 
-describe('the verdict on a stream', () => {
+describe('recovery status of a stream', () => {
   const leaderless = { held: false };
   const old = { serverVersion: '2.14.9' };
   const partial = { allServers: false };
@@ -35,7 +35,7 @@ describe('the verdict on a stream', () => {
     ['lost one of three, one is free', stream('n1 n2 n3-'), picture('n1 n2 n3- n4'), 'waitsForPeerRemoval removePeer'],
     ['lost one of three, the fourth too', stream('n1 n2 n3-'), picture('n1 n2 n3- n4- n5-'), 'noFreeServer -'],
     ['lost one, others unknown', stream('n1 n2 n3-'), picture('n1 n2 n3-', partial), 'waitsForPeerRemoval removePeer'],
-    // There a removal that fails costs the replica.
+    // Before 2.15, a failed removal loses the replica.
     [
       'the same before 2.15',
       stream('n1 n2 n3-'),
@@ -61,15 +61,15 @@ describe('the verdict on a stream', () => {
     ['is on a server by itself', alone, picture('n1', { clustered: false }), 'healthy -'],
   ];
   for (const [what, seen, around, expected] of table) {
-    it(`that ${what} is ${expected}`, () => assert.equal(inShort(judge(seen, around)), expected));
+    it(`for the case "${what}" is ${expected}`, () => assert.equal(inShort(judge(seen, around)), expected));
   }
 
-  it('says what a change of replicas waits for', () => {
+  it('explains what a replica change is waiting for', () => {
     const moving = stream('n1 n2', { replicas: 3, change: 'waiting for peer to catch up' });
     assert.match(judge(moving, picture('n1 n2 n4')).why, /2 of 3 replicas.*says: waiting for peer to catch up/);
   });
 
-  it('counts a mirror as a way back only while that can be reached', () => {
+  it('counts a mirror as a recovery source only while it is reachable', () => {
     const lost = stream('n1-', { mirrors: ['COPY'] });
     const around = picture('n1- n2 n3');
     const copied = judge(lost, around, stream('n2', { name: 'COPY' }));
@@ -80,7 +80,7 @@ describe('the verdict on a stream', () => {
     assert.equal(judge(mirror, around, stream('n2', { name: 'ORIGIN' })).verdict, 'restoreFromMirror');
   });
 
-  it('takes no server for free that cannot take the replica', () => {
+  it('does not count a server as free if it cannot host the replica', () => {
     const around = picture('n1 n2 n3- n4');
     const fourth = (more: object) => ({
       ...around,
@@ -98,11 +98,11 @@ describe('the verdict on a stream', () => {
   });
 });
 
-describe('a stream that lost what its backup holds', () => {
+describe('detection of a stream reset', () => {
   const verdictOf = (held: Partial<typeof holds>, of: Partial<VerifiedBackup> = {}) =>
     judge(stream('n1', { holds: { ...holds, ...held }, lastVerifiedBackup: { ...backup, ...of } }), picture('n1 n2'));
 
-  it('is told by its sequences, whatever else is well', () => {
+  it('detects a reset from the sequences even if all replicas are healthy', () => {
     const emptied = verdictOf({ messages: 0, firstSeq: '0', lastSeq: '0' });
     assert.equal(inShort(emptied), 'behindBackup restoreStream');
     assert.match(emptied.why, /ends at sequence 0, but it had reached 10/);
@@ -110,20 +110,20 @@ describe('a stream that lost what its backup holds', () => {
     assert.equal(verdictOf({ lastSeq: '9' }, { lastSeq: '10', messages: 0 }).verdict, 'healthy');
   });
 
-  it('is told by times, where its numbers have passed those of the backup', () => {
+  it('detects a reset from timestamps if the sequences have passed those of the backup', () => {
     assert.equal(verdictOf({ lastSeq: '5000', firstTime: '2026-12-01T12:00:00.51Z' }).verdict, 'behindBackup');
     assert.equal(verdictOf({ lastSeq: '5000', firstTime: noon }).verdict, 'healthy');
-    // All that was in the backup is gone by age, as it should.
+    // All messages in the backup have expired normally.
     const aged = { firstSeq: '11', lastSeq: '5000', firstTime: '2026-12-02T12:00:00Z' };
     assert.equal(verdictOf(aged).verdict, 'healthy');
-    // What came while the backup was made is in it, and later than what was the newest before.
+    // Messages published during the backup are included in it and are newer than its `lastTime`.
     const published = { firstSeq: '9', lastSeq: '5000', firstTime: '2026-12-01T12:00:01Z' };
     assert.equal(verdictOf(published).verdict, 'behindBackup');
     assert.equal(verdictOf(published, { lastTimeSeq: '8' }).verdict, 'healthy');
   });
 });
 
-describe('what if servers are lost', () => {
+describe('simulation of server loss', () => {
   const around = picture('n1 n2 n3');
   const seen = [
     stream('n1 n2 n3', { name: 'THREE' }),
@@ -138,7 +138,7 @@ describe('what if servers are lost', () => {
     report = { ...around, streams: await judgeStreams(seen, around) };
   });
 
-  it('judges by what would be left', async () => {
+  it('assesses the streams with only the remaining servers', async () => {
     assert.deepEqual(await verdicts('n3'), [
       'noFreeServer -',
       'waitsForPeerRemoval removePeer',
@@ -155,14 +155,14 @@ describe('what if servers are lost', () => {
     ]);
   });
 
-  it('changes nothing in the report, and names a server that is not known', async () => {
+  it('leaves the original report unchanged and rejects an unknown server', async () => {
     const before = structuredClone(report);
     await verdicts('n1');
     assert.deepEqual(report, before);
     await assert.rejects(verdicts('n9'), /n9.*Known are n1, n2, n3/);
   });
 
-  it('judges 10,000 streams in a cluster of 45 servers without holding up the thread', async () => {
+  it('assesses 10,000 streams in a cluster of 45 servers without blocking the event loop', async () => {
     const servers = ['n', 'o', 'p', 'q', 'r'].flatMap((row) => Array.from({ length: 9 }, (_, at) => `${row}${at + 1}`));
     const wide = picture(servers.join(' '));
     const many = Array.from({ length: 10_000 }, (_, index) => stream('n1 n2 n3', { name: `S${index}` }));

@@ -15,10 +15,10 @@ import { content, newSet, writeData } from '../../backupSet/sampleSet';
 
 const never = new AbortController().signal;
 
-describe('backup sets as a whole', () => {
+describe('backup set management', () => {
   const temp = useTempDir();
 
-  /** A set of the context `local`. */
+  /** Creates a set for the context `local`. */
   async function makeSet(started: string, ...streams: string[]): Promise<string> {
     const startedAt = new Date(started);
     const set = await createSet({ backupFolder: temp('backups'), context: 'local', startedAt, streams });
@@ -29,7 +29,7 @@ describe('backup sets as a whole', () => {
     return await set.finish({ ...content(streams), started: startedAt.toISOString() });
   }
 
-  /** Every file below a folder with what is in it. */
+  /** Maps the path of every file below a folder to its content. */
   function filesIn(folder: string): Map<string, string> {
     const paths = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
     const found = paths.map(({ parentPath, name }) => join(parentPath, name)).sort();
@@ -39,7 +39,7 @@ describe('backup sets as a whole', () => {
   const copy = async (source: string, target: string, signal = never) =>
     (await finishRun(copySet({ source, target, workerFile }, signal))).result;
 
-  it('are copied with all that is in them, and nothing seems changed', async () => {
+  it('copies a set with all its files, unchanged, and never overwrites a copy', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
     writeFileSync(join(set, 'notes.txt'), 'before the upgrade');
     const target = temp('elsewhere');
@@ -54,14 +54,14 @@ describe('backup sets as a whole', () => {
     assert.deepEqual(filesIn(directory), filesIn(set));
   });
 
-  it('are not copied where they are damaged, cancelled or would come into another one, and leave nothing', async () => {
+  it('leaves nothing behind if a copy is canceled, the set is damaged or the target is inside a set', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
     const target = temp('elsewhere');
     await assert.rejects(copy(set, target, AbortSignal.abort()), { code: 'cancelled' });
     await assert.rejects(copy(set, join(set, 'data')), { code: 'invalidOption', option: 'target' });
     const archive = join(set, 'data', 'A', 'stream.tar.s2');
     const bytes = readFileSync(archive);
-    // Of the same size and small, so that only its SHA-256 tells.
+    // The file is small and keeps its size, so only its SHA-256 reveals the damage.
     writeFileSync(
       archive,
       bytes.map((byte) => byte ^ 1),
@@ -72,7 +72,7 @@ describe('backup sets as a whole', () => {
     assert.ok(!existsSync(target));
   });
 
-  it('are left alone while somebody reads them, and when they are none', async () => {
+  it('rejects changes to a set that is being read and to a folder that is not a set', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
     await whileRead(join(set, 'data', 'A'), async () => {
       await assert.rejects(assertFreeSet(set), { code: 'fileAccess', message: /is being read/ });
@@ -89,7 +89,7 @@ describe('backup sets as a whole', () => {
     await writing.discard();
   });
 
-  it('are given no name that another disk refuses, that is taken or that means something else', async () => {
+  it('rejects a new name that is not portable, is in use or is reserved', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
     const other = await makeSet('2026-11-24T12:00:00Z', 'A');
     const refused = ['', ' ', '..', 'a/b', 'a:b', 'con', '.hidden', 'x'.repeat(300), 'config', 'UNDO', 'data'];
@@ -103,7 +103,7 @@ describe('backup sets as a whole', () => {
     assert.equal(await renamedSet(named, basename(set)), set);
   });
 
-  it('tell of which streams they have the last verified backup', async () => {
+  it('reports the streams for which a set is the last verified backup', async () => {
     const old = await makeSet('2026-11-22T12:00:00Z', 'A', 'OLD');
     const middle = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
     const last = await makeSet('2026-11-24T12:00:00Z', 'A', 'B');
@@ -111,18 +111,18 @@ describe('backup sets as a whole', () => {
     assert.deepEqual(await lastOf(old), [['OLD']]);
     assert.deepEqual(await lastOf(middle), [[]]);
     assert.deepEqual(await lastOf(middle, last), [[], ['B']]);
-    // Damaged, it is a backup of B no more.
+    // The damaged set no longer counts as a backup of B.
     appendFileSync(join(last, 'data', 'B', 'stream.tar.s2'), 'x');
     assert.deepEqual(await lastOf(middle), [['B']]);
   });
 
-  it('are judged by what their files are now, in each folder by itself', async () => {
+  it('plans pruning from the current state of the files, separately for each folder', async () => {
     const days = ['20', '21', '22'];
     const sets = [];
     for (const day of days) sets.push(await makeSet(`2026-11-${day}T12:00:00Z`, 'A'));
     const [first = '', second = '', third = ''] = sets;
     await newSet(temp('backups'), ['A']);
-    // Neither what is being written nor a backup of the command line is a set.
+    // Neither a partial set nor a backup from the NATS CLI counts as a set.
     cpSync(join(third, 'data', 'A'), temp('backups', 'by-cli'), { recursive: true });
     const copied = temp('elsewhere', 'local', basename(first));
     cpSync(first, copied, { recursive: true, preserveTimestamps: true });
