@@ -101,8 +101,8 @@ export interface StreamFigures {
 export type RestoreOutcome = 'restored' | 'skipped' | 'updated' | 'failed' | 'cancelled';
 
 /**
- * What a failed restore left on the server: nothing, a partial stream, or a name without data. `unknown` if there is no
- * proof that the stream with that name came from this restore, or if the server could not be queried.
+ * Leftover of a failed restore on the server: nothing, a partial stream, or a name without data. `unknown` if there is
+ * no proof that the stream with that name came from this restore, or if the server could not be queried.
  */
 export type LeftBehind = 'nothing' | 'partial' | 'name' | 'unknown';
 

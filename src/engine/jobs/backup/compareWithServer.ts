@@ -11,7 +11,7 @@ import { checkCompleteness, whyFewer } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 import { groupDigits } from '../../util/groupDigits';
 
-/** What the server reports about a stream after its snapshot. */
+/** Result of comparing a snapshot with the live stream. */
 interface Comparison extends OmittedConsumers {
   compared: ComparedArchive;
   /** The live stream. Absent if it was deleted or the server did not respond. */
