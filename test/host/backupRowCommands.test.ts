@@ -85,7 +85,7 @@ describe('commands on the rows of the Backups view', () => {
     await prompts.type(/^How many of each stay/, 'last 1');
     const [removed] = await prompts.items(/^What is ticked is deleted, 1 of 2 backups/);
     assert.match(removed?.label ?? '', /^2026-01-0/);
-    assert.equal(removed?.detail, 'There are newer verified backups of all that it holds.');
+    assert.equal(removed?.detail, 'Newer verified backups replace everything in it.');
     prompts.escape();
     await command;
     assert.ok(sets.every((each) => existsSync(each)));

@@ -54,7 +54,7 @@ describe('the backup set commands', () => {
   it('rename a set, which stays restorable and read-only', async () => {
     const source = join(elsewhere, 'sets', basename(sets[0] ?? ''));
     const { directory } = await run<RenameBackupResult>('renameBackup', { source, name: 'before-migration' });
-    assert.deepEqual(readdirSync(dirname(directory)), ['before-migration']);
+    assert.deepEqual(readdirSync(dirname(directory)), ['.catalog', 'before-migration']);
     const before = await readStream(server.url, 'EVENTS');
     await deleteStream(server.url, 'EVENTS');
     const restored = { context: 'sets', source: directory, streams: 'EVENTS' };
@@ -87,7 +87,7 @@ describe('the backup set commands', () => {
       planned.sets.map(({ directory, action, why }) => [directory, action, why]),
       [
         [third, 'keep', 'The newest verified backup of ORDERS.'],
-        [second, 'remove', 'There are newer verified backups of all that it holds.'],
+        [second, 'remove', 'Newer verified backups replace everything in it.'],
         [first, 'keep', 'The newest verified backup of EVENTS.'],
       ],
     );
