@@ -122,7 +122,8 @@ export { reportDrift } from './jobs/report/reportDrift';
 export { reportVerification } from './jobs/report/reportVerification';
 export { follow } from './jobs/run/follow';
 export { shortestPauseMs, type BackupSchedule } from './jobs/schedule/nextBackup';
-export { ScheduledBackup } from './jobs/schedule/scheduledBackup';
+export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
+export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { verifyBackup } from './jobs/verify/verify';
 export {
   compareBackups,

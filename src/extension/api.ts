@@ -166,6 +166,13 @@ export interface ScheduleBackupsOptions {
   directory?: string;
   /** Whether to include the messages. Default: true. */
   data?: boolean;
+  /** Local time of the backup, such as `02:30`. Requires `hours` to be a divisor or a multiple of 24. */
+  timeOfDay?: string;
+  /**
+   * Retention rule, with the counts of {@link PruneBackupsOptions}. After each successful scheduled backup, the context's sets
+   * in `directory` that the rule does not keep are deleted permanently. Default: all sets are kept.
+   */
+  retention?: { keepLast?: number; daily?: number; weekly?: number; monthly?: number };
 }
 
 /** Options of `jetstream.restoreStream`, which restores all streams in a backup, or the selected ones. */

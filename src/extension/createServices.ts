@@ -130,7 +130,7 @@ export function createServices(context: ExtensionContext): Services {
   const drift = new Drift(backupSets, requests, log);
   const lastBackups = new LastBackups(backupSets, settings, log);
   const scheduleFolder = join(context.globalStorageUri.fsPath, 'schedules');
-  const schedules = new Schedules({ contexts, transfers, notifier, log }, requests, scheduleFolder);
+  const schedules = new Schedules({ contexts, transfers, runner, workerFile, notifier, log }, requests, scheduleFolder);
 
   context.subscriptions.push(liveDocuments, log, requests, runner, contexts, connections, pages, plans, drafts, live);
   context.subscriptions.push(followedRecovery, recoveryLive, messages, messageReading, schedules, operations);

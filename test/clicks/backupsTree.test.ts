@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { backdateSet, createAbandonedSet, createBackup, createSampleSet } from '../support/disk/backupSetFixtures';
+import {
+  backdateSet,
+  createAbandonedSet,
+  createBackup,
+  createSampleSet,
+  writeUnflushedSet,
+} from '../support/disk/backupSetFixtures';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
@@ -38,6 +44,16 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.view('Contexts').locator('.pane-header').click();
     return vscode;
   }
+
+  it('shows all streams of a large set after the first ones', async () => {
+    await writeUnflushedSet(
+      backups('local', 'large'),
+      Array.from({ length: 1200 }, (_, index) => `S${index}`),
+    );
+    const vscode = await openBackupsView();
+    await vscode.expandTreeRow('Backups', /^large/);
+    await vscode.view('Backups').locator('[aria-setsize="1200"]').first().waitFor();
+  });
 
   it('offers the actions that apply to each kind of backup, in the view and in the Explorer', async () => {
     const url = await startSampleServer();

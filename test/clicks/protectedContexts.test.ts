@@ -59,7 +59,10 @@ describe('protected and read-only contexts @full', () => {
 
     await vscode.contextMenu('Contexts', /^archive/, 'Schedule Backups…');
     await vscode.pickQuickPick('Every 6 hours');
+    await vscode.inputPrompt(/^Local time/);
+    await vscode.page.keyboard.press('Enter');
     await vscode.pickQuickPick('Configuration and data');
+    await vscode.pickQuickPick('Keep all backups');
     await vscode.treeRow('Contexts', /^archive.*backup due/);
     assertNoTraffic(archiveRelay);
     await vscode.clickNotification(/scheduled backup of archive is due/, 'Back Up Now');

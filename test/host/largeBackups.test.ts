@@ -57,6 +57,7 @@ describe('the Backups view with many streams or sets', () => {
     const redrawn = new Promise((resolve) => owned.add(tree.onDidChangeTreeData(resolve)));
     const first = await tree.getChildren(set);
     assert.deepEqual([first.length, first.at(-1)?.item().label], [257, 'Loading 944 more…']);
+    await Promise.all(first.map((row) => tree.getTreeItem(row)));
     await redrawn;
     assert.equal((await tree.getChildren(set)).length, streams.length);
   });
@@ -77,7 +78,7 @@ describe('the Backups view with many streams or sets', () => {
     assert.match(String(problem?.item().description), /SHA-256 differs/);
   });
 
-  it('reads no archive to list 1,000 sets', async () => {
+  it('reads no archive to list 1,000 sets @full', async () => {
     const paths = Array.from({ length: 1000 }, (_, index) => temp('location', 'local', `set-${index}`));
     for (const path of paths) await writeUnflushedSet(path, ['ORDERS']);
     // The background check reports these files, which shows that it has checked every set.

@@ -50,13 +50,22 @@ export class CatalogReader {
     return await this.readSets((await this.find(folders, options.signal)).get(context) ?? [], context, options);
   }
 
-  /** Returns the directories of the sets in and below `folders`, by context. @throws BackupError `cancelled` */
-  async find(folders: readonly string[], signal?: AbortSignal): Promise<Map<string, Set<string>>> {
+  /**
+   * Returns the directories of the sets in and below `folders`, by context.
+   *
+   * @param skipsLinks Whether to omit sets whose own folder is a symbolic link.
+   * @throws BackupError `cancelled`
+   */
+  async find(
+    folders: readonly string[],
+    signal?: AbortSignal,
+    { skipsLinks = false } = {},
+  ): Promise<Map<string, Set<string>>> {
     const contexts = new Map<string, Set<string>>();
     const summaries = this.summaries ?? { of: async (set: string) => (await this.readSet(set)).summary };
     for (const folder of folders) {
       for await (const found of findBackups(folder, { summaries, ...(signal && { signal }) })) {
-        if (found.kind !== 'set') continue;
+        if (found.kind !== 'set' || (skipsLinks && found.isLink)) continue;
         const { context } = found.summary;
         contexts.set(context, (contexts.get(context) ?? new Set<string>()).add(found.path));
       }

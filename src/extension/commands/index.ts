@@ -82,7 +82,7 @@ import { planEditedRestore, RestoreChanges } from './restore/restoreChanges';
 import { RestorePrompts } from './restore/restorePrompts';
 import { restoreStream } from './restore/restoreStream';
 import { addContext, editContext } from './contexts/saveContext';
-import { scheduleBackups } from './backup/scheduleBackups';
+import { scheduleBackups } from './schedules/scheduleBackups';
 import { selectContext } from './contexts/selectContext';
 import { showConfiguration, showInformation } from './contexts/showLive';
 import { testContext } from './contexts/testContext';

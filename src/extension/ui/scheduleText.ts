@@ -1,4 +1,4 @@
-import type { BackupSchedule } from '../../engine';
+import type { BackupSchedule, RetentionRule } from '../../engine';
 import { describeTime } from './format';
 import { t } from './l10n';
 import { shown } from './shown';
@@ -14,6 +14,16 @@ export interface ScheduleState extends BackupSchedule {
   due: number;
   /** Error message of the last attempt, if it failed. */
   problem: string | undefined;
+  /** Time at which the overdue backup was due, in milliseconds since the epoch. Undefined if no backup is overdue. */
+  overdueSince: number | undefined;
+}
+
+/** Returns whether the scheduled backup failed or is overdue. A first backup that waits for permission counts as overdue. */
+export function hasWarning(state: ScheduleState | undefined): boolean {
+  if (state === undefined) return false;
+  return (
+    state.problem !== undefined || state.overdueSince !== undefined || (state.phase === 'asking' && state.due === 0)
+  );
 }
 
 const soonMs = 12 * 3_600_000;
@@ -27,11 +37,12 @@ export function describeDue(due: number): string {
 }
 
 /** Returns the schedule text for a context's tree item. */
-export function describeNextBackup({ phase, due, problem }: ScheduleState): string {
+export function describeNextBackup({ phase, due, problem, overdueSince }: ScheduleState): string {
   if (phase === 'running') return t('backing up');
-  if (phase === 'asking') return t('backup due');
+  if (phase === 'asking') return overdueSince === undefined ? t('backup due') : t('backup overdue');
   const time = describeDue(due);
-  return problem === undefined ? t('next backup {0}', time) : t('backup failed, next {0}', time);
+  if (problem !== undefined) return t('backup failed, next {0}', time);
+  return overdueSince === undefined ? t('next backup {0}', time) : t('backup overdue, next {0}', time);
 }
 
 /** Formats an interval, such as `Every 6 hours`. */
@@ -39,19 +50,36 @@ export function describeHours(hours: number): string {
   return hours === 1 ? t('Every hour') : t('Every {0} hours', hours);
 }
 
-/** Returns the tooltip warning for a context whose last scheduled backup failed. */
+/** Formats a retention rule: `last 3, daily 7`. */
+export function describeRetention({ keepLast, daily, weekly, monthly }: RetentionRule): string {
+  const parts = [
+    keepLast && t('last {0}', keepLast),
+    daily && t('daily {0}', daily),
+    weekly && t('weekly {0}', weekly),
+    monthly && t('monthly {0}', monthly),
+  ];
+  return parts.filter(Boolean).join(', ');
+}
+
+/** Returns the tooltip warning for a context whose scheduled backup failed or is overdue. */
 export function scheduleNote(state: ScheduleState | undefined): { text: string } | undefined {
-  if (state?.problem === undefined) return undefined;
-  return { text: t('The last scheduled backup did not succeed. {0}', shown(state.problem)) };
+  if (state === undefined || !hasWarning(state)) return undefined;
+  const { problem, overdueSince } = state;
+  if (problem !== undefined) return { text: t('The last scheduled backup did not succeed. {0}', shown(problem)) };
+  if (overdueSince === undefined)
+    return { text: t('The first scheduled backup is waiting for your permission to connect.') };
+  return { text: t('The scheduled backup has been overdue since {0}.', describeTime(overdueSince)) };
 }
 
 /** Returns the schedule's labels and values for a context's tooltip. */
 export function scheduleLines(state: ScheduleState | undefined): [string, string][] {
   if (state === undefined) return [];
-  const { hours, data, directory, phase, due } = state;
+  const { hours, data, directory, phase, due, timeOfDay, retention } = state;
   const next = { waiting: describeTime(due), asking: t('due, and waits for you'), running: t('under way') };
   return [
     [data ? t('Backups with data') : t('Backups of the configuration'), describeHours(hours)],
+    [t('Time of day'), timeOfDay ?? ''],
+    [t('Retention'), retention === undefined ? t('all backups are kept') : describeRetention(retention)],
     [t('Backup folder'), directory],
     [t('Next backup'), next[phase]],
   ];

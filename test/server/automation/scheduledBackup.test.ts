@@ -53,6 +53,18 @@ describe('a scheduled backup', () => {
     assert.ok(due > Date.now());
   });
 
+  it('is followed by a prune only if it succeeded', async () => {
+    const retention = { keepLast: 1 };
+    const run = (name: string, create: typeof backUp) =>
+      new ScheduledBackup({ ...inNewWindow().schedule, retention }, folder(name)).runIfDue(create, signal, () =>
+        Promise.reject(new Error('pruned')),
+      );
+    assert.equal((await run('first', () => Promise.reject(new Error('failed'))))?.prune, undefined);
+    const report = await run('second', backUp);
+    assert.deepEqual([report?.status, report?.prune?.status], ['ok', 'failed']);
+    assert.equal((await inNewWindow().next()).problem, undefined);
+  });
+
   it('pauses in all windows after a failure', async () => {
     const failing = () => backUp({ settings: plainSettings('nats://127.0.0.1:1') });
     const report = await inNewWindow().runIfDue(failing, signal);

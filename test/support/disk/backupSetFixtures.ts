@@ -20,7 +20,7 @@ export function backdateSet(set: string, day: string): string {
   const manifest = join(set, 'manifest.json');
   writeFileSync(
     manifest,
-    readFileSync(manifest, 'utf8').replace(/"started": "[^"]*"/, `"started": "${day}T12:00:00Z"`),
+    readFileSync(manifest, 'utf8').replace(/"(started|finished)": "[^"]*"/g, `"$1": "${day}T12:00:00Z"`),
   );
   const renamed = join(dirname(set), `${day}T12-00-00Z`);
   renameSync(set, renamed);

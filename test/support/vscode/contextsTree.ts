@@ -11,6 +11,7 @@ import { ProgramConsent } from '../../../src/extension/services/contexts/program
 import { ContextSecrets } from '../../../src/extension/services/contexts/secrets';
 import type { Disposables } from '../../../src/extension/services/disposables';
 import { RefreshRequests } from '../../../src/extension/services/refreshRequests';
+import type { Schedules } from '../../../src/extension/services/schedules/schedules';
 import { Settings } from '../../../src/extension/services/settings';
 import { Log } from '../../../src/extension/ui/log';
 import { ContextsTree } from '../../../src/extension/views/contexts/contextsView';
@@ -27,7 +28,7 @@ export interface TestedTree {
 }
 
 /** Creates a Contexts tree with its own services, which are disposed with `owned`. */
-export function createContextsTree(owned: Disposables): TestedTree {
+export function createContextsTree(owned: Disposables, schedules?: Schedules): TestedTree {
   // Do not dispose the log. Disposing one output channel closes all channels with the same name.
   const log = new Log();
   const settings = new Settings();
@@ -39,7 +40,9 @@ export function createContextsTree(owned: Disposables): TestedTree {
   const sets = owned.add(new BackupSets(settings, owned.add(new OpenedFolders(newMemento())), requests));
   const drift = owned.add(new Drift(sets, requests, log));
   const lastBackups = owned.add(new LastBackups(sets, settings, log));
-  const tree = owned.add(new ContextsTree(contexts, { connections, drift, lastBackups }, requests));
+  const tree = owned.add(
+    new ContextsTree(contexts, { connections, drift, lastBackups, ...(schedules && { schedules }) }, requests),
+  );
   const live = owned.add(new LiveUpdates(contexts, connections, settings, log));
   const openRows = owned.add(new OpenRows(contexts, connections, live, tree.update));
   return { tree, drift, lastBackups, openRows };

@@ -1,29 +1,34 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { changesOfSet, type SetChanges } from '../../backupSet/manifest/changesOfSet';
-import type { ManifestStream } from '../../backupSet/manifest/manifest';
-import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { setsOfContext } from '../../backupSet/read/setsOfContext';
+import { contextFolderName } from '../../backupSet/layout/names';
+import { CatalogReader } from '../../catalog/catalogReader';
 import { readJsonObject } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
 import { takeTurn } from '../../disk/turn';
 import { redact } from '../../redact';
-import type { BackupResult } from '../../results';
+import type { BackupResult, PruneBackupsResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
 import { reportError, type RunReport } from '../report/report';
 import { reportBackup } from '../report/reportBackup';
+import type { PruneRequest } from '../sets/planPruning';
+import { readLastFailedRun, recordFailedRun } from './failedRuns';
 import { nextBackup, type Attempt, type BackupSchedule, type NextBackup } from './nextBackup';
+import { reportPrune } from './reportPrune';
 
 const mostAttemptBytes = 64 * 1024;
+
+/** The report of a scheduled backup, with the report of the prune that followed it, if any. */
+export type ScheduledReport = RunReport & { prune?: RunReport };
+
+type Prune = (request: PruneRequest) => Promise<PruneBackupsResult>;
 
 /** One schedule as the disk knows it, so that all windows agree on it, also after a restart. It has no timer. */
 export class ScheduledBackup {
   private readonly turn: string;
   private readonly attemptFile: string;
-  /** The sets that were read, each with the time that it was finished if its manifest lets it count. */
-  private readonly sets = new Map<string, number | undefined>();
-  /** How their files were at the last look. */
-  private readonly changes = new Map<string, SetChanges>();
+  private readonly contextFolder: string;
+  /** Caches manifests, because the catalog is read every minute. */
+  private readonly reader = new CatalogReader();
 
   /** @param stateFolder absolute; the same for all who must not make a backup twice */
   constructor(
@@ -33,30 +38,47 @@ export class ScheduledBackup {
     const key = createHash('sha256').update(`${schedule.context}\n${schedule.directory}`).digest('hex').slice(0, 16);
     this.turn = join(stateFolder, key);
     this.attemptFile = `${this.turn}.json`;
+    this.contextFolder = join(schedule.directory, contextFolderName(schedule.context));
   }
 
   /** Never throws: what cannot be read is no backup. */
   async next(): Promise<NextBackup> {
-    return nextBackup(this.schedule.hours, await this.lastSet(), await this.lastAttempt(), Date.now());
+    const lastSet = await this.lastSet();
+    const next = nextBackup(this.schedule, lastSet, await this.lastAttempt(), Date.now());
+    const problem = next.attempt?.problem ?? (await readLastFailedRun(this.schedule, lastSet ?? 0))?.problem;
+    return problem === undefined ? next : { ...next, problem };
   }
 
   /**
    * Waits until nobody else carries this schedule out, and backs up if that is still due.
    *
+   * @param prune Runs `pruneSets`. Called after a successful backup if the schedule has a retention rule.
    * @returns undefined where it was not
    * @throws BackupError `cancelled` while it waits; `fileAccess`, `diskFull` of the state folder
    */
-  async runIfDue(backUp: () => Promise<BackupResult>, signal: AbortSignal): Promise<RunReport | undefined> {
+  async runIfDue(
+    backUp: () => Promise<BackupResult>,
+    signal: AbortSignal,
+    prune?: Prune,
+  ): Promise<ScheduledReport | undefined> {
     const giveBack = await takeTurn(this.turn, signal, () => undefined);
     try {
       const { due, attempt } = await this.next();
       if (due > Date.now()) return undefined;
       throwIfAborted(signal, 'The scheduled backup');
       // Should this process die of it, the next one does not begin again at once.
-      await this.record({ ended: Date.now(), failures: (attempt?.failures ?? 0) + 1 });
+      await this.record(startedAttempt(attempt));
+      const started = Date.now();
       const report = await backUp().then(reportBackup, reportError);
-      await this.record(attemptOf(report, attempt));
-      return report;
+      // The catalog also accepts an incomplete backup if the server cannot provide more, as with memory streams before 2.15.
+      const isAccepted = ((await this.lastSet()) ?? 0) >= started;
+      const outcome = isAccepted ? { ended: Date.now(), failures: 0 } : attemptOf(report, attempt);
+      if (outcome.problem !== undefined && report.status !== 'cancelled') {
+        await recordFailedRun(this.schedule, { ended: outcome.ended, problem: outcome.problem });
+      }
+      await this.record(outcome);
+      // The signal is aborted if the user has changed or ended the schedule, so its rule may no longer apply.
+      return isAccepted && !signal.aborted ? { ...report, ...(await this.applyRetention(prune)) } : report;
     } finally {
       await giveBack();
     }
@@ -66,33 +88,18 @@ export class ScheduledBackup {
     await replaceFile(this.attemptFile, JSON.stringify(attempt));
   }
 
+  /** Returns the time at which the last successful backup of the account finished. */
   private async lastSet(): Promise<number | undefined> {
-    for (const set of await setsOfContext(this.schedule.directory, this.schedule.context).catch(() => [])) {
-      const finished = await this.finishedIfItCounts(set).catch(() => undefined);
-      if (finished !== undefined && finished <= Date.now()) return finished;
-    }
-    return undefined;
+    const { context, data } = this.schedule;
+    const catalog = await this.reader.read([this.contextFolder], context).catch(() => undefined);
+    this.reader.keepOnly(new Set(catalog?.input.sets.map(({ directory }) => directory)));
+    return catalog?.lastAccountBackup(data ? 'messages' : 'configuration')?.finished;
   }
 
-  /** A set counts if it has all that a scheduled one would have. One that came by git has its manifest, and no archives. */
-  private async finishedIfItCounts(set: string): Promise<number | undefined> {
-    if (!this.sets.has(set)) this.sets.set(set, await this.finishedByManifest(set));
-    if (this.sets.get(set) === undefined) return undefined;
-    const changes = await changesOfSet(set, this.changes.get(set));
-    this.changes.set(set, changes);
-    return changes.byStream.size === 0 ? this.sets.get(set) : undefined;
-  }
-
-  private async finishedByManifest(set: string): Promise<number | undefined> {
-    const { context, options, streams, mayLackStreams, finished } = await readManifest(set);
-    const counts =
-      context === this.schedule.context &&
-      options['streams'] === undefined &&
-      options['consumers'] !== false &&
-      (options['data'] === true || !this.schedule.data) &&
-      streams.every(isAsCompleteAsPossible) &&
-      mayLackStreams === undefined;
-    return counts ? Date.parse(finished) : undefined;
+  private async applyRetention(prune: Prune | undefined): Promise<Pick<ScheduledReport, 'prune'>> {
+    const { context, retention: rule } = this.schedule;
+    if (rule === undefined || prune === undefined) return {};
+    return { prune: await prune({ folders: [this.contextFolder], context, rule }).then(reportPrune, reportError) };
   }
 
   private async lastAttempt(): Promise<Attempt | undefined> {
@@ -108,9 +115,11 @@ export class ScheduledBackup {
   }
 }
 
-/** Another attempt would not help if the server or the connection does not support a complete backup of the stream. */
-function isAsCompleteAsPossible({ outcome, error }: ManifestStream): boolean {
-  return outcome !== 'failed' && outcome !== 'cancelled' && (error === undefined || error.code === 'notSupported');
+/** Returns the record of an attempt in progress. It keeps the previous problem, which only a successful backup clears. */
+function startedAttempt(before: Attempt | undefined): Attempt {
+  const failures = before?.failures ?? 0;
+  const problem = before?.problem ?? (failures > 0 ? 'The backup was interrupted before it finished.' : undefined);
+  return { ended: Date.now(), failures: failures + 1, ...(problem === undefined ? {} : { problem }) };
 }
 
 function attemptOf({ status, summary }: RunReport, before: Attempt | undefined): Attempt {

@@ -48,7 +48,8 @@ export async function readCatalogs(request: PruneRequest, signal?: AbortSignal):
   const { reader = new CatalogReader(), now } = request;
   const catalogs: Catalog[] = [];
   for (const folder of new Set(request.folders.map((each) => resolve(each)))) {
-    for (const [context, directories] of await reader.find([folder], signal)) {
+    // A linked set belongs to another location, whose prune can delete it. It is never removed here and replaces no other set.
+    for (const [context, directories] of await reader.find([folder], signal, { skipsLinks: true })) {
       if (request.context !== undefined && context !== request.context) continue;
       catalogs.push(await reader.readSets(directories, context, { signal, now, checksAllSets: true }));
     }

@@ -2,18 +2,23 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Disposable } from 'vscode';
 import {
   OneAtATime,
+  pruneSets,
   reportError,
   ScheduledBackup,
   shortestPauseMs,
   type BackupResult,
   type BackupSchedule,
+  type PruneBackupsResult,
+  type PruneRequest,
   type RunReport,
+  type ScheduledReport,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';
 import { describeDue, type ScheduleState } from '../../ui/scheduleText';
 import type { Contexts } from '../contexts/contexts';
+import type { Runner } from '../runs/runner';
 import type { Transfers } from '../runs/transfers';
 import { writeSchedule } from './scheduleSetting';
 
@@ -21,6 +26,9 @@ import { writeSchedule } from './scheduleSetting';
 export interface ScheduleServices {
   contexts: Contexts;
   transfers: Transfers;
+  runner: Runner;
+  /** Absolute path of `dist/worker.js`. */
+  workerFile: string;
   notifier: Notifier;
   log: Log;
 }
@@ -75,18 +83,23 @@ export class FollowedSchedule implements Disposable {
     const after = await this.read();
     this.show(after);
     if (report !== undefined) this.tell(report, after.due);
+    if (report?.prune !== undefined) this.showPruneReport(report.prune);
   }
 
   private async read(): Promise<ScheduleState> {
-    const { due, attempt } = await this.onDisk.next();
+    const { due, problem, overdueSince } = await this.onDisk.next();
     const { schedule, unrecorded } = this;
-    const next = unrecorded !== undefined && unrecorded.due > due ? unrecorded : { due, problem: attempt?.problem };
-    return { ...schedule, ...next, phase: 'waiting' };
+    const next = unrecorded !== undefined && unrecorded.due > due ? unrecorded : { due, problem };
+    return { ...schedule, ...next, overdueSince, phase: 'waiting' };
   }
 
-  private async run(): Promise<RunReport | undefined> {
+  private async run(): Promise<ScheduledReport | undefined> {
     try {
-      return await this.onDisk.runIfDue(() => this.backUp(), this.end.signal);
+      return await this.onDisk.runIfDue(
+        () => this.backUp(),
+        this.end.signal,
+        (request) => this.prune(request),
+      );
     } catch (error) {
       const report = reportError(error);
       this.unrecorded = { due: Date.now() + shortestPauseMs, problem: report.summary };
@@ -98,6 +111,22 @@ export class FollowedSchedule implements Disposable {
     const { context, directory: backupFolder, data } = this.schedule;
     const request = { context, backupFolder, data, consumers: true, checkMessages: false, keepPartial: false };
     return this.services.transfers.backup(request, t('Scheduled backup of {0}', context));
+  }
+
+  private prune(request: PruneRequest): Promise<PruneBackupsResult> {
+    const { runner, workerFile } = this.services;
+    const title = t('Pruning the backups of {0}', this.schedule.context);
+    return runner.run(title, (signal) => pruneSets({ ...request, workerFile }, signal));
+  }
+
+  private showPruneReport({ status, summary, details }: RunReport): void {
+    const { log, notifier } = this.services;
+    for (const line of details) log.info(line);
+    if (status === 'ok' || status === 'cancelled') return log.info(summary);
+    notifier.warn(
+      t('Could not apply the retention rule to the backups of {0}. {1}', this.schedule.context, summary),
+      notifier.showLog(),
+    );
   }
 
   private ask(): void {

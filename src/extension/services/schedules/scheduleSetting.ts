@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { ConfigurationTarget, workspace } from 'vscode';
-import { isObject, type BackupSchedule } from '../../../engine';
+import { canHaveTimeOfDay, isObject, isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
 
 /** Its scope is `machine`: no workspace can set it, and it is not synchronized to machines with other contexts and disks. */
 export const scheduleSetting = 'jetstream.schedules';
@@ -8,19 +8,46 @@ export const scheduleSetting = 'jetstream.schedules';
 /** A year. */
 export const mostHours = 8760;
 
+/** Largest count in a retention rule. */
+export const maxRetentionCount = 9999;
+
 /** The user's schedules, and the contexts whose entries are none. */
 export function readSchedules(): { schedules: BackupSchedule[]; invalid: string[] } {
   const schedules: BackupSchedule[] = [];
   const invalid: string[] = [];
   for (const [context, entry] of entries()) {
-    const { hours, directory, data = true }: Record<string, unknown> = isObject(entry) ? entry : {};
-    if (isHours(hours) && typeof directory === 'string' && isAbsolute(directory) && typeof data === 'boolean') {
-      schedules.push({ context, hours, directory, data });
-    } else {
-      invalid.push(context);
-    }
+    const schedule = isObject(entry) ? parseSchedule(context, entry) : undefined;
+    if (schedule === undefined) invalid.push(context);
+    else schedules.push(schedule);
   }
   return { schedules, invalid };
+}
+
+function parseSchedule(context: string, entry: Record<string, unknown>): BackupSchedule | undefined {
+  const { hours, directory, data = true, timeOfDay, retention } = entry;
+  if (!isHours(hours) || typeof directory !== 'string' || !isAbsolute(directory) || typeof data !== 'boolean')
+    return undefined;
+  const schedule: BackupSchedule = { context, hours, directory, data };
+  if (timeOfDay !== undefined) {
+    if (!isTimeOfDay(timeOfDay) || !canHaveTimeOfDay(hours)) return undefined;
+    schedule.timeOfDay = timeOfDay;
+  }
+  if (retention !== undefined) {
+    if (!isRetentionRule(retention)) return undefined;
+    schedule.retention = { ...retention };
+  }
+  return schedule;
+}
+
+/** Returns whether a value is a retention rule. Unknown keys are rejected, because ignoring a misspelled key would delete more. */
+export function isRetentionRule(value: unknown): value is RetentionRule {
+  const counts = isObject(value) ? Object.entries(value) : [];
+  const isCount = (count: unknown) =>
+    typeof count === 'number' && Number.isInteger(count) && count >= 1 && count <= maxRetentionCount;
+  return (
+    counts.length > 0 &&
+    counts.every(([key, count]) => ['keepLast', 'daily', 'weekly', 'monthly'].includes(key) && isCount(count))
+  );
 }
 
 /** Keeps the schedule of a context in the user's settings, or takes it out. */

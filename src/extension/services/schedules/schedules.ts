@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { ScheduleState } from '../../ui/scheduleText';
+import { hasWarning, type ScheduleState } from '../../ui/scheduleText';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
 import { FollowedSchedule, type ScheduleServices } from './followedSchedule';
@@ -40,6 +40,11 @@ export class Schedules implements Disposable {
     return this.followed.get(context)?.state;
   }
 
+  /** Returns the contexts whose scheduled backup failed or is overdue. */
+  warnedContexts(): string[] {
+    return [...this.followed].filter(([, { state }]) => hasWarning(state)).map(([context]) => context);
+  }
+
   dispose(): void {
     clearInterval(this.timer);
     for (const each of this.followed.values()) each.dispose();
@@ -69,7 +74,7 @@ export class Schedules implements Disposable {
 
 function describeInvalid(contexts: readonly string[]): string {
   return t(
-    'No backups of {0} are scheduled: an entry of the setting "{1}" needs whole "hours" from 1 to {2} and an absolute "directory".',
+    'No backups of {0} are scheduled: an entry of the setting "{1}" needs whole "hours" from 1 to {2} and an absolute "directory". The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly".',
     joinNames(contexts),
     scheduleSetting,
     mostHours,

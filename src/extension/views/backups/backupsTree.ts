@@ -1,3 +1,4 @@
+import type { TreeItem } from 'vscode';
 import { groupDigits } from '../../../engine';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
@@ -7,11 +8,14 @@ import { RowTree } from '../rowTree';
 /** VS Code shows no row of a branch until it has received all of them, which takes seconds for 10,000 rows. */
 const maxRowsInOneStep = 1000;
 const firstRowCount = 256;
+const remainingRowsDelayMs = 200;
 
 /** The rows of the Backups view. When a backup with many streams is first expanded, its first rows are shown before the rest. */
 export class BackupsTree extends RowTree {
   /** Item IDs of the large backups that were expanded before. VS Code keeps showing their rows while it reloads them. */
   private readonly expanded = new Set<string | undefined>();
+  /** The "Loading" rows that VS Code has not fetched yet. */
+  private readonly notes = new WeakSet<Row>();
 
   override async getChildren(row?: Row): Promise<Row[]> {
     const rows = await super.getChildren(row);
@@ -19,8 +23,15 @@ export class BackupsTree extends RowTree {
     const { id } = row.item();
     if (this.expanded.has(id)) return rows;
     this.expanded.add(id);
-    setImmediate(() => this.redraw(row));
     const note = new InfoRow(row, t('Loading {0} more…', groupDigits(rows.length - firstRowCount)), 'loading~spin');
+    this.notes.add(note);
     return [...rows.slice(0, firstRowCount), note];
+  }
+
+  override async getTreeItem(row: Row): Promise<TreeItem> {
+    const item = await super.getTreeItem(row);
+    // VS Code loses a refresh that arrives while it is still fetching the branch, so wait until it has the last row.
+    if (this.notes.delete(row)) setTimeout(() => this.redraw(row.parent), remainingRowsDelayMs);
+    return item;
   }
 }

@@ -1,11 +1,11 @@
-import { ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
+import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import { isBackupError, publicUrl, type BackupError, type ContextEntry, type JetStreamApi } from '../../../engine';
 import { commandId } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Protection } from '../../services/contexts/contextGuard';
 import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { describeNextBackup, scheduleLines, scheduleNote } from '../../ui/scheduleText';
+import { describeNextBackup, hasWarning, scheduleLines, scheduleNote } from '../../ui/scheduleText';
 import { linesOf, type Line } from '../linesOf';
 import { ErrorRow, withoutContext } from '../noteRows';
 import { Row } from '../row';
@@ -14,6 +14,8 @@ import { damagedFile, lookOf } from './connectionLook';
 import { FilesRow } from './filesRow';
 import type { StreamRow } from './streamRow';
 import { mostSingleRows, type RowServices } from './rowServices';
+
+const warningIcon = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
 
 /** One context: its account and its streams. The same object stands for it as long as it exists. */
 export class ContextRow extends Row {
@@ -47,16 +49,19 @@ export class ContextRow extends Row {
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
     item.id = this.context;
     const look = file === undefined ? damagedFile : lookOf(this.connections.stateOf(this.context), this.protection);
-    item.iconPath = look.icon;
     const state = this.problem === undefined ? look.text : t('not up to date');
     const address = file && publicUrl(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);
     const next = schedule && describeNextBackup(schedule);
+    const isWarned = file !== undefined && hasWarning(schedule);
+    item.iconPath = isWarned ? warningIcon : look.icon;
     item.description = phrase(
       this.selected ? t('selected') : '',
-      protectionNames[this.protection],
+      // The warning replaces the lock icon, and its reason must be visible in a narrow view.
+      isWarned ? next : '',
+      isWarned && this.protection === 'protected' ? t('protected') : protectionNames[this.protection],
       state,
-      next,
+      isWarned ? '' : next,
       address,
     );
     item.contextValue = `context${file === undefined ? ' damaged' : ''}${this.selected ? ' selected' : ''}`;

@@ -12,7 +12,7 @@ import { createRowView, RowTree } from '../rowTree';
 import { ContextRow } from './contextRow';
 import { FileOnlyRow } from './filesRow';
 import { registerMarkDecorations } from './decorations';
-import { driftBadge } from './driftBadge';
+import { contextsBadge } from './contextsBadge';
 import { OpenRows, type UpdateContext } from './openRows';
 import { mostSingleRows, type AskedServices } from './rowServices';
 import { StreamDragging } from './streamDragging';
@@ -149,7 +149,7 @@ export function createContextsView(
   services: AskedServices & { live: LiveUpdates },
   requests: RefreshRequests,
 ): Disposable {
-  const { connections, drift, live } = services;
+  const { connections, drift, live, schedules } = services;
   const owned = new Disposables();
   const tree = owned.add(new ContextsTree(contexts, services, requests));
   const view = owned.add(createRowView(viewIds.contexts, tree, new StreamDragging()));
@@ -162,7 +162,10 @@ export function createContextsView(
       drift.show(visible);
     }),
   );
-  owned.add(drift.onDidChange(() => (view.badge = driftBadge(drift.counts()))));
+  const updateBadge = () => (view.badge = contextsBadge(schedules?.warnedContexts() ?? [], drift.counts()));
+  owned.add(drift.onDidChange(updateBadge));
+  if (schedules) owned.add(schedules.onDidChange(updateBadge));
+  updateBadge();
   owned.add(registerMarkDecorations());
   return owned;
 }

@@ -5,7 +5,10 @@ import { findBackups, type FindOptions } from '../../../../src/engine/backupSet/
 import { setsOfContext } from '../../../../src/engine/backupSet/read/setsOfContext';
 import { removeSet } from '../../../../src/engine/backupSet/write/removeSet';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
+import { CatalogReader } from '../../../../src/engine/catalog/catalogReader';
 import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
+import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
+import { backdateSet } from '../../../support/disk/backupSetFixtures';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { content, writeData } from '../sampleSet';
 
@@ -93,6 +96,26 @@ describe('symbolic links in a backup location', () => {
     await writeSet('copies');
     link(temp('copies'), 'copies');
     assert.deepEqual(await list(), []);
+  });
+
+  async function planPrune(): Promise<string[]> {
+    const planned = await planPruning({ folders: [temp('location')], rule: { keepLast: 1 } });
+    return planned.map(({ action, directory }) => `${action} ${basename(directory).slice(0, 10)}`);
+  }
+
+  it('has the sets of a linked context folder in the catalog and in a prune', async () => {
+    backdateSet(await writeLinkedContext(), '2020-02-01');
+    const latest = backdateSet(await writeSet('location'), '2020-02-02');
+    const catalog = await new CatalogReader().read([temp('location')], 'local');
+    assert.equal((await catalog.backups()).get('A')?.directory, latest);
+    assert.deepEqual(await planPrune(), ['keep 2020-02-02', 'remove 2020-02-01']);
+  });
+
+  it('does not prune a set because a newer linked set exists', async () => {
+    backdateSet(await writeSet('location'), '2020-02-01');
+    const newer = backdateSet(await writeSet('archive'), '2020-02-02');
+    link(newer, 'local', basename(newer));
+    assert.deepEqual(await planPrune(), ['keep 2020-02-01']);
   });
 
   for (const remove of [deleteSet, removeSet]) {

@@ -6,25 +6,67 @@ const now = 1000 * hour;
 
 describe('the next scheduled backup', () => {
   it('is due at once after a long sleep, and then a whole interval later', () => {
-    assert.ok(nextBackup(6, now - 100 * hour, { ended: now - 100 * hour, failures: 0 }, now).due < now);
-    assert.equal(nextBackup(6, now, { ended: now, failures: 0 }, now).due, now + 6 * hour);
+    assert.ok(nextBackup({ hours: 6 }, now - 100 * hour, { ended: now - 100 * hour, failures: 0 }, now).due < now);
+    assert.equal(nextBackup({ hours: 6 }, now, { ended: now, failures: 0 }, now).due, now + 6 * hour);
   });
 
   it('follows an attempt that left no set after a pause, which doubles up to the interval', () => {
-    const pause = (failures: number) => (nextBackup(6, undefined, { ended: now, failures }, now).due - now) / hour;
+    const pause = (failures: number) =>
+      (nextBackup({ hours: 6 }, undefined, { ended: now, failures }, now).due - now) / hour;
     assert.deepEqual([0, 1, 2, 3, 6, 5000].map(pause), [0.25, 0.25, 0.5, 1, 6, 6]);
   });
 
   it('follows an incomplete set early only once', () => {
-    const due = (incomplete: number) => nextBackup(6, undefined, { ended: now, failures: 0, incomplete }, now).due;
+    const due = (incomplete: number) =>
+      nextBackup({ hours: 6 }, undefined, { ended: now, failures: 0, incomplete }, now).due;
     assert.deepEqual([1, 2].map(due), [now + hour / 4, now + 6 * hour]);
   });
 
   it('forgets a failure once there is a newer set', () => {
-    assert.deepEqual(nextBackup(6, now, { ended: now - 1, failures: 3 }, now), { due: now + 6 * hour });
+    assert.deepEqual(nextBackup({ hours: 6 }, now, { ended: now - 1, failures: 3 }, now), { due: now + 6 * hour });
   });
 
   it('is not put off by an attempt in the future', () => {
-    assert.deepEqual(nextBackup(6, undefined, { ended: 2 * now, failures: 1 }, now), { due: 0 });
+    assert.deepEqual(nextBackup({ hours: 6 }, undefined, { ended: 2 * now, failures: 1 }, now), { due: 0 });
+  });
+
+  it('is overdue one hour after it was due, also while it waits for a retry', () => {
+    const overdueSince = (age: number) =>
+      nextBackup({ hours: 6 }, now - age * hour, { ended: now, failures: 1 }, now).overdueSince;
+    assert.deepEqual([5, 6.5, 8].map(overdueSince), [undefined, undefined, now - 2 * hour]);
+  });
+
+  describe('with a time of day', () => {
+    const zone = process.env['TZ'];
+    before(() => (process.env['TZ'] = 'Europe/Berlin'));
+    after(() => {
+      if (zone === undefined) delete process.env['TZ'];
+      else process.env['TZ'] = zone;
+    });
+
+    const cases: [title: string, hours: number, lastSet: string, due: string][] = [
+      ['does not drift by the duration of the backup', 24, '2026-01-05T02:50+01:00', '2026-01-06T02:30+01:00'],
+      ['returns to its time after a late backup', 24, '2026-01-05T09:00+01:00', '2026-01-06T02:30+01:00'],
+      ['is not postponed by an earlier manual backup', 24, '2026-01-05T01:00+01:00', '2026-01-05T02:30+01:00'],
+      ['repeats within a day', 6, '2026-01-05T09:00+01:00', '2026-01-05T14:30+01:00'],
+      ['continues after midnight', 6, '2026-01-31T20:31+01:00', '2026-02-01T02:30+01:00'],
+      ['also runs before the given time', 2, '2026-01-05T00:10+01:00', '2026-01-05T00:30+01:00'],
+      ['keeps its weekday across a clock change', 168, '2026-03-23T02:40+01:00', '2026-03-30T02:30+02:00'],
+      ['runs an hour later if the clock skips its time', 24, '2026-03-28T02:31+01:00', '2026-03-29T03:30+02:00'],
+      ['returns to its time after the clock skipped it', 24, '2026-03-29T03:31+02:00', '2026-03-30T02:30+02:00'],
+      ['runs once if the clock repeats its time', 24, '2026-10-25T02:31+02:00', '2026-10-26T02:30+01:00'],
+    ];
+    for (const [title, hours, lastSet, due] of cases) {
+      it(title, () => {
+        const last = Date.parse(lastSet);
+        assert.deepEqual(new Date(nextBackup({ hours, timeOfDay: '02:30' }, last, undefined, last).due), new Date(due));
+      });
+    }
+
+    it('retries no later than the next scheduled time', () => {
+      const ended = Date.parse('2026-01-05T20:00+01:00');
+      const { due } = nextBackup({ hours: 24, timeOfDay: '02:30' }, undefined, { ended, failures: 20 }, ended);
+      assert.equal(due, Date.parse('2026-01-06T02:30+01:00'));
+    });
   });
 });

@@ -1,0 +1,64 @@
+import { readdir, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { contextFolderName } from '../../backupSet/layout/names';
+import { catalogPath, writeCatalogFile } from '../../catalog/catalogFolder';
+import { readJsonObject } from '../../disk/readJson';
+import type { BackupSchedule } from './nextBackup';
+
+/** A scheduled backup that failed or was incomplete. */
+export interface FailedRun {
+  /** End time in milliseconds since the epoch. */
+  ended: number;
+  /** Error message, without secrets. */
+  problem: string;
+}
+
+type Location = Pick<BackupSchedule, 'directory' | 'context'>;
+
+/** Number of records that are kept in one context folder. */
+export const maxFailedRuns = 50;
+const folderName = 'failed-runs';
+const maxRecordBytes = 64 * 1024;
+
+/** Records a failed run in the backup location and deletes the oldest records. Never throws, as the location may be the cause. */
+export async function recordFailedRun(location: Location, { ended, problem }: FailedRun): Promise<void> {
+  const folder = folderOf(location);
+  const time = new Date(ended).toISOString();
+  try {
+    const record = { context: location.context, ended: time, problem };
+    await writeCatalogFile(contextFolderOf(location), [folderName, `${time.replaceAll(':', '-')}.json`], record);
+    for (const name of (await listNewestFirst(folder)).slice(maxFailedRuns))
+      await rm(join(folder, name), { force: true });
+  } catch {
+    // The schedule's own state file still has the failure.
+  }
+}
+
+/** Returns the latest failed run that ended after a time. Ignores unreadable records and those dated in the future. */
+export async function readLastFailedRun(location: Location, after: number): Promise<FailedRun | undefined> {
+  const folder = folderOf(location);
+  for (const name of (await listNewestFirst(folder)).slice(0, maxFailedRuns)) {
+    const record = await readJsonObject(join(folder, name), maxRecordBytes).catch(() => undefined);
+    const { context, ended: time, problem } = record ?? {};
+    if (context !== location.context || typeof time !== 'string' || typeof problem !== 'string') continue;
+    const ended = Date.parse(time);
+    if (ended <= Date.now()) return ended > after ? { ended, problem } : undefined;
+  }
+  return undefined;
+}
+
+function folderOf(location: Location): string {
+  return catalogPath(contextFolderOf(location), folderName);
+}
+
+function contextFolderOf({ directory, context }: Location): string {
+  return join(directory, contextFolderName(context));
+}
+
+async function listNewestFirst(folder: string): Promise<string[]> {
+  const names = await readdir(folder).catch(() => []);
+  return names
+    .filter((name) => /^\d{4}-[\dT.-]+Z\.json$/.test(name))
+    .sort()
+    .reverse();
+}

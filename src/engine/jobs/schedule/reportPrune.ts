@@ -1,0 +1,13 @@
+import type { PruneBackupsResult } from '../../results';
+import { countOf } from '../../util/countOf';
+import type { RunReport } from '../report/report';
+
+/** Summarizes a prune, with one line for each set that it deleted or failed to delete. */
+export function reportPrune({ sets }: PruneBackupsResult): RunReport {
+  const attempted = sets.filter(({ outcome }) => outcome !== undefined);
+  const details = attempted.map(({ directory, error }) => error?.message ?? `Deleted ${directory}.`);
+  const failed = attempted.filter(({ outcome }) => outcome === 'failed').length;
+  const deleted = `Deleted ${attempted.length - failed} of ${countOf(sets.length, 'backup set')}.`;
+  if (failed === 0) return { status: 'ok', details, summary: deleted };
+  return { status: 'incomplete', details, summary: `Could not delete ${countOf(failed, 'backup set')}. ${deleted}` };
+}

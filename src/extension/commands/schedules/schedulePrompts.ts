@@ -1,0 +1,87 @@
+import { isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
+import { isHours, mostHours } from '../../services/schedules/scheduleSetting';
+import { t } from '../../ui/l10n';
+import { askSteps, pickOne } from '../../ui/questions/ask';
+import { describeHours, describeRetention } from '../../ui/scheduleText';
+import { askRule } from '../sets/retentionRule';
+
+const usualHours = [1, 6, 12, 24];
+
+/** @returns 0 to end the schedule; undefined where the person gave up */
+export async function askHours(title: string, before: BackupSchedule | undefined): Promise<number | undefined> {
+  const offered = [...new Set([...usualHours, ...(before ? [before.hours] : [])])].sort((a, b) => a - b);
+  const choices = [
+    ...offered.map((value) => ({
+      label: describeHours(value),
+      description: value === before?.hours ? t('current') : '',
+      value,
+    })),
+    { label: t('Another number of hours…'), value: 'other' as const },
+    ...(before ? [{ label: t('End the schedule'), description: t('the backups stay'), value: 0 }] : []),
+  ];
+  const prompt = t('How often, while VS Code is open?');
+  const picked = await pickOne<number | 'other'>(title, prompt, choices, before?.hours ?? 24);
+  return picked === 'other' ? await typeHours(title) : picked;
+}
+
+async function typeHours(title: string): Promise<number | undefined> {
+  let hours: number | undefined;
+  await askSteps(title, () => [
+    {
+      kind: 'text',
+      prompt: t('Hours between two backups'),
+      validate: (text) => (isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', mostHours)),
+      apply: (text) => (hours = Number(text)),
+    },
+  ]);
+  return hours;
+}
+
+/** Prompts for the optional time of day. Returns undefined if the user cancels. */
+export async function askTimeOfDay(
+  title: string,
+  hours: number,
+  current: string | undefined,
+): Promise<Pick<BackupSchedule, 'timeOfDay'> | undefined> {
+  let timeOfDay = '';
+  const normalize = (text: string) => text.trim().replace(/^\d:/, '0$&');
+  const isAnswered = await askSteps(title, () => [
+    {
+      kind: 'text',
+      prompt:
+        hours < 24
+          ? t('Local time of one of the backups of each day. Leave it empty to count from the previous backup.')
+          : t('Local time of day. Leave it empty to count from the previous backup.'),
+      placeholder: '02:30',
+      value: current ?? '',
+      validate: (text) =>
+        normalize(text) === '' || isTimeOfDay(normalize(text)) ? undefined : t('Enter a time from 00:00 to 23:59.'),
+      apply: (text) => (timeOfDay = normalize(text)),
+    },
+  ]);
+  if (!isAnswered) return undefined;
+  return timeOfDay === '' ? {} : { timeOfDay };
+}
+
+/** Prompts for the optional retention rule. Returns undefined if the user cancels. */
+export async function askRetention(
+  title: string,
+  current: RetentionRule | undefined,
+): Promise<Pick<BackupSchedule, 'retention'> | undefined> {
+  const choices = [
+    ...(current
+      ? [{ label: t('Keep the current rule'), description: describeRetention(current), value: 'current' }]
+      : []),
+    { label: t('Keep all backups'), value: 'all' },
+    {
+      label: t('Delete old backups by a retention rule…'),
+      detail: t('Permanently deletes sets of this context after each scheduled backup, including manual backups.'),
+      value: 'rule',
+    },
+  ];
+  const picked = await pickOne(title, t('Delete old backups automatically?'), choices);
+  if (picked === undefined) return undefined;
+  if (picked === 'all') return {};
+  const retention = picked === 'current' ? current : await askRule(title);
+  return retention && { retention };
+}
