@@ -13,6 +13,7 @@ import {
   type RunReport,
   type ScheduledReport,
 } from '../../../engine';
+import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { Notifier } from '../../ui/notify';
@@ -107,10 +108,22 @@ export class FollowedSchedule implements Disposable {
     }
   }
 
-  private backUp(): Promise<BackupResult> {
+  private async backUp(): Promise<BackupResult> {
     const { context, directory: backupFolder, data } = this.schedule;
     const request = { context, backupFolder, data, consumers: true, checkMessages: false, keepPartial: false };
-    return this.services.transfers.backup(request, t('Scheduled backup of {0}', context));
+    const { transfers, notifier } = this.services;
+    const result = await transfers.backup(request, t('Scheduled backup of {0}', context));
+    const resets = result.resets?.length ?? 0;
+    if (resets > 0)
+      notifier.warn(
+        t(
+          'Messages may be lost: the scheduled backup of {0} found a reset of {1}.',
+          context,
+          countOf(resets, 'stream'),
+        ),
+        notifier.showLog(),
+      );
+    return result;
   }
 
   private prune(request: PruneRequest): Promise<PruneBackupsResult> {
