@@ -87,7 +87,7 @@ export async function deleteStream(api: JetStreamApi, target: Target, stream: st
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (!(await exists(afterFirstWrite(target, stream), stream, emit))) return;
-    const isPending = api.clustered && error.code === 'timeout';
+    const isPending = api.clustered && (error.code === 'timeout' || error.code === 'connectionLost');
     throw new (isPending ? DeletionPending : BackupError)(error.code, error.message, error);
   }
 }

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { BackupError } from '../../../../src/engine/errors';
+import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
+import { removeFromStreams } from '../../../../src/engine/jobs/replace/removeFromStreams';
+import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import { useCleanUp } from '../../../support/disk/cleanUp';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { finishRun } from '../../../support/engine/engineRun';
+import { deleteRequest } from '../../../support/engine/replaceRun';
+import { eachCluster } from '../../../support/servers/cluster';
+import { startRelay, type Relay } from '../../../support/servers/relay';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+eachCluster('a delete without a reply @full', (cluster) => {
+  const cleanUp = useCleanUp();
+  const temp = useTempDir();
+  afterEach(() => mock.restoreAll());
+
+  /** Fails deletes as the request timeout would, without its wait of 30 seconds. */
+  const timeOutDeletes = () =>
+    mock.method(JetStreamApi.prototype, 'deleteStream', () => Promise.reject(new BackupError('timeout', 'No reply.')));
+
+  /** The cluster may still apply the delete, so the record must keep pointing to the safety backup. */
+  async function assertKeepsRecord(
+    url: string,
+    name: string,
+    config: { subjects?: string[]; mirror?: { name: string } },
+  ) {
+    await withClient(cluster().url, (_, jsm) => jsm.streams.add({ name, ...config }));
+    const [result] = (await finishRun(removeFromStreams(deleteRequest(url, name, temp('safe')), never))).result.streams;
+    assert.deepEqual([result?.outcome, result?.unfinished], ['unknown', true], result?.error?.message);
+    assert.ok(result?.savedIn);
+    const { operations } = await findOperations(temp('safe'));
+    assert.deepEqual(
+      operations.map(({ stream, original }) => [stream, original?.savedIn]),
+      [[name, result.savedIn]],
+    );
+    const live = await withClient(cluster().url, (_, jsm) => jsm.streams.info(name));
+    assert.deepEqual(live.config.subjects, config.subjects);
+  }
+
+  it('keeps its record and restores the subjects after a timeout', async () => {
+    timeOutDeletes();
+    await assertKeepsRecord(cluster().url, 'ORDERS', { subjects: ['orders'] });
+  });
+
+  it('keeps its record after a timeout if the stream has no subjects to swap', async () => {
+    timeOutDeletes();
+    await assertKeepsRecord(cluster().url, 'MIRROR', { mirror: { name: 'ORIGIN' } });
+  });
+
+  it('keeps its record and restores the subjects after the connection is lost', async () => {
+    const hold = (bytes: Buffer) => {
+      if (!bytes.includes('STREAM.DELETE.CUT')) return undefined;
+      relay.drop();
+      return Promise.resolve();
+    };
+    const relay: Relay = cleanUp(await startRelay({ target: new URL(cluster().url).host, hold }), (each) => each.cut());
+    await assertKeepsRecord(relay.url, 'CUT', { subjects: ['cut'] });
+  });
+});
