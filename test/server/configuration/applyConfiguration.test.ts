@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { JetStreamManager } from 'nats';
 import { AckPolicy } from 'nats';
+import { createPausedSubject } from '../../../src/engine/config/names/pausedSubject';
 import type { RestoreConfigurationResult } from '../../../src/engine/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
@@ -86,6 +87,26 @@ eachServer('applyConfiguration', (server, version) => {
     const undone = await apply((await finishRun(planConfiguration(undo, never))).result);
     assert.equal(undone.applied.length, 1);
     assert.equal((await jsm((manager) => manager.consumers.info('ORDERS', 'NEW'))).config.ack_wait, 30_000_000_000);
+  });
+
+  it('saves no undo that would bring back the swapped subjects of an interrupted replace', async () => {
+    await jsm((manager) => manager.streams.add({ name: 'OTHER', subjects: ['other'] }));
+    await backUp();
+    const pause = () => jsm((manager) => manager.streams.update('ORDERS', { subjects: [createPausedSubject()] }));
+    await pause();
+    const alone = await apply(await plan());
+    assert.deepEqual([alone.applied.length, alone.saved], [1, undefined]);
+
+    await pause();
+    edit('OTHER', { subjects: ['changed'] });
+    const { saved = '' } = await apply(await plan());
+    const undo = { settings: settings(), source: saved, updateStreams: true, workerFile };
+    const undone = await apply((await finishRun(planConfiguration(undo, never))).result);
+    assert.deepEqual(
+      undone.applied.map(({ stream }) => stream),
+      ['OTHER'],
+    );
+    assert.deepEqual((await jsm((manager) => manager.streams.info('ORDERS'))).config.subjects, ['orders.>']);
   });
 
   it('reports a field that the server ignores', async () => {
