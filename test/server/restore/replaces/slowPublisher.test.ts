@@ -3,9 +3,11 @@
  * that are neither on the server nor in the safety backup. JETSTREAM_TEST_REPLACES sets the number of replaces.
  *
  * A message that arrives during a safety backup only causes another attempt, and on a busy machine every attempt would
- * get one. So the publisher waits during each safety backup, and resumes at a random point of its interval.
+ * get one. So the publisher waits during each safety backup, and resumes at a random point of its interval. In the last
+ * attempt it resumes only when the delete is in flight, so every replace must succeed however slow the machine is.
  */
 import assert from 'node:assert/strict';
+import { EventEmitter } from 'node:events';
 import type { NatsConnection } from 'nats';
 import { BackupMessages } from '../../../../src/engine/jobs/messages/backupMessages';
 import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
@@ -22,6 +24,8 @@ const never = new AbortController().signal;
 const replaces = Number(process.env['JETSTREAM_TEST_REPLACES'] ?? 12);
 const publishIntervalMs = 2500;
 const oneWayDelayMs = 40;
+/** Number of times that a replace starts again if the stream changed during its safety backup. */
+const maxRetries = 2;
 /** Each runs one replace at a time, because a standalone server restores or deletes only one stream at a time. */
 const serversPerVersion = 3;
 
@@ -32,11 +36,16 @@ class SlowPublisher {
 
   constructor(private readonly nc: NatsConnection) {}
 
+  async publish(): Promise<void> {
+    const payload = crypto.randomUUID();
+    const ack = this.nc.jetstream().publish('slow', payload);
+    this.sent.push(ack.then(() => payload).catch(() => undefined));
+    await this.sent.at(-1);
+  }
+
   resume(waitMs = Math.random() * publishIntervalMs): void {
     this.timer ??= setTimeout(() => {
-      const payload = crypto.randomUUID();
-      const ack = this.nc.jetstream().publish('slow', payload);
-      this.sent.push(ack.then(() => payload).catch(() => undefined));
+      void this.publish();
       this.timer = undefined;
       this.resume(publishIntervalMs);
     }, waitMs);
@@ -50,28 +59,40 @@ class SlowPublisher {
 
 describe('replaces under a slow publisher @full', () => {
   const temp = useTempDir();
-  const counts = { replaced: 0, abortedAsBusy: 0, acknowledged: 0, rejected: 0, lost: 0 };
+  const counts = { replaced: 0, retries: 0, acknowledged: 0, rejected: 0, lost: 0 };
   let started = 0;
 
-  async function replaceOnce(url: string, { request, plan }: PlannedReplace, backups: BackupMessages): Promise<void> {
+  async function replaceOnce(
+    url: string,
+    { request, plan }: PlannedReplace,
+    backups: BackupMessages,
+    link: EventEmitter,
+  ): Promise<void> {
     const [result, sent] = await withClient(url, async (nc) => {
       const publisher = new SlowPublisher(nc);
+      await publisher.publish();
+      let retries = 0;
+      link.once('delete', () => publisher.resume(0));
       const { streams } = await follow(replaceStreams(request, plan, never), (event) => {
-        if (event.kind === 'progress' && event.progress.phase === 'verify') publisher.resume();
+        if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries) publisher.resume();
+        if (event.kind !== 'message') return;
+        const isRetry = event.text.includes('changed during its safety backup');
+        if (isRetry) retries += 1;
         // Every backup starts by logging the server's version.
-        if (event.kind === 'message' && event.text.startsWith('nats-server ')) publisher.pause();
+        if (isRetry || event.text.startsWith('nats-server ')) publisher.pause();
       }).finally(() => publisher.pause());
+      counts.retries += retries;
       return [streams[0], await Promise.all(publisher.sent)] as const;
     });
     const { outcome, error, replaced } = result ?? {};
-    if (outcome !== 'restored') assert.deepEqual([error?.code, replaced?.now], ['changedMeanwhile', 'asItWas']);
+    assert.equal(outcome, 'restored', error?.message);
     const kept = new Set(await readPayloads(url, 'SLOW'));
     if (replaced?.savedIn !== undefined) {
       const page = await finishRun(backups.read({ source: replaced.savedIn, stream: 'SLOW' }, { limit: 100 }, never));
       for (const { body } of page.result.page.messages) kept.add(Buffer.from(body).toString());
     }
     const acknowledged = sent.filter((payload) => payload !== undefined);
-    counts[outcome === 'restored' ? 'replaced' : 'abortedAsBusy'] += 1;
+    counts.replaced += 1;
     counts.acknowledged += acknowledged.length;
     counts.rejected += sent.length - acknowledged.length;
     counts.lost += acknowledged.filter((payload) => !kept.has(payload)).length;
@@ -81,7 +102,12 @@ describe('replaces under a slow publisher @full', () => {
   }
 
   async function replaceRepeatedly(url: string): Promise<void> {
-    const relay = await startRelay({ target: new URL(url).host, late: () => oneWayDelayMs });
+    const link = new EventEmitter();
+    const late = (bytes: Buffer) => {
+      if (bytes.includes('STREAM.DELETE.SLOW')) link.emit('delete');
+      return oneWayDelayMs;
+    };
+    const relay = await startRelay({ target: new URL(url).host, late });
     const backups = new BackupMessages(workerFile);
     try {
       await withClient(url, async (nc, jsm) => {
@@ -90,11 +116,10 @@ describe('replaces under a slow publisher @full', () => {
       });
       const { port } = new URL(url);
       const folders = { source: await backUpStream(url, 'SLOW', temp(port, 'sets')), safetyFolder: temp(port, 'safe') };
-      const planned = await planReplace(relay.url, 'SLOW', folders);
-      // Aborted replaces are repeated, up to a limit that keeps the test finite.
-      while (started - counts.abortedAsBusy < replaces && counts.abortedAsBusy < replaces * 2) {
+      while (started < replaces) {
         started += 1;
-        await replaceOnce(url, planned, backups);
+        // A replace recreates the stream, which invalidates every earlier plan.
+        await replaceOnce(url, await planReplace(relay.url, 'SLOW', folders), backups, link);
       }
     } finally {
       await Promise.all([relay.cut(), backups.dispose()]);
@@ -106,8 +131,8 @@ describe('replaces under a slow publisher @full', () => {
     const versions = natsServerVersions.flatMap((version) => Array<string>(serversPerVersion).fill(version));
     await Promise.all(versions.map((version) => withNatsServer({ version }, ({ url }) => replaceRepeatedly(url))));
     console.log(`      ${JSON.stringify(counts)}`);
-    assert.equal(counts.lost, 0);
-    // How many replaces abort as busy depends on the machine's speed, so the printed counts show how much was tested.
-    assert.ok(counts.replaced > 0 && counts.acknowledged > 0);
+    assert.deepEqual([counts.lost, counts.replaced], [0, replaces]);
+    assert.ok(counts.acknowledged >= replaces, 'each replace had an acknowledged message to keep');
+    assert.ok(counts.rejected > 0, 'messages were published while a stream was being replaced');
   });
 });
