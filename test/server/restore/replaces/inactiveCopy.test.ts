@@ -44,19 +44,25 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
     });
     await nc.jetstream().publish('jobs.1', 'job');
     const restoreCopy = await backUp();
-    const worker = nc.subscribe('work', { callback: (_, message) => void message.respond() });
+    const deliveries: string[] = [];
+    nc.subscribe('work', {
+      callback: (_, message) => {
+        deliveries.push(message.string());
+        message.respond();
+      },
+    });
     await eventually(async () => assert.equal((await jsm.streams.info('JOBS')).state.messages, 0));
-    return { jsm, restoreCopy, worker };
+    return { jsm, restoreCopy, deliveries };
   }
 
   for (const retention of [RetentionPolicy.Workqueue, RetentionPolicy.Interest]) {
     it(`does not redeliver a finished job if it is inactive, with ${retention} retention`, async () => {
       await withClient(server().url, async (nc) => {
-        const { jsm, restoreCopy, worker } = await finishJob(nc, retention);
+        const { jsm, restoreCopy, deliveries } = await finishJob(nc, retention);
         const { compared, warnings } = await restoreCopy({ inactive: 'copiesInSameAccount' });
         const { config, push_bound: isBound } = await jsm.consumers.info(copyName, 'WORKER');
         assert.deepEqual([config.deliver_subject, isBound], [`_INACTIVE.${copyName}.work`, undefined]);
-        assert.deepEqual([worker.getReceived(), (await jsm.streams.info(copyName)).state.messages], [1, 1]);
+        assert.deepEqual([deliveries, (await jsm.streams.info(copyName)).state.messages], [['job'], 1]);
         assert.equal(compared, 'equal');
         assert.equal(warnings?.[0], `${copyName} is restored inactive: push consumer WORKER does not deliver to work.`);
       });
@@ -82,10 +88,14 @@ const body = (replicas: number) => (server: () => { url: string }, version: stri
 
   it('keeps its push consumer by default, with a warning in the result', async () => {
     await withClient(server().url, async (nc) => {
-      const { restoreCopy, worker } = await finishJob(nc);
+      const { restoreCopy, deliveries } = await finishJob(nc);
       const { warnings } = await restoreCopy({});
       assert.match(warnings?.[0] ?? '', /Push consumer WORKER of COPY\d+ still delivers to work/);
-      await eventually(() => assert.ok(worker.getReceived() >= 2, 'the finished job is delivered again'));
+      // In a cluster, the consumer's leader may start before its replica of the stream has caught up. The server does not
+      // wake a consumer after a catch-up, so the restored job is then delivered only when the next message arrives.
+      await nc.jetstream().publish('copy.2', 'next');
+      await eventually(() => assert.ok(deliveries.includes('next'), `deliveries: ${deliveries.join(', ')}`));
+      assert.deepEqual(deliveries, ['job', 'job', 'next']);
     });
   });
 
