@@ -71,7 +71,7 @@ describe('the CodeLenses of a plan', () => {
     await waitForDiff(plan);
   });
 
-  it('still apply the plan after one of its two editors is closed', async () => {
+  it('still apply the plan after one of its two editors is closed @full', async () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
     const plan = await openPlanOfOrders();
     await waitForDiff(plan);

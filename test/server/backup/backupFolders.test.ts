@@ -10,14 +10,14 @@ import type { BackupSetWriter } from '../../../src/engine/backupSet/write/writeS
 import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../src/engine/config/text/canonicalJson';
 import type { ConsumerConfig, StreamConfig } from '../../../src/engine/model';
 import { parseJson } from '../../../src/engine/util/json/losslessJson';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 import { connectPatiently } from '../../support/servers/patientClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { content, newSet } from '../../unit/backupSet/sampleSet';
 
-eachServer('backup folders', (server, version) => {
+eachServerTiered('backup folders', (server, version) => {
   const temp = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   let nc: NatsConnection;

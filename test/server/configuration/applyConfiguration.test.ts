@@ -9,7 +9,7 @@ import { backupConfiguration } from '../../../src/engine/jobs/configuration/back
 import { withUpdates, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -17,7 +17,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('applyConfiguration', (server, version) => {
+eachServerTiered('applyConfiguration', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>

@@ -8,7 +8,7 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { restore } from '../../../src/engine/jobs/restore/restore';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,
   finishRun,
@@ -23,7 +23,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('changes between planning and applying', (server, version) => {
+eachServerTiered('changes between planning and applying', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const apply = async (plan: ConfigurationPlan, to = settings(), confirmed: string[] = []) =>

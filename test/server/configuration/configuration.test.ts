@@ -14,14 +14,14 @@ import {
 import type { ConfigurationPlan, ConfigurationRequest } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { deleteStream, makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('configuration backup and restore', (server) => {
+eachServerTiered('configuration backup and restore', (server) => {
   const settings = () => plainSettings(server().url);
   const backUp = async (
     directory: string,

@@ -8,14 +8,14 @@ import {
   backupConfiguration,
   type BackupConfigurationRequest,
 } from '../../../src/engine/jobs/configuration/backupConfiguration';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('repeated backups into a configuration folder', (server) => {
+eachServerTiered('repeated backups into a configuration folder', (server) => {
   const temp = useTempDir();
   const backUp = async (more: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {
     const request = { settings: plainSettings(server().url), directory: temp('config'), ...more };

@@ -10,13 +10,13 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-eachServer('configuration files written by a user or another tool', (server, version) => {
+eachServerTiered('configuration files written by a user or another tool', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   const write = (name: string, text: string | object) => {

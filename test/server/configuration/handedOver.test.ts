@@ -5,14 +5,14 @@ import type { StreamConfig } from '../../../src/engine/model';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { withUpdates, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-eachServer('moving subjects between streams or consumers', (server) => {
+eachServerTiered('moving subjects between streams or consumers', (server) => {
   const temp = useTempDir();
   const row = Array.from({ length: 12 }, (_, index) => index + 10);
   const settings = () => plainSettings(server().url);

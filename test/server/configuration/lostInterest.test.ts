@@ -11,13 +11,13 @@ import { isAtLeast } from '../../../src/engine/util/serverVersion';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { eventually } from '../../support/eventually';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
 /** Each test starts with 10 messages, half on `S.a` and half on `S.b`. */
-eachServer('consumer changes that delete messages from an interest stream', (server, version) => {
+eachServerTiered('consumer changes that delete messages from an interest stream', (server, version) => {
   const temp = useTempDir();
   const settings = () => plainSettings(server().url);
   let api: JetStreamApi;

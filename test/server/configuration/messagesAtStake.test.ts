@@ -6,7 +6,7 @@ import type { MessagesAtStake } from '../../../src/engine/configurationResults';
 import type { StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -19,7 +19,7 @@ const subjects = ['S.>'];
 /** Sequences that are deleted from the interior of the stream, which has 100 messages on 7 subjects. */
 const deleted = [3, 4, 50, 77];
 
-eachServer('messagesAtStake', (server, version) => {
+eachServerTiered('messagesAtStake', (server, version) => {
   const temp = useTempDir();
   let api: JetStreamApi;
   before(async () => {

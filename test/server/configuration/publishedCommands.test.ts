@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, restoreRequest, runRestore, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -14,7 +14,7 @@ const command = '$JS.API.STREAM.DELETE.VICTIM';
 /**
  * A server executes an empty message on a JetStream API subject as a command, even if the server itself published it.
  */
-eachServer('backups that would make the server publish commands', (server, version) => {
+eachServerTiered('backups that would make the server publish commands', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
   const streams = () => withClient(server().url, async (_, jsm) => (await jsm.streams.names().next()).sort());

@@ -9,7 +9,7 @@ import {
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { patienceMs } from '../../support/patience';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
@@ -21,7 +21,7 @@ type Rewrite = (subject: string, reply: Record<string, unknown>) => object;
 const hideStreams: Rewrite = (subject, reply) =>
   ['STREAM.LIST', 'STREAM.NAMES'].includes(subject) ? { ...reply, total: 0, streams: [] } : reply;
 
-eachServer('a configuration backup with removeGone: true', (server) => {
+eachServerTiered('a configuration backup with removeGone: true', (server) => {
   const temp = useTempDir();
   const files = (folder = temp('config')): string[] => readdirSync(folder).sort();
   const backUp = async (more: Partial<BackupConfigurationRequest> = {}): Promise<BackupConfigurationResult> => {

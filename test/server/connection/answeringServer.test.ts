@@ -26,7 +26,7 @@ const never = new AbortController().signal;
 const [old, hubVersion, newest] = ['2.9.10', '2.14.9', '2.15.2'];
 
 if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(version))) {
-  describe('a JetStream API that is handled by a server other than the connected one', () => {
+  describe('a JetStream API that is handled by a server other than the connected one @full', () => {
     const temp = useTempDir();
     let hub: Cluster;
     const leaves: NatsServer[] = [];

@@ -12,6 +12,7 @@ import { natsCli, natsCliOk } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { makeOperator } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
+import { fullTierUnlessNewest } from '../../support/tiers';
 
 /** Folder for the seeds, credentials and certificates of this test run. */
 const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
@@ -173,7 +174,7 @@ const tlsFirst: Kind = {
 
 for (const version of natsServerVersions) {
   const all = version.startsWith('2.9.') ? kinds : [...kinds, tlsFirst];
-  for (const kind of all) describe(`${kind.title}, required by nats-server ${version}`, () => demanding(kind, version));
+  for (const kind of all) describe(`${kind.title}, required by nats-server ${version}${fullTierUnlessNewest(version)}`, () => demanding(kind, version));
 }
 
 function demanding(kind: Kind, version: string): void {

@@ -6,7 +6,7 @@ import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { restoreStream } from '../../../src/engine/nats/stream/restoreStream';
 import type { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';
 import { takeSnapshot } from '../../../src/engine/nats/stream/snapshot';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { plainSettings } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -15,7 +15,7 @@ const rules = serverRules('2.14.9');
 const command = '$JS.API.STREAM.DELETE.1';
 
 /** If the API is imported, the responder in the other account must not be able to act with this user's permissions. */
-eachServer('a reply that names an API command as the data subject', (server) => {
+eachServerTiered('a reply that names an API command as the data subject', (server) => {
   const settings = (): ConnectionSettings => ({ ...plainSettings(server().url), apiPrefix: 'theirs' });
 
   /** Runs `ask` while `answer` simulates another account's API, and asserts that the stream still exists afterward. */

@@ -6,7 +6,7 @@ import { plainSettings } from '../../support/engine/engineRun';
 import { startCluster } from '../../support/servers/cluster';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('a consumer whose only server is offline', () => {
+describe('a consumer whose only server is offline @full', () => {
   it('is listed once, as missing, although the servers also list it without a name', async () => {
     const cluster = await startCluster({ version: '2.14.9' });
     try {

@@ -4,10 +4,10 @@ import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery
 import { readBackups } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-eachServer('recovery assessment of a recreated stream', (server) => {
+eachServerTiered('recovery assessment of a recreated stream', (server) => {
   const folder = useTempDir();
 
   const publish = async (nc: NatsConnection, count: number) => {

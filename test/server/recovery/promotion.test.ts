@@ -9,7 +9,7 @@ import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { runSteps } from '../../support/engine/runSteps';
 import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { steadyPort } from '../../support/servers/steadyPort';
 import { natsServerVersions } from '../../support/servers/tools';
@@ -45,11 +45,12 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
   const temp = useTempDir();
   const [oldest = '', older = '', newest = ''] = natsServerVersions;
 
+  it('is promoted under its own name after its lost origin is deleted', () => inCluster(older, 'MIRROR'));
+
   // Run the scenarios concurrently, because they mostly wait for unresponsive servers.
-  it('replaces the origin without losing messages, in a cluster and across domains', async () => {
+  it('replaces the origin without losing messages, in a cluster and across domains @full', async () => {
     await Promise.all([
       inCluster(oldest, 'ORDERS'),
-      inCluster(older, 'MIRROR'),
       inCluster(newest, 'ORDERS'),
       ...natsServerVersions.map(acrossDomains),
     ]);
@@ -161,7 +162,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
   };
 });
 
-eachServer('promotion of the mirror of a deleted KV bucket', (server, version) => {
+eachServerTiered('promotion of the mirror of a deleted KV bucket', (server, version) => {
   const temp = useTempDir();
 
   it("produces a working bucket under the origin's name", async () => {

@@ -41,7 +41,7 @@ eachCluster('backup and restore', (cluster, version) => {
     }),
   );
 
-  it('names the consumers that a snapshot leaves out, keeps them in the manifest and creates them again', async () => {
+  it('names the consumers that a snapshot leaves out, keeps them in the manifest and creates them again @full', async () => {
     const elsewhere = await client(async (nc, jsm) => {
       await makeStream(nc, jsm, 'SHARED', 3);
       return await makeLonelyConsumers(nc, jsm);
@@ -160,7 +160,7 @@ eachCluster('backup and restore', (cluster, version) => {
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'BESIDE'), saved));
   });
 
-  it('says before a restore that only the cluster knows whether a placement is met', async () => {
+  it('says before a restore that only the cluster knows whether a placement is met @full', async () => {
     await client((nc, jsm) => makeStream(nc, jsm, 'PLACED', 1));
     const { set } = await backUp('PLACED');
     await client((_, jsm) => jsm.streams.delete('PLACED'));

@@ -9,7 +9,7 @@ import {
   schemaProblems,
   type ConfigurationKind,
 } from '../../support/verdicts/configurationSchemas';
-import { eachServer } from '../../support/servers/eachServer';
+import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { askServer, makeRichStreams } from '../../support/streams/richStreams';
 import { makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
@@ -19,7 +19,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 const mismatches = [10056, 10060, 10094, 10131];
 const invalidJson = 10025;
 
-eachServer('configuration schemas', (server, version) => {
+eachServerTiered('configuration schemas', (server, version) => {
   const minor = Number(version.split('.')[1]);
   const temp = useTempDir();
 

@@ -18,6 +18,7 @@ import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { natsServerVersions } from '../../support/servers/tools';
+import { fullTierUnlessNewest } from '../../support/tiers';
 
 const never = new AbortController().signal;
 
@@ -26,7 +27,7 @@ const never = new AbortController().signal;
  * requests strictly.
  */
 for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.'))) {
-  describe(`configuration validation in a cluster of nats-server ${version}`, () => {
+  describe(`configuration validation in a cluster of nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
     const temp = useTempDir();
     let cluster: Cluster | undefined;
     let api: JetStreamApi;

@@ -135,12 +135,13 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   // 2.9.10 now and then answers nothing for tens of seconds after such a failure.
   if (version !== natsServerVersions[0]) {
-    it('because it stalled tells what is left, and a delete frees the name', () => tells(stalled, 'stalled'));
+    it('because it stalled tells what is left, and a delete frees the name @full', () => tells(stalled, 'stalled'));
 
-    it('because its link was cut tells that something is left, and a delete frees the name', () =>
+    it('because its link was cut tells that something is left, and a delete frees the name @full', () =>
       tells(cut, 'connectionLost'));
 
-    it('because its link was cut is cleaned up where that is asked for', () => isCleanedUp(cut, 'connectionLost'));
+    it('because its link was cut is cleaned up where that is asked for @full', () =>
+      isCleanedUp(cut, 'connectionLost'));
   }
 
   /** A cluster on a busy machine may itself be too slow for its 5 s: what fails for that is cleaned up and tried again. */

@@ -32,7 +32,7 @@ async function holdsEachOnce(url: string, last: number): Promise<void> {
   assert.deepEqual(found, expected);
 }
 
-describe('a restored stream that sources another domain', () => {
+describe('a restored stream that sources another domain @full', () => {
   const folder = useTempDir();
 
   for (const version of newest) {

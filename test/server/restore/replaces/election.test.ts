@@ -15,6 +15,7 @@ import { startNatsServer, type NatsServer } from '../../../support/servers/natsS
 import { natsServerVersions } from '../../../support/servers/tools';
 import { requireNewerServer } from '../../../support/streams/keptOffline';
 import { withClient } from '../../../support/streams/sampleStreams';
+import { fullTierUnlessNewest } from '../../../support/tiers';
 
 const never = new AbortController().signal;
 
@@ -138,7 +139,7 @@ describe('replacing a stream that is listed as missing', () => {
   });
 
   for (const version of natsServerVersions.slice(1)) {
-    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost`, async () => {
+    it(`rejects a stream that nats-server ${version} keeps offline, even if it is assumed lost${fullTierUnlessNewest(version)}`, async () => {
       const server = keep(await startNatsServer({ version }));
       await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
       await publish(server.url, 1, 2);

@@ -100,7 +100,7 @@ eachServerTiered('the plan of a replace', (server) => {
   });
 });
 
-eachCluster('a replace with a placement that does not fit', (cluster) => {
+eachCluster('a replace with a placement that does not fit @full', (cluster) => {
   const temp = useTempDir();
   beforeEach(() => create(cluster().url, 3));
   afterEach(() => deleteStream(cluster().url, 'ORDERS'));
@@ -118,7 +118,7 @@ eachCluster('a replace with a placement that does not fit', (cluster) => {
     assert.deepEqual([error?.serverCode, replaced?.now], [10005, 'asItWas']);
   });
 
-  it('leaves no other stream behind if the placement fits after all @full', async () => {
+  it('leaves no other stream behind if the placement fits after all', async () => {
     const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
     const { planned, run } = await plan({ overrides: { cluster: cluster().name } });
     assert.equal(planned.needsPlacementProbe, true);
