@@ -101,7 +101,7 @@ async function exists(target: Target, stream: string, emit: Emit): Promise<boole
   const never = new AbortController().signal;
   const ask = () => withApi(target, never, async (api) => (await findAssignedStream(api, stream)) !== undefined);
   try {
-    return await untilAnswered(target, `Whether stream ${stream} is deleted is known`, emit, ask);
+    return await untilAnswered(target, `The deletion of stream ${stream} will be checked`, emit, ask);
   } catch (thrown) {
     const { code, message } = toBackupError(thrown);
     const text = `Could not determine whether stream ${stream} was deleted. Check it when the server is back. ${message}`;

@@ -81,6 +81,6 @@ function assertLost(
   if (found.kind === 'peersOffline' || found.kind === lossEvidence) return;
   if (found.kind !== 'unlisted' && (lossEvidence === 'noQuorum' || isAssumedLost === true)) return;
   if (lossEvidence === undefined) throw notKnownLostError(stream, found);
-  const text = `Stream ${stream} was not deleted, because one of its servers may have returned since the plan was made. Plan the restore again.`;
+  const text = `Stream ${stream} was not deleted, because one of its servers may have returned since the plan was created. Plan the restore again.`;
   throw new BackupError('changedMeanwhile', text);
 }

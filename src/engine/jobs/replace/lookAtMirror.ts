@@ -47,7 +47,7 @@ export async function seeMirror(api: JetStreamApi, stream: string, listing: Stre
   const { info, lag, hearsOrigin, subjects: ofMessages } = await readMirror(api, stream);
   const { mirror } = info.config;
   if (mirror === undefined) {
-    const text = `Stream ${stream} is no mirror. Name one that copies the stream that is lost.`;
+    const text = `Stream ${stream} is not a mirror. Specify a mirror of the lost stream.`;
     throw new BackupError('invalidOption', text, { option: 'stream' });
   }
   const origin = textOf(mirror['name']);

@@ -34,7 +34,8 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
   const listing = await api.listStreams();
   const seen = await seeMirror(api, stream, listing);
   const promotion = decidePromotion(seen, request);
-  if (promotion.way !== 'update') throw new BackupError('internal', `Mirror ${stream} is copied, not updated.`);
+  if (promotion.way !== 'update')
+    throw new BackupError('internal', `Mirror ${stream} must be promoted by copying, not by an update.`);
   const isLost = seen.originIs === 'lost';
   const before = await api.streamInfo(stream);
   const config = withoutServerMetadata(withOverrides(before.config, { config: ofItsOwn(seen, promotion.subjects) }));
@@ -51,7 +52,7 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
     expected: figuresOfState(before.state),
     actual: figuresOfState(after.state),
     compared: 'notCompared',
-    notComparedBecause: 'Its messages stayed where they are.',
+    notComparedBecause: 'The stream was updated in place, and its messages are unchanged.',
     differences: [],
     explained: [],
     leftBehind: 'nothing',
@@ -75,7 +76,7 @@ async function replaceLost(
     return await api.updateStream(config);
   } catch (thrown) {
     const { code, message } = toBackupError(thrown);
-    const text = `${origin} was given up, and ${config.name} may still be a mirror. Try again. ${message}`;
+    const text = `${origin} was deleted, but ${config.name} may still be a mirror. Try again. ${message}`;
     // Change the error code, because the error of a canceled run is not shown to the user.
     throw new BackupError(code === 'cancelled' ? 'connectionLost' : code, text, { cause: thrown });
   }
@@ -89,11 +90,13 @@ async function replaceLost(
 async function assertTaken(api: JetStreamApi, config: StreamConfig): Promise<void> {
   const answer = await askAboutStream(api, config);
   if (answer.valid) return;
-  const text = `${config.name} stays a mirror, as nats-server ${api.rules.version} refuses it as a stream: ${answer.text} (${answer.code}).`;
+  const text =
+    `${config.name} was not promoted, because nats-server ${api.rules.version} rejects its new configuration: ` +
+    `${answer.text} (${answer.code}).`;
   throw new BackupError('serverError', text, { serverCode: answer.code, option: 'subjects' });
 }
 
 function taken(stream: string, { subject, taken, stream: other }: { subject: string; taken: string; stream: string }) {
-  const text = `${stream} cannot take subject ${subject}, which overlaps ${taken} of stream ${other}. Name other subjects.`;
+  const text = `${stream} cannot use subject ${subject}, which overlaps ${taken} of stream ${other}. Specify other subjects.`;
   return new BackupError('serverError', text, { option: 'subjects', serverCode: 10065 });
 }

@@ -46,16 +46,16 @@ export function decidePromotion(seen: SeenMirror, wanted: WantedPromotion): Prom
   const subjects = wanted.subjects ?? seen.subjects;
   assertNeeded(seen);
   if (subjects.length === 0) {
-    const text = `Nothing tells which subjects ${origin} takes: mirror ${name} has no message. Name them.`;
+    const text = `Cannot infer the subjects of ${origin} because mirror ${name} is empty. Specify the subjects.`;
     throw new BackupError('invalidOption', text, { option: 'subjects' });
   }
   const isItself = as === name;
   if (!isItself && as !== origin) {
-    const text = `The option "as" must be ${origin}, for a copy in its place, or ${name}, for the mirror itself.`;
+    const text = `The option "as" must be ${origin} (to replace the origin with a copy) or ${name} (to promote the mirror itself).`;
     throw new BackupError('invalidOption', text, { option: 'as' });
   }
   if (!namesToGoOn(seen).includes(as)) {
-    const text = `nats-server ${version} cannot make mirror ${name} a stream of its own. Let it go on as ${origin}.`;
+    const text = `nats-server ${version} cannot convert mirror ${name} to a regular stream. Promote it under the name ${origin}.`;
     throw new BackupError('notSupported', text, { option: 'as' });
   }
   const touched = [...(originIs === 'lost' ? [origin] : []), ...(isItself ? [name] : [])];
@@ -84,7 +84,7 @@ export function assertStillLost({ originIs, origin }: SeenMirror, planned: reado
     ({ name, action, unanswered }) => name === origin && action === 'replace' && !unanswered,
   );
   if (originIs !== 'lost' || !answers) return;
-  throw new BackupError('changedMeanwhile', `Stream ${origin} answers again, and was left as it is. Look at it first.`);
+  throw new BackupError('changedMeanwhile', `Stream ${origin} is available again and is unchanged. Check it first.`);
 }
 
 /** Returns the configuration overrides that turn a mirror into a regular stream. A null value removes the field. */
@@ -99,16 +99,16 @@ export function ofItsOwn({ isDirect, origin }: SeenMirror, subjects: string[]): 
 
 function assertNeeded({ name, origin, originIs, hearsOrigin, lag }: SeenMirror): void {
   if (originIs === 'there') {
-    const text = `Stream ${origin} is not lost, so that its mirror ${name} need not take its place.`;
+    const text = `Stream ${origin} is not lost, so its mirror ${name} does not need to be promoted.`;
     throw new BackupError('streamExists', text, { option: 'stream' });
   }
   if (hearsOrigin !== true || lag === 0) return;
-  const text = `${name} still reads ${origin}, and lacks ${groupDigits(lag)} of its messages. Wait until it has them.`;
+  const text = `${name} is still mirroring ${origin} and is missing ${groupDigits(lag)} of its messages. Wait until it has caught up.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
 function notConfirmed({ name }: SeenMirror, stream: string): BackupError {
   const what = stream === name ? `permanently stops its mirroring` : `deletes stream ${stream} without a safety backup`;
-  const text = `Promoting mirror ${name} ${what}. Name ${stream} in the option "confirm".`;
+  const text = `Promoting mirror ${name} ${what}. Specify ${stream} in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -54,7 +54,7 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
   let deletion: SafeDeletion | undefined;
   const recordDeletion = (original: StreamInfo | undefined) => recordChanges(request, confirmedChange(name, original));
   try {
-    throwIfAborted(signal, `Deleting in stream ${name}`);
+    throwIfAborted(signal, `Deleting from stream ${name}`);
     if (removal.kind !== 'stream') {
       const onSaved = (savedIn: string) => (saved = { savedIn });
       const removed = await removeWithin({ ...request, removal }, name, onSaved, emit, signal);
@@ -92,6 +92,6 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
  */
 function asItWas(stream: string, code: ErrorCode): string {
   if (code === 'streamNotFound') return 'Nothing was deleted.';
-  const next = code === 'notSupported' ? ' Delete without a backup if nobody needs what is there.' : '';
-  return `Nothing of ${stream} was deleted.${next}`;
+  const next = code === 'notSupported' ? ' If you do not need the data, delete it without a backup.' : '';
+  return `Nothing was deleted from ${stream}.${next}`;
 }

@@ -59,11 +59,11 @@ export async function removeWithin(
     const { stamp, info } = await find(api, stream, removal);
     if (before !== undefined && stamp !== before.stamp) {
       const text =
-        `Stream ${stream} changed while it was saved, so the backup may lack what would be deleted. ` +
-        `Stop whoever publishes to it or changes it, then try again.`;
+        `Stream ${stream} changed during its safety backup, so the backup may not contain the data to be deleted. ` +
+        `Stop the clients that publish to it or change it, then try again.`;
       throw new BackupError('changedMeanwhile', text);
     }
-    throwIfAborted(signal, `Deleting in stream ${stream}`);
+    throwIfAborted(signal, `Deleting from stream ${stream}`);
     const removed = await remove(api, stream, removal, before?.info.state.lastSeq).catch((thrown: unknown) => {
       const error = toBackupError(thrown);
       throw unanswered.includes(error.code) ? new DeletionUnknown(error.code, error.message, { cause: error }) : error;

@@ -173,7 +173,7 @@ async function restored(
 }
 
 function changedAfterDelete({ difference }: ServerMismatch): BackupError {
-  const text = `The stream was deleted but not restored, because the context now leads to a different server: ${difference}.`;
+  const text = `The stream was deleted but not restored, because the context now connects to a different server: ${difference}.`;
   return new BackupError('changedMeanwhile', text);
 }
 
@@ -202,6 +202,6 @@ function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
 }
 
 function notConfirmed(stream: string): BackupError {
-  const text = `Replacing stream ${stream} deletes it first, which needs the option "confirm" with its name.`;
+  const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -162,7 +162,12 @@ export class SafeDeletion {
         return false;
       });
     try {
-      const wasPaused = await untilAnswered(target, `Stream ${stream} gets its subjects back`, this.emit, resume);
+      const wasPaused = await untilAnswered(
+        target,
+        `The subjects of stream ${stream} will be restored`,
+        this.emit,
+        resume,
+      );
       // A request without a reply may still be in flight. If it arrives, the record is needed to undo it.
       const isSettled = !isDeletePending && (wasPaused || pause.state === 'paused');
       await (isSettled ? this.end() : this.interrupt());

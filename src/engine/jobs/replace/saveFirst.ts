@@ -51,8 +51,9 @@ export async function save(
     throw new BackupError(code, `The safety backup of stream ${stream} is incomplete. ${message}`, saved.error);
   }
   if (saved?.error !== undefined) throw new BackupError(saved.error.code, saved.error.message, saved.error);
-  if (saved?.compared === 'notCompared') throw notReplaced(stream, 'was not compared', saved.notComparedBecause);
+  if (saved?.compared === 'notCompared')
+    throw notReplaced(stream, 'was not compared with the server', saved.notComparedBecause);
   if (directory !== undefined && saved?.outcome === 'backedUp' && saved.verified) return directory;
-  const text = `Stream ${stream} cannot be saved with its messages, and is left as it is.`;
+  const text = `Stream ${stream} is unchanged, because its messages cannot be backed up.`;
   throw new BackupError('notSupported', text);
 }

@@ -20,7 +20,7 @@ const passing = new Set<ErrorCode>([
 /**
  * Runs an essential operation, and retries it while the server is temporarily unavailable.
  *
- * @param what Description of the operation, phrased so that "as soon as the server answers" completes the sentence.
+ * @param what Description of the operation, phrased so that "as soon as the server responds" completes the sentence.
  * @throws BackupError from the last attempt.
  */
 export async function untilAnswered<T>(
@@ -39,7 +39,7 @@ export async function untilAnswered<T>(
       const isTransient = passing.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
       if (!isTransient || now - (since ?? now) > serverAwayMs) throw error;
       if (since === undefined) {
-        emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server answers. ${error.message}` });
+        emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server responds. ${error.message}` });
       }
       since ??= now;
       await delay(pauseMs);

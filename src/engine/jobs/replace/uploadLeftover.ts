@@ -16,7 +16,7 @@ export async function describeLeftover(
 ): Promise<string | undefined> {
   try {
     const left = (await cleanUp(target, stream, [], signal))?.left;
-    const warning = `The leftover of the interrupted upload will be deleted without a safety backup.`;
+    const warning = `The data left by the interrupted upload will be deleted without a safety backup.`;
     return left && `${warning} ${describeLeftByRestore(stream, left)}`;
   } catch (error) {
     // Without permission to subscribe to uploads, a leftover cannot be distinguished from a restore in progress.

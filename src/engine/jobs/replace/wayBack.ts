@@ -27,11 +27,11 @@ export async function assertWayBack(
 ): Promise<void> {
   const way = { ...wayBack(request, savedIn, stream), existing: 'replace' as const };
   const [planned] = (await follow(planRestore(way, signal), emit)).streams;
-  if (planned?.error !== undefined) throw notReplaced(stream, 'could not be restored', planned.error.message);
+  if (planned?.error !== undefined) throw notReplaced(stream, 'would fail to restore', planned.error.message);
 }
 
 export function notReplaced(stream: string, why: string, because = ''): BackupError {
-  const text = `Stream ${stream} is left as it is, because the backup that was made of it before ${why}. ${because}`;
+  const text = `Stream ${stream} is unchanged, because its safety backup ${why}. ${because}`;
   return new BackupError('notSupported', text.trimEnd());
 }
 
@@ -42,7 +42,7 @@ export function notReplaced(stream: string, why: string, because = ''): BackupEr
 export async function putBack(request: WayBackRequest, source: string, stream: string, emit: Emit): Promise<void> {
   const never = new AbortController().signal;
   const again = wayBack(request, source, stream);
-  await untilAnswered(request, `Stream ${stream} is put back`, emit, async () => {
+  await untilAnswered(request, `Stream ${stream} will be rolled back`, emit, async () => {
     const plan = await follow(planRestore(again, never), emit);
     const [result] = (await follow(restore(again, { ...plan, server: request.server ?? plan.server }, never), emit))
       .streams;

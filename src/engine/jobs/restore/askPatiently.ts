@@ -48,7 +48,11 @@ export async function askPatiently<T>(
 
 async function answersPing(connection: ServerConnection): Promise<boolean> {
   try {
-    await withTimeout(connection.flush(), pongWithinMs, () => new BackupError('timeout', 'The server is silent.'));
+    await withTimeout(
+      connection.flush(),
+      pongWithinMs,
+      () => new BackupError('timeout', 'The server is not responding.'),
+    );
     return true;
   } catch {
     return false;

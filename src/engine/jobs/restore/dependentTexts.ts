@@ -15,8 +15,8 @@ export interface Reading {
  */
 export function goesOnAfter(reading: Reading, position: bigint, exactly: boolean): string {
   const { origin, reader } = reading;
-  const more = exactly ? '' : ', and more may be missing there';
-  return `${hasRead(reading, position)}: what ${origin} gets next as ${missed(reading, position)} never reaches ${reader}${more}.`;
+  const more = exactly ? '' : ', and it may miss others too';
+  return `${hasRead(reading, position)}. ${reader} will never receive new messages that ${origin} stores at ${missed(reading, position)}${more}.`;
 }
 
 /**
@@ -24,12 +24,15 @@ export function goesOnAfter(reading: Reading, position: bigint, exactly: boolean
  */
 export function waitForReader(reading: Reading, position: bigint): string {
   const { origin, reader } = reading;
-  const next = `Let nobody publish to ${origin} until then.`;
-  return `${hasRead(reading, position)}: what ${origin} gets as ${missed(reading, position)} before ${reader} reads it again never reaches ${reader}. ${next}`;
+  const next = `Do not publish to ${origin} until then.`;
+  return (
+    `${hasRead(reading, position)}. ${reader} will never receive messages that ${origin} stores at ` +
+    `${missed(reading, position)} before ${reader} resumes reading. ${next}`
+  );
 }
 
 function hasRead({ origin, reader, end }: Reading, position: bigint): string {
-  return `${reader} has read ${origin} up to sequence ${position}, and the backup ends at ${end}`;
+  return `${reader} has read ${origin} up to sequence ${position}, but the backup ends at ${end}`;
 }
 
 function missed({ end }: Reading, position: bigint): string {
@@ -38,34 +41,46 @@ function missed({ end }: Reading, position: bigint): string {
 }
 
 export function unknownPosition({ origin, reader, end }: Reading): string {
-  return `How far ${reader} has read ${origin} cannot be told. If further than the backup, which ends at sequence ${end}, it misses as much of what ${origin} gets next.`;
+  return (
+    `Could not determine how far ${reader} has read ${origin}. If it has read past sequence ${end}, where the backup ends, ` +
+    `it will miss new messages of ${origin} up to the last sequence that it read.`
+  );
 }
 
 export function copiesAgain({ origin, reader }: Reading, version: string): string {
-  return `${reader} copies all of ${origin} again, because nats-server ${version} takes a restored stream for a new one.`;
+  return `${reader} will copy all of ${origin} again, because nats-server ${version} treats a restored stream as a new stream.`;
 }
 
 /** Returns advice for a reader whose start position cannot be changed. */
 export function createAgain({ reader }: Reading): string {
-  return `Back up ${reader} if it has what you need, delete it, and create it again after the restore.`;
+  return `Back up ${reader} if you need its messages, delete it, and recreate it after the restore.`;
 }
 
 /** Returns advice for servers that identify a source by its filter subject. */
 export function startAnew({ origin, reader, end }: Reading): string {
-  return `Before the restore, give the source ${origin} of ${reader} opt_start_seq ${end + 1n} and another filter_subject for the same messages.`;
+  return (
+    `Before the restore, update source ${origin} of ${reader}: set opt_start_seq ${end + 1n} and a different ` +
+    `filter_subject that matches the same messages.`
+  );
 }
 
 export function startAt({ origin, reader }: Reading, sequence: bigint): string {
-  return `To have each message once, give the source ${origin} of ${reader} opt_start_seq ${sequence} before the restore.`;
+  return `To receive each message exactly once, set opt_start_seq ${sequence} on source ${origin} of ${reader} before the restore.`;
 }
 
 /** Returns advice on resetting the start of a source, for a reader that is restored together with its origin. */
 export function startAnewAfterwards({ origin, reader, end }: Reading): string {
-  return `Let nobody publish to ${origin} before you have given the source ${origin} of ${reader} opt_start_seq ${end + 1n} and another filter_subject for the same messages.`;
+  return (
+    `Do not publish to ${origin} until you have updated source ${origin} of ${reader}: set opt_start_seq ${end + 1n} ` +
+    `and a different filter_subject that matches the same messages.`
+  );
 }
 
 export function absentOrigin(origin: string, reader: string): string {
-  return `${reader} reads ${origin}, which is not there yet. Restore ${origin} before ${reader} or with it: ${reader} would else copy all of it again.`;
+  return (
+    `${reader} reads ${origin}, which does not exist yet. Restore ${origin} before or together with ${reader}. ` +
+    `Otherwise, ${reader} will copy all of ${origin} again.`
+  );
 }
 
 /**
@@ -74,11 +89,16 @@ export function absentOrigin(origin: string, reader: string): string {
  * @param position The last sequence that the reader has read, if known.
  */
 export function farOrigin(origin: string, reader: string, position: bigint | undefined): string {
-  const text = `${reader} reads ${origin} of another account or domain. If ${origin} is restored from a backup too, ${reader} copies all of it again.`;
+  const text =
+    `${reader} reads ${origin} from another account or domain. If ${origin} is also restored from a backup, ` +
+    `${reader} will copy all of it again.`;
   if (position === undefined) return text;
-  return `${text} To have each message once, restore ${reader} first, then give its source ${origin} opt_start_seq ${position + 1n}, and only then restore ${origin}.`;
+  return (
+    `${text} To receive each message exactly once, restore ${reader} first, then set opt_start_seq ${position + 1n} ` +
+    `on its source ${origin}, and only then restore ${origin}.`
+  );
 }
 
 export function onlyConfiguration({ origin, reader }: Reading): string {
-  return `Restore only the configuration of ${reader}, and it copies what ${origin} has.`;
+  return `Restore only the configuration of ${reader}. It will then copy the messages from ${origin}.`;
 }

@@ -79,7 +79,9 @@ async function ofLiveReaders(
   const more = readers.length - mostTold;
   return [
     ...told.flat(),
-    ...(more > 0 ? [`${countOf(more, 'more stream')} read ${origin.config.name}: look at them too.`] : []),
+    ...(more > 0
+      ? [`${origin.config.name} is read by ${countOf(more, 'more stream')}, which you should also check.`]
+      : []),
   ];
 }
 

@@ -15,12 +15,13 @@ export function interestAtRisk({ config, summary, source }: PlannedUpload): stri
   const late = source.missingConsumers.map(({ name }) => name);
   const held = summary.consumers.length + late.length;
   const had = Math.max(held, toStreamState(source.state).consumerCount);
-  const begin = `${config.name} keeps only what its consumers still want, and`;
-  if (held === 0 && summary.messages > 0) return [`${begin} the backup has none of them. ${untilCreated}`];
-  if (had > held) return [`${begin} the backup has ${held} of ${had}. ${untilCreated}`];
+  const begin = `${config.name} keeps only messages that its consumers still need, but`;
+  if (held === 0 && summary.messages > 0) return [`${begin} the backup contains no consumers. ${untilCreated}`];
+  if (had > held) return [`${begin} the backup contains only ${held} of ${had} consumers. ${untilCreated}`];
   if (late.length === 0) return [];
-  return [`${begin} the restore can create ${late.join(', ')} only after the messages are there. ${untilCreated}`];
+  return [`${begin} ${late.join(', ')} can be created only after the messages are restored. ${untilCreated}`];
 }
 
 const untilCreated =
-  'Let nobody publish there or acknowledge messages before all are created: they would miss what comes and what another one acknowledges.';
+  'Do not publish or acknowledge messages until all consumers exist. A consumer that is created later misses ' +
+  'new messages and messages that other consumers have acknowledged.';

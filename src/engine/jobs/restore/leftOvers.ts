@@ -35,7 +35,7 @@ export async function tidyUp(
   try {
     // For a confirmed cleanup, keep waiting for an unreachable server until the run closes the connection.
     const awayForMs = confirmed ? Infinity : undefined;
-    return await askPatiently(api.connection, `Asking for stream ${stream}`, signal, tidy, awayForMs);
+    return await askPatiently(api.connection, `Checking stream ${stream}`, signal, tidy, awayForMs);
   } catch {
     return 'unknown';
   }
@@ -63,15 +63,15 @@ async function remove(api: JetStreamApi, stream: string): Promise<void> {
 export function describeLeft(stream: string, left: LeftBehind): string {
   switch (left) {
     case 'nothing':
-      return 'The server holds nothing of this restore.';
+      return 'This restore left nothing on the server.';
     case 'partial':
-      return `The server holds a part of stream ${stream}: delete it before you restore it again.`;
+      return `The server has an incomplete copy of stream ${stream}. Delete it before you restore it again.`;
     case 'name':
-      return `The cluster keeps the name ${stream} assigned: delete that stream, also if it seems not to exist, before you restore it again.`;
+      return `The name ${stream} is still assigned in the cluster. Delete that stream before you restore it again, even if it does not appear to exist.`;
     case 'unknown':
       return (
-        `It is not known whether the server holds stream ${stream}, or a part of it, from this restore. Look at the stream: ` +
-        `one whose messages are those of the backup is from it, one with others is another client's, and is never deleted.`
+        `It is unknown whether this restore left all or part of stream ${stream} on the server. Check the stream. If its ` +
+        `messages match the backup, it came from this restore. Otherwise, it belongs to another client and is never deleted automatically.`
       );
   }
 }

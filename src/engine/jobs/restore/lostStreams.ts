@@ -56,7 +56,7 @@ export function keptOfflineError(stream: string, reason: string): BackupError {
 export function notKnownLostError(stream: string, found: UnreachableStream): BackupError {
   const text =
     `Stream ${stream} was not deleted, because it may still hold messages and cannot be backed up. ` +
-    `${describeEvidence(found)} Start its servers and try again. If their data is lost, name the stream in the option ` +
+    `${describeEvidence(found)} Start its servers and try again. If their data is lost, specify the stream in the option ` +
     `"assumeLost" to delete it without a safety backup.`;
   return new BackupError('confirmationRequired', text, { option: 'assumeLost' });
 }

@@ -26,7 +26,7 @@ export function judgeMessages(stream: RestoredStream, expected: StreamFigures, s
   const gone = expected.messages + Math.max(0, came) - state.messages;
   if (came === 0 && gone === 0) return { same: true };
   const why = [
-    ...(came > 0 ? ['messages came since'] : []),
+    ...(came > 0 ? ['new messages have arrived'] : []),
     ...(came < 0 ? [whyEarlier(stream)] : []),
     ...(gone === 0 ? [] : [gone > 0 ? whyFewer(causesOf(stream, state, came), gone) : whyMore(stream)]),
   ];
@@ -65,7 +65,7 @@ function causesOf(stream: RestoredStream, state: StreamState, came: number): Cau
     { most: sent['allow_msg_schedules'] === true ? Math.max(0, came) : 0, cause: 'message schedules fired' },
     {
       most: expires ? (summary.expiring ?? 0) : 0,
-      cause: 'messages had a time to live of their own, which has passed',
+      cause: 'per-message TTLs have expired',
     },
   ];
 }
@@ -96,11 +96,11 @@ function pushedOut({ field, messages }: Removal, { summary, sent }: RestoredStre
  * 2.12 on discard those sequences if the stream is replicated or has `persist_mode: async`.
  */
 function whyEarlier({ summary }: RestoredStream): string | undefined {
-  return summary.exact ? undefined : 'the archive lacks messages that came while it was made';
+  return summary.exact ? undefined : 'the archive lacks messages that arrived while it was created';
 }
 
 function whyMore({ summary }: RestoredStream): string | undefined {
-  return summary.exact ? undefined : 'the archive does not tell all that was deleted';
+  return summary.exact ? undefined : 'the archive does not record all deletions';
 }
 
 /**
@@ -122,6 +122,6 @@ function taken({ summary, sent, consumers }: RestoredStream): Cause {
   }
   // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
   // and 2.15.2).
-  const cause = since > 0 ? 'consumers took messages since' : 'no consumer waits for them';
+  const cause = since > 0 ? 'messages have been consumed since the backup' : 'no consumer needs the removed messages';
   return { most: since + before, cause };
 }

@@ -52,7 +52,8 @@ export function describeMessagesLost(
   if (count === 0) return `${deleted}. None is newer than the backup.`;
   const newer = count === 1 ? '1 message that is' : `up to ${countOf(count, 'message')} that are`;
   const reused = hasReusedSequences ? ' It was recreated or rewound after the backup.' : '';
-  const unchecked = isEstimate === true ? ' More are newer if it was rewound, which could not be checked.' : '';
+  const unchecked =
+    isEstimate === true ? ' If the stream was rewound, which could not be checked, more messages are newer.' : '';
   return `${deleted}, including ${newer} newer than the backup (the latest from ${state.lastTime}).${reused}${unchecked}`;
 }
 

@@ -24,19 +24,22 @@ export function newNamesOf(
   for (const [from, to] of names) {
     const problem = entityNameProblem(to);
     if (problem !== undefined)
-      throw refused(`names stream ${from} ${JSON.stringify(to)}, which no stream can be called, because it ${problem}`);
-    if (!chosen.some(({ name }) => name === from)) throw refused(`names stream ${from}, which is not restored`);
+      throw refused(
+        `renames stream ${from} to ${JSON.stringify(to)}, which is not a valid stream name because it ${problem}`,
+      );
+    if (!chosen.some(({ name }) => name === from))
+      throw refused(`refers to stream ${from}, which is not being restored`);
   }
   const given = chosen.map(({ name }) => names.get(name) ?? name);
   const twice = given.find((name, index) => given.indexOf(name) !== index);
-  if (twice !== undefined) throw refused(`makes two streams ${twice}`);
+  if (twice !== undefined) throw refused(`results in two streams named ${twice}`);
   return names;
 }
 
 function ofOnly(to: string, chosen: readonly SourceStream[]): [string, string][] {
   const [only, ...others] = chosen;
   if (only !== undefined && others.length === 0) return [[only.name, to]];
-  throw refused(`is one name for ${chosen.length} streams: give an object that has the new name of each`);
+  throw refused(`specifies one name for ${chosen.length} streams. Use an object that maps each stream to its new name`);
 }
 
 function refused(what: string): BackupError {
@@ -62,8 +65,8 @@ function ofReaders(config: StreamConfig, names: NewNames): string[] {
     if (now === origin || now === config.name) return [];
     const field = config.mirror === undefined ? 'sources' : 'mirror';
     return [
-      `${config.name} reads ${origin}, not ${now}, as which ${origin} is restored. If it is to read that, restore it by itself ` +
-        `with another "${field}" in its configuration.`,
+      `${origin} is restored as ${now}, but ${config.name} still reads ${origin}. To read ${now} instead, restore ` +
+        `${config.name} separately with a different "${field}" in its configuration.`,
     ];
   });
 }
@@ -74,7 +77,7 @@ function ofBuckets(from: string, { name }: StreamConfig): string[] {
   if (kind === undefined) return [];
   const what = kind === 'KV' ? 'keys' : 'objects';
   return [
-    `Its messages keep the subjects of bucket ${from.slice(kind.length + 1)}, so that clients find no ${what} in a bucket ` +
-      `of another name. Read them as messages, or restore the bucket under its own name into another account.`,
+    `The messages keep the subjects of bucket ${from.slice(kind.length + 1)}, so clients will find no ${what} in the renamed ` +
+      `bucket. Read them as stream messages, or restore the bucket under its original name to another account.`,
   ];
 }

@@ -57,8 +57,7 @@ export function planRestore(request: RestoreRequest, signal: AbortSignal): Async
  * Warning for standalone servers. It concerns other clients, because `ServerTurns` already serializes the runs on this
  * machine.
  */
-const restoresAlone =
-  'Let nobody create or delete streams there meanwhile: a server without a cluster can crash when that meets a restore.';
+const restoresAlone = 'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
 
 type Emit = (event: PlanEvent) => void;
 
@@ -236,7 +235,7 @@ async function planStream(
   const base = { ...stream, exists, trimmed: false, expected: figuresOf(summary, missingConsumers.length) };
   if (exists && request.existing === 'skip') return { ...base, action: 'skip', warnings };
   try {
-    if (exists) throw new BackupError('streamExists', `Stream ${name} already exist`, { serverCode: 10058 });
+    if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
     const gap = source.manifestEntry?.error?.message;

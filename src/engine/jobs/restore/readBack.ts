@@ -110,7 +110,7 @@ function compareMessages(stream: RestoredStream, expected: StreamFigures, answer
   const first = judgeMessages(stream, expected, answered);
   const now = judgeMessages(stream, expected, state);
   const lost = !first.same && first.why === undefined;
-  const atOnce = lost ? difference('messages when it was restored', expected.messages, answered.messages) : [];
+  const atOnce = lost ? difference('messages immediately after the restore', expected.messages, answered.messages) : [];
   const because = now.same ? undefined : now.why;
   if (because !== undefined) {
     return { lost, differences: atOnce, explained: figures.map((each) => ({ ...each, because })) };
@@ -155,24 +155,24 @@ function comparePosition(saved: ConsumerSnapshot, live: ConsumerInfo | undefined
 
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
 function whyElsewhere(saved: ConsumerPosition, live: ConsumerPosition, firstSeq: bigint): string | undefined {
-  if (live.delivered.consumer > saved.delivered.consumer) return 'it is in use since';
+  if (live.delivered.consumer > saved.delivered.consumer) return 'the consumer has been used since the backup';
   // Measured on 2.15.2: the messages above the ack floor are redelivered.
   const beginsAgain = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
   if (beginsAgain && saved.ackFloor.stream < firstSeq - 1n) {
-    return 'its ack floor was before the first message, with which the server has it begin again';
+    return 'its ack floor was before the first message, so the server restarted it from that message';
   }
   const isThere = live.delivered.consumer === saved.delivered.consumer;
   const waits = live.ackFloor.consumer < saved.ackFloor.consumer || live.ackPending > saved.ackPending;
   if (!isThere || waits) return undefined;
   // Servers also save pending acknowledgments for messages that no longer exist.
-  return live.ackPending < saved.ackPending ? 'what it waited for is acknowledged or gone' : undefined;
+  return live.ackPending < saved.ackPending ? 'its pending messages were acknowledged or no longer exist' : undefined;
 }
 
 function forgottenSequences({ source, summary }: PlannedUpload, state: StreamState): Explained[] {
   const announced = toStreamState(source.state);
   if (!forgetsSequences(summary, announced) || state.lastSeq >= announced.lastSeq) return [];
   const [lost] = difference('lastSeq', String(announced.lastSeq), String(state.lastSeq));
-  return lost === undefined ? [] : [{ ...lost, because: 'the server of the backup had not saved it' }];
+  return lost === undefined ? [] : [{ ...lost, because: 'the original server had not saved this sequence' }];
 }
 
 /**
@@ -207,7 +207,7 @@ export function compareStart(
   const { consumer: given, stream: passed } = saved.position.delivered;
   const onlyPassed = given === 0n && saved.config['deliver_policy'] === 'by_start_sequence' && passed >= beforeStart;
   if (onlyPassed && place(delivered.stream) === place(beforeStart)) return [];
-  return difference(`consumer ${saved.name}: goes on after`, place(goesOnAfter(saved)), place(delivered.stream));
+  return difference(`consumer ${saved.name}: resumes after`, place(goesOnAfter(saved)), place(delivered.stream));
 }
 
 function difference(what: string, expected: string | number, actual: string | number): Difference[] {

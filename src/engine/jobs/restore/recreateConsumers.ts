@@ -30,7 +30,7 @@ export async function recreateConsumers(
     try {
       await api.createConsumer(stream.name, config);
       if (way === 'move') toMove.push(consumer);
-      notes.push(`${which} and is created anew, to go on ${words}.`);
+      notes.push(`${which} and was recreated. It resumes ${words}.`);
     } catch (error) {
       notes.push(`${which} and could not be created: ${messageOf(error)}`);
     }
@@ -44,7 +44,9 @@ export async function recreateConsumers(
         await api.resetConsumer(stream.name, consumer.name, startOf(consumer));
       }
     } catch (error) {
-      notes.push(`Consumer ${consumer.name} of ${stream.name} begins with the first message: ${messageOf(error)}`);
+      notes.push(
+        `Consumer ${consumer.name} of ${stream.name} could not be repositioned and starts at the first message: ${messageOf(error)}`,
+      );
     }
   }
   return notes;
@@ -71,14 +73,15 @@ function wayOf({ rules }: JetStreamApi, stream: StreamConfig, { config, position
 function configFor(consumer: ConsumerSnapshot, way: Way): [ConsumerConfig, string] {
   const config = withoutServerMetadata(consumer.config);
   const start = startOf(consumer);
-  if (way === 'asItWas') return [config, 'where it began, as nobody had used it'];
+  if (way === 'asItWas') return [config, 'at its original start position, because it had not been used'];
   if (way === 'move') return [config, `at sequence ${start}`];
   const rest: JsonObject = { ...config };
   delete rest['opt_start_time'];
   delete rest['opt_start_seq'];
   // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
   // already removed.
-  if (way === 'workQueue') return [{ ...rest, deliver_policy: 'all' }, 'with what is left in the work queue'];
+  if (way === 'workQueue')
+    return [{ ...rest, deliver_policy: 'all' }, 'with the messages that remain in the work queue'];
   return [{ ...rest, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
 }
 

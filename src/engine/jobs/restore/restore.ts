@@ -141,7 +141,8 @@ async function update(
   signal: AbortSignal,
 ): Promise<StreamRestoreResult[]> {
   try {
-    if (undoFolder === undefined) throw new BackupError('internal', 'No folder to save the configuration in is given.');
+    if (undoFolder === undefined)
+      throw new BackupError('internal', 'No folder was specified for saving the current configuration.');
     const done = await carryOut({ settings, confirmed: cleanUp, undoFolder }, configuration, emit, signal);
     return planned.map((each) => updatedResult(each, done));
   } catch (thrown) {

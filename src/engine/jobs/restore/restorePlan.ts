@@ -137,8 +137,8 @@ export function readable(source: SourceStream, summary: ArchiveSummary): Readabl
   const { archivePath = '' } = source;
   const config = source.config ?? summary.config;
   if (config === undefined) {
-    const next = `Put its configuration beside it, as stream_${source.name}.json.`;
-    const text = `${archivePath} is an archive of server 2.15 or later, which does not hold its stream's configuration. ${next}`;
+    const next = `Save the configuration next to the archive as stream_${source.name}.json.`;
+    const text = `${archivePath} was created by nats-server 2.15 or later and does not contain the stream's configuration. ${next}`;
     throw new BackupError('notABackup', text);
   }
   return { ...source, name: config.name, archivePath, config, state: source.state ?? stateOf(summary) };
@@ -191,10 +191,10 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
     const held = source.streams.map((stream) => stream.name).join(', ') || 'none';
     if (source.configurationOnly?.includes(name) === true) {
       const next = 'Restore its configuration instead.';
-      const text = `${request.source} holds only the configuration of stream ${name}, and no data. ${next}`;
+      const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${next}`;
       return refusedStream(name, new BackupError('notABackup', text));
     }
-    const text = `Stream ${name} is not in ${request.source}. It holds: ${held}.`;
+    const text = `Stream ${name} is not in ${request.source}. Available streams: ${held}.`;
     return refusedStream(name, new BackupError('streamNotFound', text));
   });
   return { chosen: inOrder(found), absent, warnings, context };
@@ -206,8 +206,8 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
  */
 function withoutManifest(problem: BackupError): string {
   return (
-    `The manifest of the backup set cannot be read, so it is unknown which consumers the snapshot may have left out ` +
-    `(they are not created) and which SHA-256 the archive should have: ${problem.message}`
+    `The backup set's manifest cannot be read. Any consumers that the snapshot omitted will not be created, and the ` +
+    `archive's expected SHA-256 is unknown: ${problem.message}`
   );
 }
 
@@ -219,7 +219,9 @@ function withoutData(streams: readonly string[]): string[] {
   if (streams.length === 0) return [];
   const named =
     streams.length > 10 ? `${streams.slice(0, 10).join(', ')} and ${streams.length - 10} more` : streams.join(', ');
-  return [`The backup holds only the configuration of ${named}, without data: restore these as configuration.`];
+  return [
+    `The backup contains only the configuration of ${named}, without data. Restore the configuration separately.`,
+  ];
 }
 
 export function refusedStream(name: string, error: BackupError): PlannedStream {

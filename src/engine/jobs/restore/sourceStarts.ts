@@ -80,8 +80,8 @@ function withStart(source: JsonObject, start: bigint | undefined): JsonObject {
 function explain(source: JsonObject, start: bigint): Explained {
   const name = textOf(source['name']);
   const because =
-    `it goes on reading ${name} there, instead of copying all of it again; ` +
-    `once it has a new message of ${name}, the start can be taken out`;
+    `the stream resumes reading ${name} at this sequence instead of copying all of it again; ` +
+    `you can remove the setting once the stream has a new message from ${name}`;
   const expected = source['opt_start_seq'] === undefined ? 'none' : String(bigintOf(source['opt_start_seq']));
   return { what: `source ${name}: opt_start_seq`, expected, actual: String(start), because };
 }

@@ -66,7 +66,7 @@ export class StreamRestorer {
     const left = whatIsLeft(sent, upload.summary.format, this.api.clustered);
     const whole = left === 'all' ? await this.becameWhole(planned, upload) : undefined;
     if (whole !== undefined) {
-      const text = `${sent.error.message} By then the server had all of stream ${name}, and restored it.`;
+      const text = `${sent.error.message} However, the server had already received all of stream ${name} and restored it.`;
       this.emit({ kind: 'message', level: 'warning', text });
       await turn.end();
       return await this.compare(planned, upload, { state: whole, clockAhead: 0 });
@@ -107,7 +107,7 @@ export class StreamRestorer {
       // failure.
       const taken = await askPatiently(this.api.connection, what, this.signal, () => this.api.findStream(stream));
       if (taken !== undefined) {
-        throw new BackupError('streamExists', `Stream ${stream} already exist`, { serverCode: 10058 });
+        throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
       }
       throwIfAborted(this.signal, what);
     } catch (error) {
@@ -141,11 +141,11 @@ export class StreamRestorer {
     const isWhole = (state: StreamState) => state.lastSeq >= BigInt(expected.lastSeq) && canBeOf(state, upload);
     const answer = new FinalAnswer(upload.summary);
     try {
-      return await askPatiently(this.api.connection, `Asking for stream ${name}`, this.askUntil, async () => {
+      return await askPatiently(this.api.connection, `Checking stream ${name}`, this.askUntil, async () => {
         const state = (await this.api.findStream(name))?.state;
         if (state !== undefined && isWhole(state)) return state;
         if (answer.isFinal(state)) return undefined;
-        throw new BackupError('timeout', `Stream ${name} is not whole yet.`);
+        throw new BackupError('timeout', `Stream ${name} is not complete yet.`);
       });
     } catch {
       return undefined;
@@ -186,7 +186,7 @@ export class StreamRestorer {
       return { ...result, outcome: 'failed', leftBehind: 'partial', error };
     } catch (thrown) {
       const notComparedBecause = toBackupError(thrown).message;
-      const text = `Stream ${name} was restored, and not compared with the backup. ${notComparedBecause}`;
+      const text = `Stream ${name} was restored, but not compared with the backup. ${notComparedBecause}`;
       this.emit({ kind: 'message', level: 'warning', text });
       const actual = figuresOfState(answer.state);
       return { ...to, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
@@ -225,7 +225,7 @@ function delayed(signal: AbortSignal, milliseconds: number): AbortSignal {
 }
 
 function cancelled(stream: string): PlainError {
-  return { code: 'cancelled', message: `The restore of stream ${stream} was cancelled.` };
+  return { code: 'cancelled', message: `The restore of stream ${stream} was canceled.` };
 }
 
 /**
@@ -234,7 +234,8 @@ function cancelled(stream: string): PlainError {
  */
 function restoredDiffers(stream: string, { messages, lastSeq }: StreamState, expected: StreamFigures): PlainError {
   const message =
-    `Stream ${stream} was restored with ${countOf(messages, 'message')} up to sequence ${lastSeq}, and the backup has ` +
-    `${expected.messages} up to ${expected.lastSeq}. No limit, age or consumer explains it. Compare them before you use it.`;
+    `Stream ${stream} was restored with ${countOf(messages, 'message')} up to sequence ${lastSeq}, but the backup has ` +
+    `${expected.messages} up to ${expected.lastSeq}. Limits, message age and consumers do not explain the difference. ` +
+    `Compare the stream with the backup before you use it.`;
   return { code: 'restoredDiffers', message };
 }

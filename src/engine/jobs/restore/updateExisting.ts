@@ -37,7 +37,7 @@ function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPl
     exists: true,
     trimmed: false,
     expected: state === undefined ? noFigures : figuresOfState(toStreamState(state)),
-    warnings: nothing ? ['its configuration is as in the backup'] : warnings,
+    warnings: nothing ? ['its configuration already matches the backup'] : warnings,
   };
 }
 

@@ -20,13 +20,13 @@ export function announcedWarnings(
     ...(back <= 0
       ? []
       : [
-          `${countOf(back, 'message')} had been removed before the backup, and ${back === 1 ? 'comes' : 'come'} back: its ` +
-            `server did not save which ones.`,
+          `${countOf(back, 'message')} removed before the backup will reappear, because the original server did not ` +
+            `record which messages were removed.`,
         ]),
     ...(forgetsSequences(summary, announced)
       ? [
-          `The stream was at sequence ${announced.lastSeq}, and goes on after ${summary.lastSeq}: its server did not save ` +
-            `sequences whose messages nobody was interested in.`,
+          `The stream was at sequence ${announced.lastSeq} but will continue after ${summary.lastSeq}, because the original ` +
+            `server did not save the sequences of messages that had no consumer interest.`,
         ]
       : []),
   ];

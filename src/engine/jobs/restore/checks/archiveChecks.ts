@@ -19,31 +19,31 @@ export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rule
   const refuse = (text: string) => new BackupError('notSupported', `Stream ${config.name}: ${text}`);
   if (summary.format === 'v2' && !rules.readsArchiveV2) {
     throw refuse(
-      `the archive is of server 2.15 or later, which nats-server ${rules.version} cannot read. Restore it to 2.15 or later.`,
+      `nats-server ${rules.version} cannot read the archive, which was created by version 2.15 or later. Restore it to 2.15 or later.`,
     );
   }
   if (summary.hasTombstones && !rules.readsTombstones) {
     throw refuse(
-      `the archive holds deletes in a form that nats-server ${rules.version} takes for messages (server 2.10 and later ` +
-        `know it): its sequences would be destroyed. Restore it to 2.10 or later.`,
+      `restoring it would corrupt its sequences. The archive contains deletion markers, introduced in 2.10, that ` +
+        `nats-server ${rules.version} reads as messages. Restore it to 2.10 or later.`,
     );
   }
   if (summary.hasGaps === true && !rules.readsGaps) {
     throw refuse(
-      `the server that made the archive had removed what was deleted between its messages, and nats-server ` +
-        `${rules.version} cannot read the messages behind such gaps. Restore it to 2.9.21 or later.`,
+      `the archive has gaps where the original server removed deleted messages, and nats-server ` +
+        `${rules.version} cannot read the messages after such a gap. Restore it to 2.9.21 or later.`,
     );
   }
   if (summary.format === 'v1' && config.storage === 'memory' && summary.messages > 0) {
     throw refuse(
-      'a server restores this archive into memory storage as an empty stream. Restore it with storage "file".',
+      'restoring this archive to memory storage would produce an empty stream. Restore it with storage "file".',
     );
   }
   const leftOut = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;
   if (config.storage === 'memory' && summary.messages > 0 && leftOut > mostLeftOut) {
     throw refuse(
-      `${countOf(leftOut, 'sequence')} are missing from its first message on. In memory a server notes each of them, and does ` +
-        'nothing else for hours. Restore it with storage "file".',
+      `it has gaps totaling ${countOf(leftOut, 'sequence')} after its first message. With memory storage, the server ` +
+        'tracks each one and would be blocked for hours. Restore it with storage "file".',
     );
   }
 }
@@ -64,7 +64,7 @@ export function checkIndex(
   const back = Math.min(index?.hides ?? 0, room);
   if (back === 0) return [];
   return [
-    `Up to ${countOf(back, 'message')} that limits had removed come back beside the ${messages} of the backup, since nats-server ` +
-      `${rules.version} cannot read which were removed. Restore it to 2.10 or later, where they stay removed.`,
+    `Up to ${countOf(back, 'message')} removed by limits will reappear in addition to the ${messages} in the backup, because ` +
+      `nats-server ${rules.version} cannot read which messages were removed. To prevent this, restore to 2.10 or later.`,
   ];
 }

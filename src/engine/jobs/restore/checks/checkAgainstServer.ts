@@ -57,6 +57,6 @@ function checkReplicas(config: StreamConfig, server: TargetServer): void {
   const replicas = config.num_replicas ?? 1;
   const problem = replicasProblem(BigInt(replicas), server.clustered);
   if (problem === undefined) return;
-  const text = `Stream ${config.name} has ${countOf(replicas, 'replica')} and ${problem.rule}. Restore it with replicas ${problem.allowed}.`;
+  const text = `Stream ${config.name} has ${countOf(replicas, 'replica')}, but ${problem.rule}. Restore it with replicas set to ${problem.allowed}.`;
   throw new BackupError('notSupported', text, { option: 'replicas', serverCode: problem.code });
 }

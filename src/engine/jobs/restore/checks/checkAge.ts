@@ -12,8 +12,8 @@ export function checkAge(config: StreamConfig, { lastTime }: Pick<StreamState, '
   const age = BigInt(config.max_age ?? 0);
   if (age <= 0n || !isBefore(lastTime, now.getTime() - Number(age / 1_000_000n))) return;
   const text =
-    `Stream ${config.name}: max_age is ${formatDuration(age)} and its newest message is of ${lastTime}, so the server ` +
-    `would drop all of them at once. Restore it with a configuration whose max_age is longer, or 0.`;
+    `Stream ${config.name}: the server would delete all messages immediately, because max_age is ${formatDuration(age)} ` +
+    `and the newest message is from ${lastTime}. Restore it with a longer max_age, or with max_age 0.`;
   throw new BackupError('archiveMismatch', text, { option: 'config' });
 }
 

@@ -28,6 +28,6 @@ export function checkClusterSize(
   if (advertisedUrls < Math.max(2, servers.size)) return undefined;
   const text =
     `Stream ${name} needs ${countOf(replicas, 'replica')}, but cluster ${clusterName} has only ` +
-    `${countOf(advertisedUrls, 'server')} online. Restore it with fewer replicas, or name a larger cluster.`;
+    `${countOf(advertisedUrls, 'server')} online. Restore it with fewer replicas, or specify a larger cluster.`;
   return new BackupError('serverError', text, { option: 'replicas', serverCode: serverCodes.noPeers });
 }

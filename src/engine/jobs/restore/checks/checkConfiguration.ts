@@ -37,7 +37,7 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
 }
 
 function consumerRefused(what: string, reason: string): BackupError {
-  const next = 'A restore cannot change consumers: it may need another configuration of the stream, or another server.';
+  const next = 'A restore cannot change consumers. Try a different stream configuration or another server.';
   return new BackupError('serverError', `${what}: ${reason} ${next}`, { option: 'config' });
 }
 
@@ -46,13 +46,13 @@ function checkStream({ config }: StreamToRestore, server: TargetServer & { versi
   const answer = server.answers.get(config.name);
   const found = judgeRestore('stream', config, { ...server, ...(answer === undefined ? {} : { answer }) });
   const refused = found.find(({ verdict }) => verdict === 'refused');
-  const next = 'The option "config" of a restore gives it other values.';
+  const next = 'Use the restore option "config" to set different values.';
   if (refused !== undefined) {
     throw new BackupError('serverError', `${what}: ${refused.reason ?? refused.field} ${next}`, { option: 'config' });
   }
   const warnings = probableRefusals(what, found);
   if (answer?.valid !== false) return warnings;
-  const said = `${what}: nats-server ${server.version} says to its configuration: ${answer.text} (${answer.code}).`;
+  const said = `${what}: nats-server ${server.version} rejects its configuration: ${answer.text} (${answer.code}).`;
   // The server may accept the configuration once an origin that this plan restores first exists.
   const restoredBefore = originsOf(config).some(
     (name) => server.streams.find(name) !== undefined && !server.present.has(name),
@@ -66,6 +66,6 @@ function checkStream({ config }: StreamToRestore, server: TargetServer & { versi
  */
 function probableRefusals(what: string, found: readonly FieldChange[]): string[] {
   return found.flatMap(({ verdict, reason }) =>
-    verdict === 'probablyRefused' && reason !== undefined ? [`${what} is probably refused. ${reason}`] : [],
+    verdict === 'probablyRefused' && reason !== undefined ? [`${what} will probably be rejected. ${reason}`] : [],
   );
 }

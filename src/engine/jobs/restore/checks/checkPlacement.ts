@@ -25,8 +25,8 @@ export function checkPlacement(config: StreamConfig, { clustered, placements }: 
   const replicas = config.num_replicas ?? 1;
   if (!clustered || where === '' || (placements.get(where) ?? 0) >= replicas) return [];
   return [
-    `Only the cluster knows whether it has ${replicas === 1 ? 'a server' : countOf(replicas, 'server')}${where}. If not, it refuses ` +
-      `the stream (10005) before anything is sent: restore it with other tags, or another cluster, then.`,
+    `Cannot check in advance whether there ${replicas === 1 ? 'is a server' : `are ${countOf(replicas, 'server')}`}${where}. If not, the cluster ` +
+      `rejects the stream (10005) before any data is sent. In that case, restore it with other tags or to another cluster.`,
   ];
 }
 

@@ -30,8 +30,8 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
   const reserved = reservedBeside(stream, server);
   if (reserved + own <= limit) return;
   throw refuse(
-    `needs ${formatBytes(own)} of ${what} while it is restored, beside the ${formatBytes(reserved)} that ` +
-      `streams reserve by their max_bytes; the account has ${formatBytes(limit)}. Lower max_bytes, or raise the limit.`,
+    `needs ${formatBytes(own)} of ${what} during the restore, in addition to the ${formatBytes(reserved)} that ` +
+      `streams reserve with max_bytes. The account limit is ${formatBytes(limit)}. Lower max_bytes, or raise the limit.`,
   );
 }
 

@@ -11,7 +11,7 @@ export function checkSubjects(config: StreamConfig, streams: AccountStreams): vo
   const overlap = streams.overlapWith(config);
   if (overlap === undefined) return;
   const text =
-    `Stream ${config.name} takes subject ${overlap.subject}, which overlaps ${overlap.taken} of stream ${overlap.stream}. ` +
+    `Stream ${config.name} uses subject ${overlap.subject}, which overlaps ${overlap.taken} of stream ${overlap.stream}. ` +
     `Restore it with other subjects, or change that stream first.`;
   throw new BackupError('serverError', text, { serverCode: 10065 });
 }

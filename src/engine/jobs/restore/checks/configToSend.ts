@@ -31,7 +31,9 @@ export function configToSend(
   const warnings =
     dropped.length === 0
       ? []
-      : [`nats-server ${version} does not know ${dropped.join(', ')}: the stream is restored without.`];
+      : [
+          `The stream is restored without settings that nats-server ${version} does not support: ${dropped.join(', ')}.`,
+        ];
   return { config: known, warnings: [...withheld, ...warnings, ...makeRoomForConsumers(known, summary, server)] };
 }
 
@@ -49,8 +51,7 @@ function makeRoomForConsumers(
   if (server.clustered || usualConsumersReached(judged, 0, consumers.length - 1) === undefined) return [];
   known['max_consumers'] = asManyConsumersAsWanted;
   return [
-    `The stream is restored with max_consumers ${groupDigits(asManyConsumersAsWanted)}: of a stream without ` +
-      `that limit the server takes 1,000 consumers, unless it is told otherwise, and this one has ` +
-      `${groupDigits(consumers.length)}.`,
+    `The stream is restored with max_consumers ${groupDigits(asManyConsumersAsWanted)}, because it has ` +
+      `${groupDigits(consumers.length)} consumers. By default, the server allows only 1,000 on a stream without that setting.`,
   ];
 }

@@ -62,8 +62,8 @@ export function removalWarnings(archive: LimitedArchive): string[] {
   const all = countOf(archive.summary.messages, 'message');
   return removalsByLimits(archive).flatMap(({ field, cause, messages, exact }) => {
     if (messages === 0) return [];
-    const happens = field === 'max_age' ? 'are older by now, and removed at once' : 'are removed';
-    const before = archive.summary.exact ? '' : ' Some of them may have been gone before the backup.';
+    const happens = field === 'max_age' ? 'will be removed immediately as expired' : 'will be removed';
+    const before = archive.summary.exact ? '' : ' Some of them may have been deleted before the backup.';
     return [`${cause}: ${exact ? '' : 'up to '}${groupDigits(messages)} of ${all} ${happens}.${before}`];
   });
 }

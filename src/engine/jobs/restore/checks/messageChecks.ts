@@ -18,14 +18,14 @@ export function checkMessages({ config, summary }: StreamToRestore, { maxPayload
   const why = whyNotRestorable(summary);
   if (why !== undefined) throw refuse(why);
   if (largest === undefined) return;
-  const size = `message ${largest.seq} has ${formatBytes(largest.size)} (${largest.size} bytes)`;
+  const size = `message ${largest.seq} is ${formatBytes(largest.size)} (${largest.size} bytes)`;
   const ofStream = integer(config, 'max_msg_size');
   if (ofStream > 0n && BigInt(largest.size) > ofStream) {
     const next = `Restore it with a max_msg_size of ${largest.size} or more.`;
-    throw refuse(`${size}, and its max_msg_size is ${ofStream}. ${next}`, 'config');
+    throw refuse(`${size}, but the stream's max_msg_size is ${ofStream}. ${next}`, 'config');
   }
   if (maxPayload !== undefined && largest.size > maxPayload) {
     const next = `Set max_payload to ${largest.size} or more in the server's configuration.`;
-    throw refuse(`${size}, and the server takes ${maxPayload} bytes (max_payload). ${next}`);
+    throw refuse(`${size}, but the server accepts at most ${maxPayload} bytes (max_payload). ${next}`);
   }
 }
