@@ -40,11 +40,11 @@ export interface FolderUse {
 export async function assertStopped(store: string, confirm?: string): Promise<void> {
   const { openBy, doubt } = await whoUses(store);
   if (openBy.length > 0) {
-    const text = `${store} is in use: ${openBy.join(', ')} has files of it open. End that first, then try again.`;
+    const text = `${store} is in use by ${openBy.join(', ')}. Stop every process that has files open there, then try again.`;
     throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
   }
   if (doubt === undefined || confirm === stoppedWord) return;
-  const text = `${doubt} Make sure that no server runs on ${store}, and say so with the option "confirm": "${stoppedWord}".`;
+  const text = `${doubt} Make sure that no server is using ${store}, then confirm with the option "confirm": "${stoppedWord}".`;
   throw new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 
@@ -54,8 +54,9 @@ export async function assertStopped(store: string, confirm?: string): Promise<vo
  * @param folder Absolute path of the data directory, with symbolic links resolved.
  */
 export async function whoUses(folder: string): Promise<FolderUse> {
-  if (process.platform !== 'linux') return { openBy: [], doubt: 'This system does not show which files are open.' };
-  const { dev, ino } = await withFileErrors('look at the data directory', folder, () => stat(folder));
+  if (process.platform !== 'linux')
+    return { openBy: [], doubt: 'Open files cannot be detected on this operating system.' };
+  const { dev, ino } = await withFileErrors('inspect the data directory', folder, () => stat(folder));
   const isIt = async (pid: string, path: string) => {
     // Resolve the path from the root of that process, which may run in a container.
     const found = await stat(`/proc/${pid}/root${path}`).catch(() => undefined);
@@ -72,11 +73,11 @@ export async function whoUses(folder: string): Promise<FolderUse> {
   if (servers.length > 0) {
     const more = servers.length > mostNamed ? ` and ${servers.length - mostNamed} more` : '';
     const named = `${servers.slice(0, mostNamed).join(', ')}${more}`;
-    return { openBy, doubt: `Running here, with a data directory that nothing shows: ${named}.` };
+    return { openBy, doubt: `Could not determine the data directory of these running servers: ${named}.` };
   }
   const namespace = await readlink('/proc/self/ns/pid').catch(() => '');
   if (namespace === allProcesses) return { openBy };
-  return { openBy, doubt: 'This is a container, in which the processes of others are not seen.' };
+  return { openBy, doubt: 'This process runs in a container and cannot detect processes outside it.' };
 }
 
 async function nameOf(pid: string): Promise<string> {

@@ -54,8 +54,8 @@ async function storeIn(directory: string): Promise<string> {
     if (await isFolder(path)) return await realpath(path);
   }
   const text =
-    `${directory} is no data directory of a nats-server: it has no folder "${storeName}". Name what the server's ` +
-    `configuration calls store_dir; a new server makes the folder at its first start.`;
+    `${directory} is not a nats-server data directory: it has no "${storeName}" folder. Specify the store_dir from the ` +
+    `server's configuration. A new server creates the folder when it first starts.`;
   throw new BackupError('invalidOption', text, { option: 'storeDirectory' });
 }
 
@@ -67,7 +67,7 @@ async function foldersIn(path: string): Promise<string[]> {
 
 function ofCluster(found: string): BackupError {
   const text =
-    `The data directory is of a server in a cluster (${found}). A cluster removes at its start every stream that its ` +
-    `servers have not agreed on, so nothing can be laid into it. Start the cluster and restore the backup into it.`;
+    `Cannot extract to the data directory of a clustered server (${found}). At startup, a cluster deletes every stream ` +
+    `that its servers have not agreed on. Start the cluster and restore the backup to it.`;
   return new BackupError('notSupported', text, { option: 'storeDirectory' });
 }

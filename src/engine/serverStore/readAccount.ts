@@ -57,13 +57,13 @@ export async function readAccount(store: ServerStore, account: string): Promise<
 function assertAccount({ path, accounts }: ServerStore, account: string): void {
   const details = { option: 'account' };
   if (/[/\\\0]/.test(account) || /^\.*$/.test(account)) {
-    throw new BackupError('invalidOption', `No account has the folder ${JSON.stringify(account)}.`, details);
+    throw new BackupError('invalidOption', `${JSON.stringify(account)} is not a valid account folder name.`, details);
   }
   if (accounts.length === 0 || accounts.includes(account)) return;
   const text =
-    `${path} holds streams of ${accounts.join(', ')}, and none of account ${account}. A server names the folder by the ` +
-    `account's name in its configuration, by its public key (A…) where an operator made it, and "$G" where there are no ` +
-    `accounts. If the name is right, make the folder ${join(path, account, streamsFolder)} first.`;
+    `${path} contains streams of ${accounts.join(', ')}, but none of account ${account}. An account's folder is named after ` +
+    `the account in the server's configuration, its public key (A…) in operator mode, or "$G" if no accounts are ` +
+    `configured. If the name is correct, create the folder ${join(path, account, streamsFolder)} first.`;
   throw new BackupError('invalidOption', text, details);
 }
 

@@ -46,7 +46,7 @@ class StreamFolder {
   }
 
   openFile(path: string): FileSink {
-    if (!known.test(path)) throw damaged(`no server has a file ${JSON.stringify(path)}`);
+    if (!known.test(path)) throw damaged(`${JSON.stringify(path)} is not a valid file in a stream folder`);
     const target = join(this.path, path);
     this.makeFolder(dirname(target));
     const file = this.guard(target, () => openSync(target, createNew, privateFileMode));

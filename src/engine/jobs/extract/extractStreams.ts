@@ -101,7 +101,7 @@ async function verifyAndExtract(
   }
   results.push(...(await new Extractor(extractions, request, place, emit, signal).run()));
   for (const { name, path, warnings: notes, error } of results) {
-    if (error === undefined) emit({ kind: 'message', level: 'info', text: `Stream ${name} is written to ${path}` });
+    if (error === undefined) emit({ kind: 'message', level: 'info', text: `Stream ${name} was extracted to ${path}` });
     else emit({ kind: 'message', level: 'error', text: error.message });
     for (const note of notes) emit({ kind: 'message', level: 'warning', text: `Stream ${name}: ${note}` });
   }
@@ -175,7 +175,7 @@ class Extractor {
       await this.pool.run({ ...task, path: unfinished }, telling, this.signal);
       await this.place.assertStillFree?.();
       await assertAbsent(path);
-      await withFileErrors('give the stream its name', path, () => renameWhenFree(unfinished, path));
+      await withFileErrors('move the extracted stream into place', path, () => renameWhenFree(unfinished, path));
       await flush(dirname(path), 'folder').catch(() => undefined);
       return { name, outcome: 'extracted', path, warnings };
     } catch (error) {
@@ -188,8 +188,11 @@ class Extractor {
 }
 
 async function assertAbsent(path: string): Promise<void> {
-  if ((await withFileErrors('look at the place', path, () => ifExists(lstat(path)))) === undefined) return;
-  throw new BackupError('fileAccess', `${path} is there already and is not replaced. Move it away, then try again.`);
+  if ((await withFileErrors('check the destination', path, () => ifExists(lstat(path)))) === undefined) return;
+  throw new BackupError(
+    'fileAccess',
+    `${path} already exists and was not replaced. Move it elsewhere, then try again.`,
+  );
 }
 
 function failed(name: string, error: PlainError | undefined): ExtractedStream {

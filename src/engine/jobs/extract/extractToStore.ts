@@ -47,10 +47,12 @@ async function extract(
   for (const text of [
     ...(request.serverVersion === undefined && shown !== undefined
       ? [
-          `As the data directory shows, its server is nats-server ${shown} or later; the option "serverVersion" says more.`,
+          `The data directory indicates nats-server ${shown} or later. Use the option "serverVersion" to specify the exact version.`,
         ]
       : []),
-    ...(encrypted ? ['The server encrypts its streams: these lie there in plain text until it starts.'] : []),
+    ...(encrypted
+      ? ['The server encrypts its streams, but the extracted streams are stored unencrypted until it starts.']
+      : []),
   ]) {
     emit({ kind: 'message', level: 'info', text });
   }
@@ -88,12 +90,14 @@ function otherOwner(store: string, owner: StoreOwner): StoreOwner | undefined {
   if (own === undefined || own === owner.uid) return undefined;
   if (own === 0) return owner;
   const text =
-    `${store} belongs to user ${owner.uid}, and this is user ${own}: the server could not read what is laid there. Do it ` +
-    `as that user or as root, or export the streams as files and extract them there.`;
+    `${store} belongs to user ${owner.uid}, but this process runs as user ${own}, so the server could not read the ` +
+    `extracted files. Extract as that user or as root, or export the streams as files and unpack them there.`;
   throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
 }
 
 function noRoom(stream: string, wanted: number, free: number, store: string): BackupError {
-  const text = `Stream ${stream} takes ${formatBytes(wanted)} and ${store} has ${formatBytes(free)} free. Free some space.`;
+  const text =
+    `Not enough disk space: stream ${stream} needs ${formatBytes(wanted)}, but ${store} has only ` +
+    `${formatBytes(free)} free. Free some space.`;
   return new BackupError('diskFull', text);
 }

@@ -16,8 +16,8 @@ import { countOf } from '../../util/countOf';
 
 /** Explanation of why a V2 archive cannot be extracted into a server's data directory. */
 export const onNoDisk =
-  'its archive is of nats-server 2.15 or later, which saves messages in another form than any server has on its disk. ' +
-  'Start a server of 2.15 or later and restore the backup into it.';
+  'its archive was created by nats-server 2.15 or later, in a format that servers cannot load from a data directory. ' +
+  'Start nats-server 2.15 or later and restore the backup to it.';
 
 /** A stream in the form in which a standalone server loads it from disk. */
 export interface StoredForm {
@@ -43,30 +43,30 @@ export function storedForm(
   const refuse = (text: string) => new BackupError('notSupported', `Stream ${saved.name}: ${text}`);
   if (summary.format === 'v2') throw refuse(onNoDisk);
   if (/[/\\]/.test(saved.name))
-    throw refuse('no server finds a stream again whose name has a slash. Restore it instead.');
+    throw refuse('a server cannot load a stream from disk if its name contains a slash. Restore it instead.');
   const rules = serverRules(serverVersion ?? newestServer.version);
   const wanted = withOverrides(saved, changes === undefined ? {} : { config: changes });
   checkArchive(wanted, summary, rules);
   const warnings: string[] = [];
   const { replicas, config: alone } = withOneReplica(wanted);
   if (replicas > 1)
-    warnings.push(`it had ${countOf(replicas, 'replica')} and has one now, as a server without a cluster wants it.`);
+    warnings.push(`it had ${countOf(replicas, 'replica')} and now has one, as a standalone server requires.`);
   const { config: known, dropped } = knownToServer(withoutServerMetadata(alone), rules.version);
   if (dropped.length > 0)
-    warnings.push(`nats-server ${rules.version} does not know ${dropped.join(', ')}: it has none.`);
+    warnings.push(`settings that nats-server ${rules.version} does not support were removed: ${dropped.join(', ')}.`);
   // The server's own metadata records the version that the dropped fields require, which would make an older server
   // skip the stream.
   const config = dropped.length > 0 ? known : alone;
   const oldest = serverVersion === undefined ? oldestServerFor(summary) : undefined;
   if (oldest !== undefined) {
     warnings.push(
-      `start nats-server ${oldest} or later with it: an older one cannot tell which messages were removed.`,
+      `load it with nats-server ${oldest} or later. Older versions cannot determine which messages were removed.`,
     );
   }
   const added = source.missingConsumers.map((consumer) => addedConsumer(consumer, summary.lastSeq));
   if (added.length > 0) {
     const names = added.map(({ name, after }) => `${name} from sequence ${after.stream + 1n}`).join(', ');
-    warnings.push(`the archive lacks consumers, which are made anew and on disk: ${names}.`);
+    warnings.push(`consumers that are missing from the archive are recreated with file storage: ${names}.`);
   }
   if (summary.oddMessages !== undefined) warnings.push(`the archive ${describeOddMessages(summary.oddMessages)}`);
   warnings.push(...checkIndex(config, summary, rules));

@@ -78,7 +78,7 @@ export class BackupMessages {
     if (found === undefined) {
       throw new BackupError(
         'streamNotFound',
-        `${source} holds no messages of stream ${stream}. Choose another backup.`,
+        `${source} contains no messages for stream ${stream}. Choose another backup.`,
       );
     }
     const archive = verifyTaskOf(found);

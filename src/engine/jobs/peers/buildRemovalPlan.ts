@@ -35,11 +35,13 @@ export function buildRemovalPlan(
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
     const names = peers.map(({ server }) => server).join(', ');
-    throw new BackupError('invalidOption', `The cluster has no server ${peer}, only ${names}.`, { option: 'peer' });
+    throw new BackupError('invalidOption', `The cluster has no server named ${peer}. Its servers are: ${names}.`, {
+      option: 'peer',
+    });
   }
   const online = !isOffline(removed);
   if (online && !force) {
-    const text = `${peer} answers: removed, it would lose all that is on it. Stop it first, or use the option "force".`;
+    const text = `${peer} is online, and would lose all its data if it were removed. Stop it first, or use the option "force".`;
     throw new BackupError('notSupported', text, { option: 'force' });
   }
   const answering = peers.filter((each) => !isOffline(each)).length;
@@ -48,8 +50,8 @@ export function buildRemovalPlan(
   // Removing an offline server does not reduce the number of online servers, so it needs no quorum check, even in a
   // rescued group.
   if (online && left < needed) {
-    const text = `${peer} is not removed: without ${peer} ${left} of ${size - 1} servers would answer, and ${needed} are needed.`;
-    throw new BackupError('notSupported', `${text} Start the others first, or remove one that is gone.`);
+    const text = `Cannot remove ${peer}: only ${left} of the remaining ${size - 1} servers would be online, but a quorum requires ${needed}.`;
+    throw new BackupError('notSupported', `${text} Start the other servers first, or remove an offline server.`);
   }
   const changed = report.streams.filter(
     (stream) => stream.peers.length > 1 && stream.peers.some(({ server }) => server === peer),
@@ -75,8 +77,8 @@ export function buildRemovalPlan(
  * @throws BackupError `notSupported` if no server can be removed; `invalidOption` without a system account.
  */
 function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
-  const refuse = (text: string) => new BackupError('notSupported', `No server is removed: ${text}`);
-  if (!clustered || meta === undefined) throw refuse('there is no cluster.');
+  const refuse = (text: string) => new BackupError('notSupported', `Cannot remove a server: ${text}`);
+  if (!clustered || meta === undefined) throw refuse('the context is connected to a standalone server.');
   const { size, peers, others = [], held } = meta;
   if (size === undefined || peers === undefined) {
     const text = `Only a user of the system account can remove a server from a cluster. ${notKnown[0] ?? ''}`;
@@ -84,13 +86,15 @@ function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: Rec
   }
   if (others.length > 0) {
     throw refuse(
-      `beside its cluster ${others.join(', ')} answers the same system account, and any of them could take the request. ` +
-        'Use a system account that only this cluster has, or stop the others.',
+      `the system account also reaches ${others.join(', ')}, which could handle the request instead of this cluster. ` +
+        'Use a system account that only this cluster has, or stop the other servers.',
     );
   }
   if (!held) {
-    const rescue = serverRules(serverVersion).rescuesMeta ? ' Or rescue the group first; the runbook tells how.' : '';
-    throw refuse(`the meta group has lost its quorum. Start enough of its servers again.${rescue}`);
+    const rescue = serverRules(serverVersion).rescuesMeta
+      ? ' Alternatively, rescue the meta group first, as described in the runbook.'
+      : '';
+    throw refuse(`the meta group has lost its quorum. Restart enough of its servers to regain it.${rescue}`);
   }
   return { size, peers };
 }

@@ -90,7 +90,8 @@ export async function followReplicas(
 
 /** Returns the outcome for a stream that was changed but could not be checked afterward. */
 export function notSeen(name: string, failure?: BackupError): ReplicaOutcome {
-  const why = failure === undefined ? 'It was not looked at.' : `It could not be looked at. ${failure.message}`;
+  const why =
+    failure === undefined ? 'The stream was not checked.' : `The stream could not be checked. ${failure.message}`;
   return { name, outcome: 'waiting', replicas: 0, current: 0, why };
 }
 
@@ -105,7 +106,7 @@ async function readStreams(api: JetStreamApi, names: readonly string[]): Promise
 
 function seeReplicas(name: string, info: StreamInfo | undefined, removed: string | undefined): Seen {
   if (info === undefined) {
-    return { outcome: { name, outcome: 'waiting', replicas: 0, current: 0, why: 'No server answers for it.' } };
+    return { outcome: { name, outcome: 'waiting', replicas: 0, current: 0, why: 'No server replies for the stream.' } };
   }
   const replicas = info.config.num_replicas ?? 1;
   const { cluster } = info;
@@ -119,7 +120,7 @@ function seeReplicas(name: string, info: StreamInfo | undefined, removed: string
   if (peers.length === replicas) return { outcome: { name, outcome: 'current', replicas, current } };
   const lacksServer = peers.length < replicas;
   const other = lacksServer
-    ? `It has ${peers.length} of ${countOf(replicas, 'replica')}, and no other server has taken one.`
+    ? `It has ${peers.length} of ${countOf(replicas, 'replica')}, and no replacement server has been assigned.`
     : `It still has ${countOf(peers.length, 'replica')}.`;
   return { outcome: { name, outcome: 'waiting', replicas, current, why: other }, lacksServer };
 }
@@ -131,7 +132,7 @@ function seeReplicas(name: string, info: StreamInfo | undefined, removed: string
 function howToGetLeader(peers: readonly RecoveryPeer[]): string {
   const holder = peers.find(({ state }) => state === 'current');
   if (holder === undefined) return '';
-  return ` If it stays so, restart ${holder.server}, which has its messages: it may be waiting for a server that is gone.`;
+  return ` If this persists, restart ${holder.server}, which has the stream's messages and may be waiting for a removed server.`;
 }
 
 /** Returns the reason why the existing replicas are not ready, or undefined if all are current. */
@@ -142,12 +143,13 @@ function whyWaiting(
   const [lagging, offline] = (['lagging', 'offline'] as const).map((state) =>
     peers.filter((each) => each.state === state),
   );
-  if (change !== undefined) return `Its server says: ${change}.`;
+  if (change !== undefined) return `The server reports: ${change}.`;
   if (leader === undefined) return `It has no leader.${howToGetLeader(peers)}`;
-  if (offline !== undefined && offline.length > 0) return `${namesOf(offline)} does not answer.`;
+  if (offline !== undefined && offline.length > 0)
+    return `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline.`;
   if (lagging !== undefined && lagging.length > 0) {
     const lag = Math.max(...lagging.map((each) => each.lag ?? 0));
-    return `${namesOf(lagging)} is catching up${lag > 0 ? `: ${lag} entries are missing` : ''}.`;
+    return `${namesOf(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up${lag > 0 ? ` (entries behind: ${lag})` : ''}.`;
   }
   return undefined;
 }

@@ -30,7 +30,7 @@ export function planStreamRemoval(
     const stream = known.get(name);
     const error =
       stream === undefined
-        ? new BackupError('streamNotFound', `There is no stream ${name} in context "${report.context}".`)
+        ? new BackupError('streamNotFound', `Stream ${name} does not exist in context "${report.context}".`)
         : whyNot(stream, peer, report, force);
     if (error !== undefined || stream === undefined) return { name, cautions: [], ...(error && { error }) };
     const answers = stream.peers.some((each) => each.server === peer && !isOffline(each));
@@ -46,38 +46,41 @@ function whyNot(
   force: boolean,
 ): BackupError | undefined {
   const refuse = (text: string, option = 'peer') =>
-    new BackupError('notSupported', `${peer} is not taken out of stream ${name}: ${text}`, { option });
+    new BackupError('notSupported', `Cannot remove ${peer} from stream ${name}: ${text}`, { option });
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
-    const on = peers.length === 0 ? 'no server says where its replicas are.' : `its replicas are on ${namesOf(peers)}.`;
+    const on =
+      peers.length === 0 ? 'no server reports where its replicas are.' : `its replicas are on ${namesOf(peers)}.`;
     return refuse(on);
   }
   const left = peers.filter((each) => each !== removed && !isOffline(each));
   if (left.length === 0) {
     const restore = isOffline(removed) ? ' Start that server, or restore the stream from a backup.' : '';
-    return refuse(`no other server has its messages, and another one would begin with none.${restore}`);
+    return refuse(
+      `no other online server has the stream's messages, so a replacement replica would start empty.${restore}`,
+    );
   }
   if (!isOffline(removed) && !force)
-    return refuse('it answers. The option "force" takes it out all the same.', 'force');
+    return refuse('the peer is online. Use the option "force" to remove it anyway.', 'force');
   if (!isOffline(removed) && left.every(({ state }) => state !== 'current')) {
-    const have = `${namesOf(left)} ${left.length === 1 ? 'does' : 'do'} not have all of its messages yet.`;
-    return refuse(`it answers, and ${have} Wait until another replica is current.`);
+    const have = `${namesOf(left)} ${left.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;
+    return refuse(`the peer is online, and ${have} Wait until another replica is current.`);
   }
   const { freeServer } = conditions;
   if (freeServer.state === 'met') return undefined;
-  const instead = 'Add a server to the cluster, or give the stream fewer replicas.';
-  if (freeServer.state === 'notMet') return refuse(`no other server can take its place. ${freeServer.seen} ${instead}`);
+  const instead = `Add a server to the cluster, or reduce the stream's replica count.`;
+  if (freeServer.state === 'notMet') return refuse(`no other server can replace it. ${freeServer.seen} ${instead}`);
   // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
-  const loses = 'Without a free one the stream loses this replica for good.';
-  const next = 'Name a context of the system account, or use the option "force".';
-  return refuse(`whether another server can take its place is not known. ${loses} ${next}`, 'systemContext');
+  const loses = 'If none is available, the stream loses this replica permanently.';
+  const next = 'Specify a system account context, or use the option "force".';
+  return refuse(`it is unknown whether another server can replace it. ${loses} ${next}`, 'systemContext');
 }
 
 function cautionsOf({ name, peers, conditions }: StreamRecovery, peer: string): string[] {
   if (conditions.quorum.state === 'met') return [];
   const left = peers.filter((each) => each.server !== peer && !isOffline(each));
   return [
-    `Stream ${name} has no quorum: it goes on with what ${namesOf(left)} holds, which may lack the newest messages.`,
+    `Stream ${name} may lose its newest messages. It has no quorum and will continue with the data on ${namesOf(left)}.`,
   ];
 }

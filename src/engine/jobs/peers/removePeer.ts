@@ -49,10 +49,10 @@ export function removePeer(
         for (const text of cautions) emit({ kind: 'message', level: 'warning', text });
         try {
           if (error !== undefined) throw error;
-          await watch.reachable(`Taking ${peer} out of stream ${name}`);
+          await watch.reachable(`Removing ${peer} from stream ${name}`);
           await assertAsPlanned(api, planned, peer);
           await removeStreamPeer(watch.connection, name, peer);
-          emit({ kind: 'message', level: 'info', text: `${peer} was taken out of stream ${name}.` });
+          emit({ kind: 'message', level: 'info', text: `${peer} was removed from stream ${name}.` });
         } catch (thrown) {
           const plain = toPlainError(thrown);
           emit({ kind: 'message', level: 'error', text: plain.message });
@@ -92,7 +92,7 @@ async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: 
   // Only a leader knows whether the other replicas are online.
   if (leader === undefined) return;
   if (leader !== peer && !replicas.some((replica) => serverNameOf(replica) === peer && isHeardReplica(replica))) return;
-  const text = `${peer} answers again, and was left in stream ${stream}. Assess the recovery anew.`;
+  const text = `${peer} is back online and was not removed from stream ${stream}. Run the recovery assessment again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 

@@ -72,7 +72,7 @@ async function beginsAnew(api: JetStreamApi, stream: string, since: number): Pro
 }
 
 function emptied({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
-  const why = 'What it held was on the removed server alone: it begins anew, from nothing.';
+  const why = 'Its messages existed only on the removed server and are lost. The stream starts again empty.';
   return { name, outcome: 'empty', replicas, current, why };
 }
 
@@ -92,7 +92,7 @@ async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal
       throw new BackupError('changedMeanwhile', text);
     }
     if (!online && isThere(servers, peer)) {
-      const text = `${peer} answers again, and was not removed: its streams are back with it. Assess the recovery anew.`;
+      const text = `${peer} was not removed because it is back online with its streams. Run the recovery assessment again.`;
       throw new BackupError('changedMeanwhile', text);
     }
     const known = servers.flatMap(({ meta }) => meta?.replicas ?? []).some(({ name }) => name === peer);

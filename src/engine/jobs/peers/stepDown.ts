@@ -87,7 +87,9 @@ function metaGroup(reports: readonly ServerReport[], preferred?: string): Cluste
   const groups = groupsOf(reports).filter(([first]) => first?.meta !== undefined);
   if (groups.length > 1) {
     const names = groups.map(nameOfGroup).join(' and ');
-    const text = `${names} answer this system account, and any of them could take the request. Use one that only one of them has.`;
+    const text =
+      `This system account reaches ${names}, and any of them could handle the request. ` +
+      'Use a system account that only one of them has.';
     throw new BackupError('notSupported', text, { option: 'systemContext' });
   }
   const leading = reports.find(({ name, meta }) => meta?.leader === name) ?? reports[0];
@@ -104,14 +106,13 @@ function assertMovable(group: ClusterInfo | undefined, { stream, consumer, prefe
   const what =
     consumer !== undefined ? `Consumer ${consumer}` : stream !== undefined ? `Stream ${stream}` : 'The meta group';
   const { leader, replicas = [] } = group ?? {};
-  if (leader === undefined)
-    throw new BackupError('timeout', `${what} has no leader at the moment that could step down.`);
+  if (leader === undefined) throw new BackupError('timeout', `${what} currently has no leader to step down.`);
   if (replicas.length === 0) {
-    throw new BackupError('notSupported', `${what} is on ${leader} alone: no other server can lead it.`);
+    throw new BackupError('notSupported', `${what} runs only on ${leader}, so no other server can become its leader.`);
   }
   const names = [leader, ...replicas.map(({ name }) => name)];
   if (preferred !== undefined && (preferred === leader || !names.includes(preferred))) {
-    const text = `${what} has its replicas on ${names.join(', ')}, and ${leader} leads: ${preferred} cannot be its next leader.`;
+    const text = `${what} has replicas on ${names.join(', ')}, and its leader is ${leader}, so ${preferred} cannot be the next leader.`;
     throw new BackupError('invalidOption', text, { option: 'peer' });
   }
   return leader;
@@ -119,6 +120,6 @@ function assertMovable(group: ClusterInfo | undefined, { stream, consumer, prefe
 
 function assertChooses(version: string, preferred: string | undefined): void {
   if (preferred === undefined || serverRules(version).choosesLeader) return;
-  const text = `nats-server ${version} elects the next leader itself: it can be chosen from 2.11 on. Leave out "peer".`;
+  const text = `Choosing the next leader requires nats-server 2.11 or later, but the server runs ${version}. Omit the option "peer".`;
   throw new BackupError('notSupported', text, { option: 'peer' });
 }

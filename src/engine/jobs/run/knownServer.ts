@@ -43,7 +43,7 @@ export class ServerMismatch extends BackupError {
   ) {
     super(
       'changedMeanwhile',
-      `Context ${context} may lead to another server or account than when the plan was made: ${difference}. ` +
+      `Context ${context} may connect to a different server or account than when the plan was created: ${difference}. ` +
         `The plan is for ${describeKnownServer(planned)}. Streams are identified by their creation time. ` +
         `Nothing was sent. Check the context, then create the plan again.`,
     );
@@ -107,7 +107,7 @@ export async function assertSameServer({ server }: { server: KnownServer }, api:
  */
 export function assertSameStream(planned: KnownServer, { config, created }: StreamInfo): void {
   if ((planned.created.get(config.name) ?? created) === created) return;
-  const text = `Stream ${config.name} has been recreated since the plan was made, at ${created}. Check it, then try again.`;
+  const text = `Stream ${config.name} was recreated at ${created}, after the plan was created. Check it, then try again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
@@ -135,18 +135,18 @@ function differenceOfNames(planned: KnownServer, now: KnownServer): string | und
 function differenceOfStreams(planned: KnownServer, now: KnownServer): string | undefined {
   const common = [...planned.created].filter(([stream]) => now.created.has(stream));
   const other = common.find(([stream, created]) => now.created.get(stream) !== created);
-  if (other !== undefined) return `stream ${other[0]} was made at ${now.created.get(other[0])}, not at ${other[1]}`;
+  if (other !== undefined) return `stream ${other[0]} was created at ${now.created.get(other[0])}, not at ${other[1]}`;
   if (common.length > 0) return undefined;
-  if (planned.created.size > 0) return 'none of its streams is there';
+  if (planned.created.size > 0) return `none of the original server's streams exist`;
   // Without streams, only the cluster name is left, and many clusters share a name.
   const sameAddress = planned.addresses.join() === now.addresses.join();
   return (planned.clusterName !== undefined || planned.trustsAddress === true) && sameAddress
     ? undefined
-    : 'it had no stream to know it by, and another start of it looks the same as another server';
+    : 'the original server had no streams to identify it, so a restart cannot be distinguished from a different server';
 }
 
 function clusterOf({ clusterName }: KnownServer): string {
-  return clusterName === undefined ? 'a server without a cluster' : `cluster ${clusterName}`;
+  return clusterName === undefined ? 'a standalone server' : `cluster ${clusterName}`;
 }
 
 function accountOf({ user, jwt, seed }: Credentials): string | undefined {

@@ -11,9 +11,9 @@ export function whyNotRestorable({
 }: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>): string | undefined {
   if (format !== 'v2' || unreadableTtl === undefined) return undefined;
   return (
-    `message ${unreadableTtl.seq} has the header Nats-TTL ${JSON.stringify(unreadableTtl.ttl)}, which no server can ` +
-    `read, so that none restores the archive. Restore a copy without such messages: "nats backup edit ` +
-    `--exclude-header Nats-TTL" makes one.`
+    `message ${unreadableTtl.seq} has the invalid header Nats-TTL ${JSON.stringify(unreadableTtl.ttl)}, so no server can ` +
+    `restore the archive. Create a copy without such messages by using "nats backup edit ` +
+    `--exclude-header Nats-TTL", then restore the copy.`
   );
 }
 
@@ -26,7 +26,5 @@ export function tellNotRestorable(
   summary: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>,
 ): { notRestorable?: string } {
   const why = whyNotRestorable(summary);
-  return why === undefined
-    ? {}
-    : { notRestorable: `Stream ${stream} is whole, but cannot be restored as it is: ${why}` };
+  return why === undefined ? {} : { notRestorable: `Stream ${stream} is intact, but cannot be restored as is: ${why}` };
 }

@@ -112,7 +112,7 @@ export class ServerTurns {
     const folder = join(this.folder, key);
     try {
       const giveBack = await takeTurn(folder, this.signal, () => {
-        const text = `${what} waits: another run of this computer restores, creates or deletes streams on ${info.serverName}.`;
+        const text = `${what} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
         this.emit({ kind: 'message', level: 'info', text });
         onWait();
       });
@@ -125,7 +125,7 @@ export class ServerTurns {
       return { giveBack, isDue };
     } catch (error) {
       if (isCancelled(error)) throw error;
-      const text = `${what} does not wait for other runs of this computer: ${messageOf(error)}`;
+      const text = `${what} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
       this.emit({ kind: 'message', level: 'warning', text });
       return { giveBack: () => Promise.resolve(), isDue: () => Promise.resolve(true) };
     }

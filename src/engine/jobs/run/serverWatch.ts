@@ -106,7 +106,7 @@ export class ServerWatch {
     await this.back();
     throwIfAborted(this.signal, what);
     const { lost } = this.connection;
-    if (lost !== undefined) throw toNatsError(undefined, `${what} was not begun`, lost);
+    if (lost !== undefined) throw toNatsError(undefined, `${what} was not started`, lost);
   }
 
   /**
@@ -143,10 +143,10 @@ export class ServerWatch {
   private giveUp(): void {
     const { settings, server } = this.connection;
     const [code, why] = this.signal.aborted
-      ? (['cancelled', 'the run was cancelled before the server answered.'] as const)
+      ? (['cancelled', 'the operation was canceled before the server replied.'] as const)
       : ([
           'connectionLost',
-          `${server} does not answer any more. Check the server and the network, then try again.`,
+          `${server} stopped responding. Check the server and the network, then try again.`,
         ] as const);
     this.connection.giveUp(new BackupError(code, `Context "${settings.context}": ${why}`));
   }

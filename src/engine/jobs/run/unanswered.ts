@@ -4,7 +4,7 @@ import { serverCodes } from '../../nats/api/apiRequest';
 
 /** Creates the error for a stream that exists in the account but for which no server responded. */
 export function unanswered(stream: string): BackupError {
-  const text = `Stream ${stream}: no server answered for it. It has no leader, or its servers are offline: start them, then try again.`;
+  const text = `Stream ${stream}: no server replied. The stream has no leader, or its servers are offline. Start its servers, then try again.`;
   return new BackupError('timeout', text);
 }
 
@@ -15,13 +15,15 @@ export function unanswered(stream: string): BackupError {
 export function leaderless({ config, cluster }: StreamInfo): BackupError | undefined {
   if (cluster === undefined || (cluster.leader ?? '') !== '') return undefined;
   const others = cluster.replicas.map(({ name }) => name).join(', ');
-  const text = `Stream ${config.name} has no leader, so that it takes no change. Start its other servers (${others}), then try again.`;
+  const text = `Stream ${config.name} cannot be changed because it has no leader. Start its other servers (${others}), then try again.`;
   return new BackupError('timeout', text);
 }
 
 /** Creates the error for a consumer that exists but for which no server responded. */
 export function unansweredConsumer(stream: string, consumer: string): BackupError {
-  const text = `Consumer ${consumer} of stream ${stream}: no server answered for it. It has no leader, or its servers are offline: start them, then try again.`;
+  const text =
+    `Consumer ${consumer} of stream ${stream}: no server replied. The consumer has no leader, or its servers are offline. ` +
+    'Start its servers, then try again.';
   return new BackupError('timeout', text);
 }
 
