@@ -17,7 +17,7 @@ export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Di
         prepareInvocation: ({ input }) => ({ invocationMessage: shown(tool.title(input)) }),
         invoke: async ({ input }, token) => {
           if (!workspace.isTrusted) {
-            throw new BackupError('notSupported', t('Agents can ask about JetStream only in a trusted workspace.'));
+            throw new BackupError('notSupported', t('Agents can use the JetStream tools only in a trusted workspace.'));
           }
           return new LanguageModelToolResult([new LanguageModelTextPart(answerText(await tool.answer(input, token)))]);
         },

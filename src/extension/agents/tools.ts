@@ -115,7 +115,8 @@ function compareTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
 
 function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
   return {
-    title: ({ source, context }) => t('Planning the configuration of {0} for {1}', String(source), String(context)),
+    title: ({ source, context }) =>
+      t('Planning configuration changes from {0} for {1}', String(source), String(context)),
     answer: async (input, token) => {
       const { plan, problems } = await verbs.restoreConfiguration({
         context: await limits.context(input),
@@ -134,7 +135,7 @@ function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
 
 function recoveryTool(verbs: JetStreamVerbs, limits: AgentLimits, settings: Settings): Tool {
   return {
-    title: ({ context }) => t('Looking at the recovery of {0}', String(context)),
+    title: ({ context }) => t('Assessing recovery for {0}', String(context)),
     answer: async (input, token) => {
       const context = await limits.context(input);
       // An assessment also connects to the system context.

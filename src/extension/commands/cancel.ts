@@ -15,8 +15,8 @@ export function cancel(runner: Runner): Command<'cancel'> {
       const { runs } = runner;
       if (own !== undefined || runs.length <= 1) return (own ?? all)();
       const each = runs.map((run) => ({ label: run.title, value: run.cancel }));
-      const choices = [{ label: t('All {0}', runs.length), value: all }, ...each];
-      (await pickOne(t('Cancel Running Work'), t('What is to end?'), choices))?.();
+      const choices = [{ label: t('All {0} operations', runs.length), value: all }, ...each];
+      (await pickOne(t('Cancel Operations'), t('Select the operation to cancel'), choices))?.();
     },
   };
 }

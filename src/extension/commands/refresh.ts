@@ -18,7 +18,7 @@ export function refresh(requests: RefreshRequests): Command<'refresh'> {
       const stream = optionalText(raw, 'stream');
       if (stream !== undefined) checkStreamNames([stream], 'stream');
       if (stream !== undefined && context === undefined)
-        throw invalidOption('context', t('is missing beside "stream"'));
+        throw invalidOption('context', t('is required when "stream" is set'));
       return request(context, stream);
     },
     prompt: async ({ contexts }) => {

@@ -91,7 +91,7 @@ function sourceOf(definition: RawOptions, { folder }: TaskRun): string | undefin
  */
 async function askIfProtected(context: string, { contexts }: TaskRun): Promise<void> {
   if (await contexts.mayConnectUnasked(context)) return;
-  const detail = t('This context connects only when you ask for it. The task changes nothing on the server.');
-  if (await confirm(t('May this task connect to {0}?', context), detail, t('Connect'))) return;
-  throw new BackupError('cancelled', t('The task was cancelled: it may not connect to {0}.', context));
+  const detail = t('This context does not connect automatically. The task changes nothing on the server.');
+  if (await confirm(t('Allow this task to connect to {0}?', context), detail, t('Connect'))) return;
+  throw new BackupError('cancelled', t('The task was canceled because it was not allowed to connect to {0}.', context));
 }

@@ -20,7 +20,7 @@ export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Com
         const request = read({ ...options, context: contexts[0] });
         return await transfers.backup(request, prompts.title(request), readToken(options));
       }
-      if (options.streams !== undefined) throw invalidOption('streams', t('is for one context, and several are given'));
+      if (options.streams !== undefined) throw invalidOption('streams', t('cannot be used with more than one context'));
       const requests = contexts.map((context) => read({ ...options, context }));
       return await transfers.backupAccounts(requests, prompts.titleOfSeveral(requests), readToken(options));
     },

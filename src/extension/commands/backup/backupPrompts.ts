@@ -49,7 +49,7 @@ export class BackupPrompts {
   }
 
   streams(context: string): Promise<string[] | undefined> {
-    return this.contexts.streams(context, t('Back up which streams of {0}?', context));
+    return this.contexts.streams(context, t('Back up which streams from {0}?', context));
   }
 
   async withData(contexts: readonly string[]): Promise<boolean | undefined> {
@@ -57,15 +57,15 @@ export class BackupPrompts {
       contexts.length === 1
         ? t('Back up the account of {0}', joinWithAnd(contexts))
         : t('Back up the accounts of {0}', joinWithAnd(contexts));
-    return await pickOne(title, t('What goes into the new backup set?'), [
+    return await pickOne(title, t('What should the new backup set include?'), [
       {
         label: t('Configuration and data'),
-        detail: t('To bring streams back: each with its messages and consumers, verified on the way.'),
+        detail: t('Backs up and verifies each stream with its messages and consumers, so that it can be restored.'),
         value: true,
       },
       {
         label: t('Configuration only'),
-        detail: t('How streams are set up now. For files in git: "Back Up Configuration for Git".'),
+        detail: t('Saves the current stream settings. For files to keep in Git, use "Back Up Configuration".'),
         value: false,
       },
     ]);
@@ -77,8 +77,8 @@ export class BackupPrompts {
     }
     const what = nameOrCount(streams);
     return data
-      ? t('Backing up {0} of {1}', what, context)
-      : t('Backing up the configuration of {0} of {1}', what, context);
+      ? t('Backing up {0} from {1}', what, context)
+      : t('Backing up the configuration of {0} from {1}', what, context);
   }
 
   titleOfSeveral(choices: readonly BackupChoice[]): string {
@@ -119,15 +119,15 @@ export class BackupPrompts {
   async chooseFolder(): Promise<string | undefined> {
     const roots = workspace.workspaceFolders ?? [];
     if (roots.length > 1) {
-      const root = await showWorkspaceFolderPick(t('Write the backup into which folder?'));
+      const root = await showWorkspaceFolderPick(t('Select a folder for the backup'));
       return root === undefined ? undefined : this.transfers.backupFolder(undefined, root);
     }
     if (roots.length === 1 || this.transfers.hasBackupFolder()) return this.transfers.backupFolder();
     const chosen = await showOpenDialog({
-      title: t('No folder is open. Write the backup into which one?'),
+      title: t('No folder is open. Select a folder for the backup.'),
       canSelectFiles: false,
       canSelectFolders: true,
-      openLabel: t('Write the Backup Here'),
+      openLabel: t('Back Up Here'),
     });
     if (chosen !== undefined) await this.sets.keep(chosen);
     return chosen;

@@ -79,7 +79,7 @@ function choiceOf(backup: ListedBackup, of: Wanted, note = ''): Choice<string>[]
     case 'streamFolder':
     case 'flatFolder':
       if (of === 'set') return [];
-      return [{ label: basename(backup.path), description: t('nats CLI'), detail: backup.path, value: backup.path }];
+      return [{ label: basename(backup.path), description: t('NATS CLI'), detail: backup.path, value: backup.path }];
     case 'damaged':
       return [{ label: basename(backup.path), description: t('damaged'), detail: backup.path, value: backup.path }];
     case 'configurationFolder': {

@@ -48,9 +48,13 @@ export class ConfigurationBackupPrompts {
    * more have become obsolete while the dialog was open.
    */
   private async removeGone(request: FolderBackup, gone: readonly GoneFile[]): Promise<void> {
-    const question = t('Remove {0} of what is gone from {1}?', countOf(gone.length, 'file'), request.context);
+    const question = t(
+      'Remove {0} for streams or consumers that no longer exist in {1}?',
+      countOf(gone.length, 'file'),
+      request.context,
+    );
     const names = gone.map(({ name }) => visible(name)).join('\n');
-    if (await confirm(question, `${names}\n\n${t('in {0}', request.directory)}`, t('Remove')))
+    if (await confirm(question, `${names}\n\n${t('Folder: {0}', request.directory)}`, t('Remove')))
       await this.backUpOne(request, gone);
   }
 
@@ -61,7 +65,7 @@ export class ConfigurationBackupPrompts {
       ...(isInGit() && written.length + result.removed.length > 0
         ? [{ title: t('Show Source Control'), run: () => commands.executeCommand('workbench.view.scm') }]
         : []),
-      ...(gone.length === 0 ? [] : [{ title: t('Remove Gone…'), run: removeGone }]),
+      ...(gone.length === 0 ? [] : [{ title: t('Remove Obsolete Files…'), run: removeGone }]),
       ...(failed.length === 0 ? [] : [this.notifier.showLog()]),
     ];
     const summary = summarizeConfigurationBackup(context, result);
@@ -76,7 +80,7 @@ export function summarizeConfigurationBackup(context: string, result: BackupConf
   const folder = workspace.asRelativePath(directory);
   const parts = [
     written.length === 0
-      ? t('The configuration of {0} is as in its {1} in {2}.', context, countOf(unchanged.length, 'file'), folder)
+      ? t('The configuration of {0} is unchanged: {1} in {2}.', context, countOf(unchanged.length, 'file'), folder)
       : t(
           'Configuration of {0}: {1} written, {2} unchanged, in {3}.',
           context,
@@ -84,12 +88,16 @@ export function summarizeConfigurationBackup(context: string, result: BackupConf
           groupDigits(unchanged.length),
           folder,
         ),
-    removed.length === 0 ? '' : t('Removed {0} of what is gone.', countOf(removed.length, 'file')),
+    removed.length === 0 ? '' : t('Removed {0} for deleted streams or consumers.', countOf(removed.length, 'file')),
     gone.length === 0
       ? ''
-      : t('{0} of what is gone from the server: {1}.', countOf(gone.length, 'file'), shortList(gone)),
+      : t(
+          'Found {0} for streams or consumers that no longer exist on the server: {1}.',
+          countOf(gone.length, 'file'),
+          shortList(gone),
+        ),
     ...failed.slice(0, 3).map(({ error }) => error.message),
-    failed.length > 3 ? t('And {0}.', countOf(failed.length - 3, 'more failure')) : '',
+    failed.length > 3 ? t('Not shown: {0}.', countOf(failed.length - 3, 'more failure')) : '',
   ];
   return parts.filter((part) => part !== '').join(' ');
 }

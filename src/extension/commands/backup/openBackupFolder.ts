@@ -15,7 +15,7 @@ export function openBackupFolder(sets: BackupSets): Command<'openBackupFolder'> 
       await sets.openFolder(source);
     },
     prompt: async ({ sources }) => {
-      const question = t('Open a backup set, a backup of the nats command line, or a folder of such');
+      const question = t('Open a backup set, a NATS CLI backup, or a folder of backups');
       const chosen = sources.length > 0 ? undefined : await chooseFolder(question, t('Open Backup Folder'));
       const opened: string[] = [];
       for (const source of chosen === undefined ? sources.map((each) => each.source) : [chosen]) {

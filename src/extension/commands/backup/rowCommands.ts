@@ -29,7 +29,9 @@ function clicked({ paths: [path] }: Selection): Uri {
 
 async function openConfigurations(sets: BackupSets, { sources }: Selection): Promise<void> {
   if (sources.some(({ streams }) => streams === undefined)) {
-    const text = t('A whole backup is selected too. Select only the streams whose configuration is to be opened.');
+    const text = t(
+      'The selection includes an entire backup. Select only the streams whose configuration you want to open.',
+    );
     throw new BackupError('invalidOption', text);
   }
   for (const { source, streams = [] } of sources) {
@@ -51,7 +53,7 @@ async function openConfiguration(
     files.find(({ kind, bytes }) => kind === 'streamConfiguration' && bytes !== undefined) ??
     files.find(({ kind }) => kind === 'backupJson');
   if (wanted === undefined)
-    throw new BackupError('fileAccess', t('No file in {0} holds the configuration of {1}.', source, stream));
+    throw new BackupError('fileAccess', t('No file in {0} contains the configuration of {1}.', source, stream));
   await commands.executeCommand('vscode.open', Uri.file(wanted.path), { preview: false });
 }
 
@@ -66,10 +68,13 @@ export async function removePartials(sets: BackupSets, selected: readonly string
   if (paths.length === 0) return false;
   const [question, detail] =
     paths.length === 1
-      ? [t('Remove this abandoned backup?'), t('The process that wrote it is gone, and it holds no complete backup.')]
+      ? [
+          t('Remove this abandoned backup?'),
+          t('The backup is incomplete, and the process that was writing it is no longer running.'),
+        ]
       : [
           t('Remove {0} abandoned backups?', paths.length),
-          t('The processes that wrote them are gone. None is complete.'),
+          t('These backups are incomplete, and the processes that were writing them are no longer running.'),
         ];
   if (!(await confirm(question, `${paths.join('\n')}\n\n${detail}`, t('Remove')))) return true;
   for (const path of paths) await removeAbandoned(path);

@@ -58,7 +58,7 @@ function lossesOf(result: BackupResult): string[] {
 }
 
 function whyIncomplete({ streams, accounts = [] }: BackupResult): string {
-  if (streams.some(({ outcome }) => outcome === 'cancelled')) return t('The backup was cancelled.');
+  if (streams.some(({ outcome }) => outcome === 'cancelled')) return t('The backup was canceled.');
   const lacks =
     streams.some((stream) => stream.outcome === 'failed' || isPartial(stream)) ||
     accounts.some(({ error }) => error !== undefined);
@@ -80,17 +80,15 @@ function backedUp({ streams, seconds }: BackupResult): string {
 }
 
 function keptNothing({ directory, accounts }: BackupResult): string {
-  if (accounts === undefined) return directory === undefined ? t('Nothing was kept.') : '';
+  if (accounts === undefined) return directory === undefined ? t('Nothing was saved.') : '';
   const without = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
-  return without.length === 0 ? '' : t('Nothing was kept of {0}.', joinWithAnd(without));
+  return without.length === 0 ? '' : t('Nothing was saved for {0}.', joinWithAnd(without));
 }
 
 function cancelled(streams: readonly StreamBackupResult[]): string {
   const names = streams.filter(({ outcome }) => outcome === 'cancelled').map(({ name }) => name);
   if (names.length === 0) return '';
-  return names.length === 1
-    ? t('{0} was cancelled.', nameOrCount(names))
-    : t('{0} were cancelled.', nameOrCount(names));
+  return names.length === 1 ? t('{0} was canceled.', nameOrCount(names)) : t('{0} were canceled.', nameOrCount(names));
 }
 
 /**

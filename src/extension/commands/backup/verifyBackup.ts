@@ -65,26 +65,29 @@ function tell(result: VerifyResult, source: string, notifier: Notifier): void {
     notifier.info(describeWhole(name, result), notifier.showLog());
   } else if (found[0] !== undefined) {
     const [{ code, file, message }] = [found[0]];
-    const more = found.length > 1 ? ` ${t('And {0}.', countOf(found.length - 1, 'more problem'))}` : '';
-    notifier.error('verifyBackup', new BackupError(code, t('{0} is not whole. {1}: {2}', name, file, message) + more));
+    const more = found.length > 1 ? ` ${t('Not shown: {0}.', countOf(found.length - 1, 'more problem'))}` : '';
+    notifier.error(
+      'verifyBackup',
+      new BackupError(code, t('{0} failed verification. {1}: {2}', name, file, message) + more),
+    );
   }
 }
 
 /**
- * Describes an intact backup, such as `… is whole: 3 streams, 560 messages`, and lists the streams that were never
+ * Describes an intact backup, such as `… is intact: 3 streams, 560 messages`, and lists the streams that were never
  * backed up.
  */
 export function describeWhole(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =
     archives.length === 0
-      ? t('its configuration files')
+      ? t('configuration files only')
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
   const asked = archives.length + notBackedUp.length;
   const lost =
     notBackedUp.length === 0
       ? ''
-      : ` ${t('It is incomplete, {0} of {1}: the backup did not get {2}.', archives.length, countOf(asked, 'stream'), notBackedUp.join(', '))}`;
-  const more = gaps.length > 1 ? [t('The log tells more.')] : [];
-  return [t('{0} is whole: {1}.', name, figures) + lost, ...gaps.slice(0, 1), ...more].join(' ');
+      : ` ${t('The backup is incomplete ({0} of {1}). Missing: {2}.', archives.length, countOf(asked, 'stream'), notBackedUp.join(', '))}`;
+  const more = gaps.length > 1 ? [t('See the log for details.')] : [];
+  return [t('{0} is intact: {1}.', name, figures) + lost, ...gaps.slice(0, 1), ...more].join(' ');
 }

@@ -36,7 +36,7 @@ export class ComparisonPrompts {
     const selected = onlyContext(selection);
     const [first, ...also] = selection.sources;
     if (also.length > 0 && !areFilesOfOneFolder(selection)) {
-      const next = t('Compare one at a time with live, or two with each other.');
+      const next = t('Compare one backup at a time with the server, or compare two backups with each other.');
       throw await tooManySources(pathsOf(selection), next);
     }
     const source = first?.source ?? (await this.sourceFor(selected));
@@ -58,7 +58,7 @@ export class ComparisonPrompts {
     const comparison = await this.comparisons.withLive(request);
     const compared = comparison.pairs.map((pair) => pair.compared);
     const left = await sideName(also.length === 0 ? source : comparison.source.path);
-    this.tell(compared, comparison.problems, left, t('live in {0}', context));
+    this.tell(compared, comparison.problems, left, t('the server of {0}', context));
   }
 
   async ofBackups(selection: Selection): Promise<void> {
@@ -132,12 +132,12 @@ export class ComparisonPrompts {
   ): void {
     const [first] = problems;
     if (first !== undefined) {
-      const more = problems.length > 1 ? ` ${t('And {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
-      this.notifier.warn(t('Not all could be compared. {0}', first.message) + more, this.notifier.showLog());
+      const more = problems.length > 1 ? ` ${t('Not shown: {0}.', countOf(problems.length - 1, 'more problem'))}` : '';
+      this.notifier.warn(t('Some items could not be compared. {0}', first.message) + more, this.notifier.showLog());
     }
     if (compared.length === 0) {
       if (first !== undefined) return;
-      this.notifier.info(t('Nothing to compare: neither {0} nor {1} has any of it.', left, right));
+      this.notifier.info(t('Nothing to compare: neither {0} nor {1} contains the selected items.', left, right));
     } else if (compared.every(isAlike)) {
       const same = compared.filter(({ state }) => state === 'same');
       if (same.length > 0) {
@@ -155,7 +155,7 @@ export class ComparisonPrompts {
     const names = [...new Set(compared.filter((each) => each.state === state).map(({ stream }) => stream))];
     if (names.length === 0) return;
     const told = names.length <= 5 ? joinNames(names) : countOf(names.length, 'stream');
-    this.notifier.info(t('Not compared: {0}, of which {1} says nothing: it was made without them.', told, backup));
+    this.notifier.info(t('Could not compare {0}: not included in {1}.', told, backup));
   }
 }
 

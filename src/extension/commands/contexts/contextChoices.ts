@@ -13,7 +13,7 @@ import { t } from '../../ui/l10n';
  */
 export function contextChoices(known: readonly KnownContext[]): Choice<string>[] {
   if (known.length === 0) {
-    throw new BackupError('contextNotFound', t('There is no context yet. Add one, and run this again.'));
+    throw new BackupError('contextNotFound', t('There are no contexts yet. Add a context, then try again.'));
   }
   const rank = (context: KnownContext) => (context.isSelected ? 0 : isUsable(context) ? 1 : 2);
   return known.toSorted((a, b) => rank(a) - rank(b)).map(choiceOf);

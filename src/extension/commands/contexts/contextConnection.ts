@@ -41,9 +41,9 @@ export class ContextConnection {
     if (programs.length === 0) return true;
     const question =
       programs.length === 1
-        ? t('May context "{0}" run a program to read its credentials?', context)
-        : t('May context "{0}" run programs to read its credentials?', context);
-    const once = t('This is asked once, and again when the context asks for something else.');
+        ? t('Allow context "{0}" to run a program to read its credentials?', context)
+        : t('Allow context "{0}" to run programs to read its credentials?', context);
+    const once = t('You will be asked again only if the programs or their arguments change.');
     const detail = `${programs.map(visible).join('\n')}\n\n${once}`;
     if (!(await confirm(question, detail, t('Allow')))) return false;
     await this.contexts.consent.allow(this.contexts.store.path(context), programs);
@@ -87,7 +87,7 @@ export class ContextConnection {
       const found = await JetStreamApi.open(connection)
         .then(describeServer)
         .finally(() => connection.close());
-      this.notifier.info(t('Context "{0}" works as it is typed: {1}.', context, found));
+      this.notifier.info(t('Context "{0}" works with these settings: {1}.', context, found));
     } catch (error) {
       // The form is still open, so the user cannot edit anything else at this point.
       if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLog());

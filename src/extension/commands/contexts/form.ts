@@ -27,7 +27,7 @@ export function askContext(
   const testable = (step: Step): Step => ({ ...step, buttons });
   return askSteps(title, () => [
     ...(taken === undefined ? [] : [nameStep(draft, taken)]),
-    text(draft, 'url', t('Addresses of the servers, separated by commas; this machine if empty'), {
+    text(draft, 'url', t('Server URLs, separated by commas; leave empty for localhost'), {
       placeholder: 'nats://127.0.0.1:4222',
       validate: (url) => problemOf(draft, { url }),
     }),
@@ -40,32 +40,32 @@ export function askContext(
 function nameStep(draft: ContextDraft, taken: ReadonlySet<string>): TextStep {
   return {
     kind: 'text',
-    prompt: t('Name of the context, as the nats command line shows it'),
+    prompt: t('Context name, as shown by the NATS CLI'),
     placeholder: 'production',
     value: draft.name,
     validate: (name) => {
       const problem = contextNameProblem(name);
-      if (problem !== undefined) return name === '' ? t('A name is needed.') : t('The name {0}.', problem);
-      return taken.has(name) ? t('A context "{0}" exists already.', name) : undefined;
+      if (problem !== undefined) return name === '' ? t('Enter a name.') : t('The name {0}.', problem);
+      return taken.has(name) ? t('Context "{0}" already exists.', name) : undefined;
     },
     apply: (name) => (draft.name = name),
   };
 }
 
 const kinds: readonly Choice<CredentialsKind>[] = [
-  { value: 'none', label: t('None'), description: t('the server lets everyone in, or the address says who') },
+  { value: 'none', label: t('None'), description: t('no authentication, or credentials in the URL') },
   { value: 'user', label: t('User and password') },
   { value: 'token', label: t('Token') },
-  { value: 'creds', label: t('Credentials file'), description: t('"creds": a file with JWT and seed') },
+  { value: 'creds', label: t('Credentials file'), description: t('"creds": a file with a JWT and seed') },
   { value: 'nkey', label: t('NKEY file'), description: t('"nkey": a file with an NKEY seed') },
-  { value: 'jwt', label: t('JWT and seed'), description: t('"user_jwt" and "user_seed", typed in') },
+  { value: 'jwt', label: t('JWT and seed'), description: t('"user_jwt" and "user_seed", entered directly') },
 ];
 
 function kindStep(draft: ContextDraft): Step {
   const other: Choice<CredentialsKind> = { value: 'other', label: 'nsc', description: draft.text('nsc') };
   return {
     kind: 'pick',
-    prompt: t('How does the server know you?'),
+    prompt: t('Select an authentication method'),
     choices: draft.text('nsc') === '' ? kinds : [other, ...kinds],
     active: draft.kind,
     apply: (kind: CredentialsKind) => (draft.kind = kind),
@@ -104,17 +104,17 @@ function credentialSteps(draft: ContextDraft): Step[] {
 function keepStep(draft: ContextDraft): Step {
   return {
     kind: 'pick',
-    prompt: t('Where to keep the secret?'),
+    prompt: t('Where should the secret be stored?'),
     choices: [
       {
         value: true,
         label: t('In the context file'),
-        description: t('only you can read it; the nats command line uses it too'),
+        description: t('readable only by you (except on Windows); also used by the NATS CLI'),
       },
       {
         value: false,
-        label: t('In this VS Code only'),
-        description: t('the nats command line then cannot use the context'),
+        label: t('In VS Code only'),
+        description: t('the NATS CLI cannot use this context'),
       },
     ],
     active: draft.keepInFile,
@@ -126,13 +126,13 @@ const extras: readonly Choice<Extra>[] = [
   {
     value: 'ca',
     label: t('Certificate authority'),
-    description: t('"ca": a PEM file, where the system does not trust the server'),
+    description: t('"ca": a PEM file, if the system does not trust the server certificate'),
   },
   { value: 'clientCert', label: t('Client certificate and key'), description: t('"cert" and "key": two PEM files') },
   {
     value: 'tlsFirst',
     label: t('TLS handshake first'),
-    description: t('"tls_first": before the server says anything'),
+    description: t('"tls_first": before the server sends INFO'),
   },
   { value: 'domain', label: t('JetStream domain'), description: '"jetstream_domain"' },
   {
@@ -147,7 +147,7 @@ const extras: readonly Choice<Extra>[] = [
 function extrasStep(draft: ContextDraft): Step {
   return {
     kind: 'tick',
-    prompt: t('Is anything else needed? Mostly not: press Enter.'),
+    prompt: t('Select additional settings, or press Enter if you need none.'),
     choices: extras,
     ticked: [...draft.extras],
     apply: (chosen: Extra[]) => (draft.extras = new Set(chosen)),
@@ -158,13 +158,13 @@ function extraSteps(draft: ContextDraft): Step[] {
   const steps: Readonly<Record<Extra, () => Step[]>> = {
     ca: () => [file(draft, 'ca', t('PEM file of the certificate authority'), '~/certs/ca.pem')],
     clientCert: () => [
-      file(draft, 'cert', t('PEM file of your certificate'), '~/certs/client.pem', 'key'),
-      file(draft, 'key', t('PEM file of its key'), '~/certs/client-key.pem', 'cert'),
+      file(draft, 'cert', t('PEM file of the client certificate'), '~/certs/client.pem', 'key'),
+      file(draft, 'key', t('PEM file of the client key'), '~/certs/client-key.pem', 'cert'),
     ],
     tlsFirst: () => [],
     domain: () => [subject(draft, 'jetstream_domain', t('JetStream domain'), 'hub')],
-    apiPrefix: () => [subject(draft, 'jetstream_api_prefix', t('Prefix of the JetStream API'), '$JS.hub.API')],
-    inboxPrefix: () => [subject(draft, 'inbox_prefix', t('Prefix of inboxes'), '_INBOX_joe')],
+    apiPrefix: () => [subject(draft, 'jetstream_api_prefix', t('JetStream API prefix'), '$JS.hub.API')],
+    inboxPrefix: () => [subject(draft, 'inbox_prefix', t('Inbox prefix'), '_INBOX_joe')],
     description: () => [text(draft, 'description', t('Description'))],
   };
   return extras.filter(({ value }) => draft.extras.has(value)).flatMap(({ value }) => steps[value]());
@@ -197,7 +197,7 @@ function subject(draft: ContextDraft, field: string, prompt: string, placeholder
 }
 
 function needed(value: string): string | undefined {
-  return value === '' ? t('This is needed.') : undefined;
+  return value === '' ? t('This field is required.') : undefined;
 }
 
 function problemOf(draft: ContextDraft, file: ContextFile): string | undefined {

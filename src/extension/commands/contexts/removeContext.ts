@@ -12,7 +12,7 @@ export function removeContext(editor: ContextEditor, prompts: ContextPrompts): C
       refuseOthers(options, ['name', 'confirm']);
       const name = requiredText(rawOptions(options), 'name');
       if (optionalText(rawOptions(options), 'confirm') !== name) {
-        const message = t('Removing context "{0}" needs the option "confirm" with this name.', name);
+        const message = t('Removing context "{0}" requires the option "confirm" with its name.', name);
         throw new BackupError('confirmationRequired', message, { option: 'confirm' });
       }
       await editor.remove(name);
@@ -26,8 +26,12 @@ export function removeContext(editor: ContextEditor, prompts: ContextPrompts): C
       const question = others.length === 0 ? t('Remove context {0}?', quoted) : t('Remove contexts {0}?', quoted);
       const detail =
         others.length === 0
-          ? t('Its file is deleted, so the nats command line loses it too. Nothing on a server changes.')
-          : t('Their files are deleted, so the nats command line loses them too. Nothing on a server changes.');
+          ? t(
+              'The context file will be deleted, which also removes the context from the NATS CLI. Nothing is changed on any server.',
+            )
+          : t(
+              'The context files will be deleted, which also removes the contexts from the NATS CLI. Nothing is changed on any server.',
+            );
       if (!(await confirm(question, detail, t('Remove')))) return;
       for (const each of names) await editor.remove(each);
     },

@@ -51,7 +51,7 @@ export function editContext({ contexts, editor, prompts, connection, notifier }:
       const name = await prompts.context(onlyContext(selection), t('Edit which context?'));
       if (name === undefined) return;
       const entry = (await contexts.list()).entries.find((each) => each.name === name);
-      if (entry === undefined) throw new BackupError('contextNotFound', t('There is no context "{0}" any more.', name));
+      if (entry === undefined) throw new BackupError('contextNotFound', t('Context "{0}" no longer exists.', name));
       if (entry.file === undefined) return void (await commands.executeCommand('vscode.open', Uri.file(entry.path)));
       const draft = new ContextDraft(name, entry.file, await editor.keptSecrets(name, entry.file));
       if (!(await askContext(t('Edit Context {0}', name), draft, testOf(draft, connection)))) return;
@@ -70,5 +70,5 @@ function testOf(draft: ContextDraft, connection: ContextConnection): () => Promi
 }
 
 function offerTest(notifier: Notifier, connection: ContextConnection, name: string): void {
-  notifier.info(t('Context "{0}" is saved.', name), { title: t('Test Connection'), run: () => connection.test(name) });
+  notifier.info(t('Context "{0}" was saved.', name), { title: t('Test Connection'), run: () => connection.test(name) });
 }

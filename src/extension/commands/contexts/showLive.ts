@@ -25,8 +25,8 @@ interface Titles {
  */
 export function showConfiguration(access: ContextAccess, prompts: ContextPrompts): Command<'showConfiguration'> {
   const titles: Titles = {
-    whichContext: t('Show the configuration of a stream of which context?'),
-    whichStreams: (context) => t('Show the configuration of {0}', context),
+    whichContext: t('Show stream configuration from which context?'),
+    whichStreams: (context) => t('Show stream configuration in {0}', context),
   };
   return showLive(access, prompts, titles, (live) => open(liveUri(live)));
 }
@@ -34,8 +34,8 @@ export function showConfiguration(access: ContextAccess, prompts: ContextPrompts
 /** Creates the command that shows everything the server reports about a stream or consumer in human-readable form. */
 export function showInformation(access: ContextAccess, prompts: ContextPrompts): Command<'showInformation'> {
   const titles: Titles = {
-    whichContext: t('Show information of a stream of which context?'),
-    whichStreams: (context) => t('Show information of {0}', context),
+    whichContext: t('Show stream details from which context?'),
+    whichStreams: (context) => t('Show stream details in {0}', context),
   };
   return showLive(access, prompts, titles, (live) => open(informationUri(live)));
 }
@@ -72,7 +72,11 @@ async function chosen(selection: Selection, prompts: ContextPrompts, titles: Tit
   const streams =
     selection.contexts[0]?.streams ?? (await prompts.streams(context, titles.whichStreams(context))) ?? [];
   if (streams.length > mostAtOnce) {
-    const text = t('Each stream opens an editor, and {0} are chosen. Choose {1} at most.', streams.length, mostAtOnce);
+    const text = t(
+      '{0} streams are selected, and each opens in its own editor. Select at most {1}.',
+      streams.length,
+      mostAtOnce,
+    );
     throw new BackupError('invalidOption', text);
   }
   const { consumer } = selection;

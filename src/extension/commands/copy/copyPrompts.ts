@@ -20,14 +20,14 @@ export class CopyPrompts {
   async copy({ contexts }: Selection): Promise<void> {
     const { from: selected, to: target } = fromAndTo(contexts);
     if (target !== undefined) this.writes.assertWritable(target);
-    const from = await this.contexts.contextToUse(selected?.context, t('Copy streams of which context?'));
+    const from = await this.contexts.contextToUse(selected?.context, t('Copy streams from which context?'));
     if (from === undefined) return;
-    const streams = selected?.streams ?? (await this.contexts.streams(from, t('Copy which streams of {0}?', from)));
+    const streams = selected?.streams ?? (await this.contexts.streams(from, t('Copy which streams from {0}?', from)));
     if (streams === undefined) return;
     const other = await this.contexts.another(from);
     const to = await this.contexts.contextToUse(
       target,
-      t('Copy {0} of {1}', nameOrCount(streams), from),
+      t('Copy {0} from {1}', nameOrCount(streams), from),
       t('Into which context?'),
       other,
     );
@@ -57,7 +57,7 @@ export class CopyPrompts {
     return await this.copies.through({ from, streams }, async ({ directory, streams: saved }) => {
       const lost = saved.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
       if (directory === undefined || lost !== undefined) throw notReadable(from, lost);
-      return await restore({ source: directory, name: t('{0}, as it is now', from), streams, passing: true });
+      return await restore({ source: directory, name: t('{0} (current state)', from), streams, passing: true });
     });
   }
 }
@@ -65,7 +65,10 @@ export class CopyPrompts {
 /** Splits the selection into the source context with its streams and the context that they were dropped on. */
 function fromAndTo([from, to, ...others]: readonly SelectedContext[]): { from?: SelectedContext; to?: string } {
   if (others.length > 0 || to?.streams !== undefined) {
-    throw new BackupError('invalidOption', t('Selected are streams of several contexts. Select those of one.'));
+    throw new BackupError(
+      'invalidOption',
+      t('The selection includes streams from several contexts. Select streams from a single context.'),
+    );
   }
   return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to: to.context }) };
 }
@@ -76,5 +79,5 @@ function notReadable(
 ): Error {
   const { name = t('The stream'), error } = lost ?? {};
   const text = error?.message ?? t('{0} cannot be backed up with its messages.', name);
-  return new BackupError(error?.code ?? 'notSupported', t('{0} Nothing of {1} was copied.', text, from));
+  return new BackupError(error?.code ?? 'notSupported', t('{0} Nothing was copied from {1}.', text, from));
 }

@@ -20,8 +20,8 @@ export async function guide(
     const choices = steps.map(({ text, why = '' }, index): Choice<number> => {
       return { label: `${done.has(index) ? '✓' : `${index + 1}.`} ${text}`, detail: why, value: index };
     });
-    const read = { label: t('Read all of this in an editor'), value: steps.length };
-    const chosen = await pickOne(title, t('What is next?'), [...choices, read], next);
+    const read = { label: t('Open all steps in an editor'), value: steps.length };
+    const chosen = await pickOne(title, t('Select the next step'), [...choices, read], next);
     const step = chosen === undefined ? undefined : steps[chosen];
     if (chosen === read.value) return await openSteps(title, steps);
     if (chosen === undefined || step === undefined) return;

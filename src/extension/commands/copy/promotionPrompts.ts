@@ -51,10 +51,7 @@ export class PromotionPrompts {
   ) {}
 
   async promote(selection: Selection): Promise<void> {
-    const context = await this.contexts.contextToUse(
-      onlyContext(selection),
-      t('Work on with a mirror of which context?'),
-    );
+    const context = await this.contexts.contextToUse(onlyContext(selection), t('Promote a mirror in which context?'));
     if (context === undefined) return;
     this.writes.assertWritable(context);
     const chosen = await this.choose(context, selection.contexts[0]?.streams);
@@ -64,7 +61,7 @@ export class PromotionPrompts {
     const as = await askName(seen);
     if (as === undefined) return;
     const run = (step: GuidedStep) => this.run(step, context, seen);
-    await guide(t('Work on with {0} of {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
+    await guide(t('Promote {0} in {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
   }
 
   /** Prompts for a mirror or a past promotion. If the selected stream is a lost origin, its mirrors are offered. */
@@ -80,8 +77,8 @@ export class PromotionPrompts {
       .past(context)
       .filter(({ as }) => names.has(as) && (only === undefined || only === as))
       .map((each): Choice<Chosen> => {
-        const label = t('Go back from {0}', each.as);
-        return { label, detail: t('It took the place of {0}.', each.mirror.origin), value: { past: each } };
+        const label = t('Fail back from {0}', each.as);
+        return { label, detail: t('It replaced {0}.', each.mirror.origin), value: { past: each } };
       });
     const present = mirrors.filter(isMeant).map(({ config }): Choice<Chosen> => {
       const description = t('mirrors {0}', relatedStreamName({ kind: 'stream', config }) ?? '');
@@ -90,22 +87,22 @@ export class PromotionPrompts {
     const choices = [...present, ...past];
     if (choices.length === 0) throw noMirror(context, only);
     if (choices.length === 1) return choices[0]?.value;
-    return await pickOne(t('Work on with a mirror of {0}', context), t('Which mirror?'), choices);
+    return await pickOne(t('Promote a mirror in {0}', context), t('Which mirror?'), choices);
   }
 
   private async goBack({ context, as, mirror }: PastPromotion): Promise<void> {
     let home: string | undefined;
     if (mirror.originIs === 'elsewhere') {
-      const title = t('Go back from {0} of {1}', as, context);
+      const title = t('Fail back from {0} in {1}', as, context);
       home = await this.contexts.contextToUse(
         undefined,
         title,
-        t('Which context has the servers of {0}?', mirror.origin),
+        t('Which context connects to the servers of {0}?', mirror.origin),
       );
       if (home === undefined) return;
     }
     const run = (step: GuidedStep) => this.run(step, context, mirror, home);
-    await guide(t('Go back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
+    await guide(t('Fail back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
   }
 
   /**
@@ -146,7 +143,7 @@ export class PromotionPrompts {
   private async takePlace(context: string, seen: SeenMirror, as: string): Promise<boolean> {
     const { name, origin, originIs } = seen;
     let { subjects } = seen;
-    const title = t('{0} in the place of {1}', name, origin);
+    const title = t('Promote {0} to replace {1}', name, origin);
     // The names that the user confirms below. If the origin becomes lost only later, this confirmation does not allow
     // deleting it.
     const confirmed = originIs === 'lost' ? [name, origin] : [name];
@@ -160,7 +157,10 @@ export class PromotionPrompts {
         );
       }
       asked.push(
-        typedName(name, t('{0} stops mirroring for good, and takes messages. Type its name to confirm.', name)),
+        typedName(
+          name,
+          t('{0} will permanently stop mirroring and start accepting messages. Type its name to confirm.', name),
+        ),
       );
     }
     if (!(await askSteps(title, () => asked))) return false;
@@ -171,15 +171,15 @@ export class PromotionPrompts {
       const ends = { from: context, to: context, stream: name };
       if (!(await this.prompts.copies.copyAs(ends, { renameTo: as, overrides }))) return false;
     } else {
-      const permit = await this.writes.permit(context, t('Put {0} in the place of {1}', name, origin));
+      const permit = await this.writes.permit(context, t('Promote {0} to replace {1}', name, origin));
       if (permit === undefined) return false;
       if (!(await this.promoteInPlace(permit, seen, wanted))) return false;
     }
     const past = { context, as, mirror: { ...seen, subjects } };
     if (as === name || originIs === 'elsewhere') await this.promotions.remember(past);
     if (promotion.way === 'update') {
-      const text = t('{0} of {1} is no mirror any more, and takes {2}.', name, context, subjects.join(', '));
-      this.notifier.info(text, { title: t('How to Go Back'), run: () => this.goBack(past) });
+      const text = t('{0} in {1} is no longer a mirror and now listens on {2}.', name, context, subjects.join(', '));
+      this.notifier.info(text, { title: t('Show Failback Steps'), run: () => this.goBack(past) });
     }
     return true;
   }
@@ -207,8 +207,11 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
 /** Returns the prompt for the subjects. It is possible that no reachable server knows the subjects of a lost stream. */
 function askForSubjects({ origin, subjectsAreKnown }: SeenMirror): string {
   return subjectsAreKnown
-    ? t('The subjects of {0}, as it is configured. Commas between them.', origin)
-    : t('The subjects of {0}, as its messages have them: look whether these are all. Commas between them.', origin);
+    ? t('The configured subjects of {0}, separated by commas.', origin)
+    : t(
+        'The subjects of {0}, separated by commas. They were inferred from its messages, so check that none are missing.',
+        origin,
+      );
 }
 
 /** Prompts for the name of the promoted stream. The first choice is the least disruptive for clients. */
@@ -221,13 +224,13 @@ async function askName(seen: SeenMirror): Promise<string | undefined> {
       promotionSteps(seen, as).find(({ command }) => command?.id === 'promoteMirror') ?? {};
     return [{ label: text, detail: why, value: as }];
   });
-  return await pickOne(t('Work on with {0}', name), t('{0} is lost. How is work to go on?', origin), choices);
+  return await pickOne(t('Promote {0}', name), t('{0} is lost. How do you want to continue?', origin), choices);
 }
 
 function noMirror(context: string, stream: string | undefined): BackupError {
   const text =
     stream === undefined
-      ? t('No stream of {0} is a mirror.', context)
-      : t('{0} is no mirror, and nothing in {1} mirrors it.', stream, context);
+      ? t('There are no mirrors in {0}.', context)
+      : t('{0} is not a mirror, and no stream in {1} mirrors it.', stream, context);
   return new BackupError('streamNotFound', text);
 }

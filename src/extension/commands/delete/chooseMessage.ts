@@ -8,13 +8,13 @@ import { t } from '../../ui/l10n';
 /** Prompts for one of the messages in a document, preselecting the message at the cursor. */
 export async function chooseMessage(shown: ShownMessages): Promise<StoredMessage | undefined> {
   const messages = shown.page.messages.toReversed();
-  if (messages.length === 0) throw new BackupError('invalidOption', t('No message is shown that could be deleted.'));
+  if (messages.length === 0) throw new BackupError('invalidOption', t('There are no messages to delete on this page.'));
   const choices = messages.map(({ seq, subject, time }) => ({
     label: String(seq),
     description: phrase(visible(subject), describeTime(Date.parse(time))),
     value: String(seq),
   }));
-  const title = t('Delete a Message of {0}', shown.of.stream);
+  const title = t('Delete Message from {0}', shown.of.stream);
   const chosen = await pickOne(title, t('Which message?'), choices, sequenceAtCursor(shown));
   return messages.find(({ seq }) => String(seq) === chosen);
 }

@@ -89,7 +89,10 @@ async function promptForConsumer({ contexts: [selected], consumer }: Selection, 
 async function promptForMessage({ messages }: Selection, pages: MessagePages, ui: Prompts): Promise<void> {
   const shown = pages.shown(messages);
   if (!('context' in shown.of))
-    throw new BackupError('notSupported', t('These messages are in a backup, and a backup is never changed.'));
+    throw new BackupError(
+      'notSupported',
+      t('These messages cannot be deleted because they are in a backup, and backups are read-only.'),
+    );
   const { context, stream } = shown.of;
   const message = await chooseMessage(shown);
   if (message === undefined) return;
@@ -103,7 +106,7 @@ function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<Wanted, 'co
   const names = removal.kind === 'consumer' ? [removal.consumer] : streams;
   const missing = names.find((name) => !confirmed.includes(name));
   if (missing === undefined) return;
-  const text = t('Deleting needs the option "confirm" with the name {0}.', missing);
+  const text = t('Deleting requires the option "confirm" with the name {0}.', missing);
   throw new BackupError('confirmationRequired', text, { option: 'confirm' });
 }
 

@@ -34,10 +34,10 @@ export class DeletePrompts {
     const backUpFirst = await pickOne(title, t('Back up first?'), [
       {
         label: t('Back up first, then delete'),
-        detail: t('A verified backup of the whole stream is made. What cannot be saved is not deleted.'),
+        detail: t('Creates a verified backup of the entire stream. Anything that cannot be backed up is not deleted.'),
         value: true,
       },
-      { label: t('Delete without a backup'), detail: t('Nobody can bring it back.'), value: false },
+      { label: t('Delete without a backup'), detail: t('This cannot be undone.'), value: false },
     ]);
     if (backUpFirst === undefined) return false;
     const plan = await this.removals.plan(context, { streams, removal, backUpFirst });
@@ -56,9 +56,11 @@ export class DeletePrompts {
 
 function confirmation({ context, streams, removal }: Wanted, backUpFirst: boolean, plan: RemovalPlan): TextStep[] {
   const warning = (of: readonly string[]) =>
-    [whatGoes(removal, of, context), ...(backUpFirst ? [] : [t('No backup is made.')]), ...planWarnings(plan, of)].join(
-      ' ',
-    );
+    [
+      whatGoes(removal, of, context),
+      ...(backUpFirst ? [] : [t('No backup will be taken.')]),
+      ...planWarnings(plan, of),
+    ].join(' ');
   const isConsumer = removal.kind === 'consumer';
   return typedNames(
     isConsumer ? [removal.consumer] : streams,

@@ -8,9 +8,9 @@ export function titleOfRemoval({ kind }: Removal): string {
     case 'stream':
       return t('Delete Stream');
     case 'messages':
-      return t('Delete All Messages');
+      return t('Purge Stream');
     case 'message':
-      return t('Delete a Message');
+      return t('Delete Message');
     case 'consumer':
       return t('Delete Consumer');
   }
@@ -25,12 +25,12 @@ export function whatGoes(removal: Removal, streams: readonly string[], context: 
         ? t('This deletes stream {0} in {1}, with its messages and consumers.', names, context)
         : t('This deletes streams {0} in {1}, with their messages and consumers.', names, context);
     case 'messages':
-      return t('This deletes all messages of {0} in {1}.', names, context);
+      return t('This deletes all messages from {0} in {1}.', names, context);
     case 'message':
-      return t('This deletes message {0} of {1} in {2}.', removal.seq, names, context);
+      return t('This deletes message {0} from {1} in {2}.', removal.seq, names, context);
     case 'consumer':
       return t(
-        'This deletes consumer {0} of {1} in {2}. A stream with interest retention also loses the messages that only this consumer waits for.',
+        'This deletes consumer {0} of {1} in {2}. A stream with interest retention also loses the messages that only this consumer still needs.',
         removal.consumer,
         names,
         context,
@@ -63,7 +63,7 @@ export function whatWent(removal: Removal, { streams }: RemoveResult): string {
     ...(removed.length === 0 ? [] : [deleted(removal, names, messages)]),
     ...streams.flatMap(({ warnings = [] }) => warnings),
     ...streams.flatMap(({ error }) => error?.message ?? []),
-    ...(folders.length === 0 ? [] : [t('What was there is in {0}.', namesOf(folders))]),
+    ...(folders.length === 0 ? [] : [t('The original data was backed up to {0}.', namesOf(folders))]),
   ].join(' ');
 }
 
@@ -77,9 +77,9 @@ function deleted(removal: Removal, streams: readonly string[], messages: number)
     case 'stream':
       return streams.length === 1 ? t('Deleted stream {0}.', names) : t('Deleted streams {0}.', names);
     case 'messages':
-      return t('Deleted {0} of {1}.', countOf(messages, 'message'), names);
+      return t('Deleted {0} from {1}.', countOf(messages, 'message'), names);
     case 'message':
-      return t('Deleted message {0} of {1}.', removal.seq, names);
+      return t('Deleted message {0} from {1}.', removal.seq, names);
     case 'consumer':
       return t('Deleted consumer {0} of {1}.', removal.consumer, names);
   }

@@ -23,7 +23,7 @@ export async function chooseOrigin(
   ]);
   if (isLive === undefined) return undefined;
   if (isLive) return await onServer(prompts);
-  const source = await chooseBackup(sets, t('Show the messages of which backup?'), 'data');
+  const source = await chooseBackup(sets, t('Show messages from which backup?'), 'data');
   return source === undefined ? undefined : await inBackup(source);
 }
 
@@ -40,7 +40,7 @@ async function onServer(prompts: ContextPrompts, known?: string, stream?: string
 async function inBackup(source: string, stream?: string): Promise<MessageOrigin | undefined> {
   stream ??= await pickStream(
     (await inspectSource(source)).streams.map(({ name }) => name),
-    t('{0} holds no messages. Choose a backup with data.', source),
+    t('{0} contains no messages. Choose a backup that includes data.', source),
   );
   return stream === undefined ? undefined : { source, stream };
 }

@@ -29,8 +29,8 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
     }),
     showNewestMessages: onPage((shown) => turn(shown, {})),
     filterMessages: onPage(async (shown) => {
-      const subject = await askText(t('Show Messages of Subject'), {
-        prompt: t('A subject, with * and > for any; nothing for all'),
+      const subject = await askText(t('Filter by Subject'), {
+        prompt: t('Enter a subject (wildcards * and > are allowed), or leave empty to show all messages'),
         value: shown.query.subject ?? '',
         validate: (text) =>
           text === '' || isSubjectFilter(text)
@@ -44,9 +44,9 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
     }),
     goToMessage: onPage(async (shown) => {
       const place = await askText(t('Go to Message'), {
-        prompt: t('A sequence such as 1200, or a time such as 2026-12-23 10:00'),
+        prompt: t('Enter a sequence number such as 1200, or a time such as 2026-12-23 10:00'),
         value: '',
-        validate: (text) => (typedPlace(text) === undefined ? t('This is neither a sequence nor a time.') : undefined),
+        validate: (text) => (typedPlace(text) === undefined ? t('Enter a valid sequence number or time.') : undefined),
       });
       const found = place === undefined ? undefined : typedPlace(place);
       if (found !== undefined) await turn(shown, found);

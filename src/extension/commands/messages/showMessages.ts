@@ -49,7 +49,7 @@ function readOrigin(raw: RawOptions): MessageOrigin {
     return { context, stream };
   }
   if (context !== undefined || source === undefined)
-    throw refused('context', t('Give either the option "context" or the option "source".'));
+    throw refused('context', t('Specify either the option "context" or the option "source".'));
   if (!isAbsolute(source)) throw refused('source', t('The option "source" must be an absolute path.'));
   return { source: resolve(source), stream };
 }
@@ -57,7 +57,7 @@ function readOrigin(raw: RawOptions): MessageOrigin {
 function readPlace(raw: RawOptions): Pick<MessageQuery, 'from' | 'since'> {
   const [from, since] = [optionalText(raw, 'from'), optionalText(raw, 'since')];
   if (since === undefined) return from === undefined ? {} : { from: toSequence(from, 'from') };
-  if (from !== undefined) throw refused('since', t('Give the option "from" or the option "since", not both.'));
+  if (from !== undefined) throw refused('since', t('Specify the option "from" or the option "since", not both.'));
   if (!isTime(since)) throw refused('since', t('The option "since" must be a time such as 2026-12-23T10:00:00Z.'));
   return { since };
 }

@@ -65,7 +65,7 @@ export class OperationPrompts {
       ...resolutionsOf(operation).map((value) => ({ ...resolutionChoice(operation, value), value })),
       {
         label: t('Dismiss…'),
-        detail: t('Leave the server as it is and remove the record.'),
+        detail: t('Leave the server unchanged and remove the record.'),
         value: 'dismiss' as const,
       },
     ]);

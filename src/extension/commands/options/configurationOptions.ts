@@ -45,7 +45,10 @@ function readGone(value: unknown): boolean | GoneFile[] {
   if (value === undefined || value === null) return false;
   if (typeof value === 'boolean') return value;
   if (Array.isArray(value) && value.every(isGoneFile)) return value;
-  throw invalidOption('removeGone', t('must be true, false, or a list of files from "gone" of an earlier result'));
+  throw invalidOption(
+    'removeGone',
+    t('must be true, false, or a list of files from the "gone" field of an earlier result'),
+  );
 }
 
 /** Reads the options of `jetstream.restoreConfiguration`. */

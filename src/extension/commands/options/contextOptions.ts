@@ -27,10 +27,10 @@ export function readContextOptions(options: object): { name: string; given: Cont
 function checked(field: string, value: unknown): JsonValue {
   if (field === 'windows_ca_certs_match') {
     if (value === null || (Array.isArray(value) && value.every((each) => typeof each === 'string'))) return value;
-    throw invalidOption(field, t('must be a list of texts'));
+    throw invalidOption(field, t('must be a list of strings'));
   }
   const wanted = typeof emptyContextFile[field];
   if (typeof value !== wanted)
-    throw invalidOption(field, wanted === 'boolean' ? t('must be true or false') : t('must be a text'));
+    throw invalidOption(field, wanted === 'boolean' ? t('must be true or false') : t('must be a string'));
   return value as JsonValue;
 }

@@ -14,7 +14,9 @@ export function isSequence(text: string): boolean {
  */
 export function toSequence(text: string, option: string): bigint {
   if (isSequence(text)) return BigInt(text);
-  throw new BackupError('invalidOption', t('The option "{0}" must be a sequence, as text.', option), { option });
+  throw new BackupError('invalidOption', t('The option "{0}" must be a sequence number, given as a string.', option), {
+    option,
+  });
 }
 
 /**

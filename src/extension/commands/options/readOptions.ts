@@ -18,7 +18,7 @@ export function rawOptions(options: object): RawOptions {
 export function refuseOthers(options: object, known: readonly string[]): void {
   for (const [option, value] of Object.entries(options)) {
     if (value === undefined || option === 'token' || known.includes(option)) continue;
-    throw invalidOption(option, t('is not known. Known are: {0}', known.join(', ')));
+    throw invalidOption(option, t('is not supported. Supported options: {0}', known.join(', ')));
   }
 }
 
@@ -33,7 +33,7 @@ export function requiredText(options: RawOptions, option: string): string {
 export function optionalText(options: RawOptions, option: string): string | undefined {
   const value = options[option];
   if (value === undefined) return undefined;
-  if (typeof value !== 'string' || value === '') throw invalidOption(option, t('must be a text that is not empty'));
+  if (typeof value !== 'string' || value === '') throw invalidOption(option, t('must be a non-empty string'));
   return value;
 }
 
@@ -74,7 +74,7 @@ export function optionalTexts(options: RawOptions, option: string): string[] | u
   const list: unknown[] = Array.isArray(value) ? value : [value];
   const texts = list.filter((each) => typeof each === 'string' && each !== '');
   if (texts.length !== list.length || texts.length === 0) {
-    throw invalidOption(option, t('must be a text or a list of texts, none of them empty'));
+    throw invalidOption(option, t('must be a non-empty string or a list of non-empty strings'));
   }
   return texts as string[];
 }

@@ -55,7 +55,7 @@ export function readNames(value: unknown): RestoreRequest['renameTo'] {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value;
   const isNames = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
   if (isNames) return value as Record<string, string>;
-  throw invalidOption('renameTo', t('must be a name, or an object with the new name of each stream by its old one'));
+  throw invalidOption('renameTo', t('must be a name, or an object that maps each old stream name to its new name'));
 }
 
 /** Resolves a relative path against the first workspace folder. */
@@ -63,7 +63,7 @@ export function absolutePath(path: string, option = 'source'): string {
   if (isAbsolute(path)) return path;
   const root = workspace.workspaceFolders?.[0];
   if (root !== undefined) return join(root.uri.fsPath, path);
-  throw invalidOption(option, t('is "{0}", which is nowhere while no folder is open: give the whole path', path));
+  throw invalidOption(option, t('is the relative path "{0}", but no folder is open. Specify an absolute path', path));
 }
 
 function readExisting(raw: RawOptions): ContextRequest<RestoreRequest>['existing'] {
@@ -93,8 +93,8 @@ export function readOverrides(raw: RawOptions): RestoreOverrides {
 export function readConfig(value: unknown): JsonObject | undefined {
   if (value === undefined) return undefined;
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-    throw invalidOption('config', t('must be an object with fields of a stream configuration'));
+    throw invalidOption('config', t('must be an object with stream configuration fields'));
   }
-  if ('name' in value) throw invalidOption('config', t('must not name the stream'));
+  if ('name' in value) throw invalidOption('config', t('must not contain the field "name"'));
   return value as JsonObject;
 }

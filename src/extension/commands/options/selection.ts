@@ -72,7 +72,7 @@ export function selectionOf(args: readonly unknown[]): Selection {
   const rows = Array.isArray(selected) ? [clicked, ...(selected as unknown[])] : args.length > 1 ? [clicked] : [];
   if (rows.some((row) => row === undefined || row === null)) {
     const text = t(
-      'The view was being read again, and VS Code lost what was selected. Nothing was done: choose it again.',
+      'VS Code lost the selection because the view was refreshing. Nothing was changed. Select the items and try again.',
     );
     throw new BackupError('changedMeanwhile', text);
   }
@@ -104,7 +104,13 @@ export function selectionOf(args: readonly unknown[]): Selection {
 export function onlyContext({ contexts }: Selection): string | undefined {
   const names = contexts.map(({ context }) => context);
   if (names.length <= 1) return names[0];
-  throw new BackupError('invalidOption', t('Selected are rows of {0}. Select rows of one context.', names.join(', ')));
+  throw new BackupError(
+    'invalidOption',
+    t(
+      'The selection includes items from several contexts ({0}). Select items from a single context.',
+      names.join(', '),
+    ),
+  );
 }
 
 /** Groups the targets by backup. Selecting a backup's own item selects all of its streams. */

@@ -17,5 +17,5 @@ export async function nameOfSource(path: string): Promise<string> {
 export async function tooManySources(paths: readonly string[], next: string): Promise<BackupError> {
   const names = await Promise.all(paths.slice(0, 5).map(nameOfSource));
   const listed = andMore(names.join('; '), paths.length - names.length);
-  return new BackupError('invalidOption', t('Selected are {0}. {1}', listed, next));
+  return new BackupError('invalidOption', t('Too many backups are selected: {0}. {1}', listed, next));
 }

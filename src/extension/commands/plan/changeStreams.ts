@@ -42,18 +42,18 @@ export function changeStreams(
       return { plan: plan.items.map(({ change }) => change), problems: [], applied: [], failed: [] };
     },
     prompt: async (selection) => {
-      const context = await contexts.contextToUse(onlyContext(selection), t('Change streams of which context?'));
+      const context = await contexts.contextToUse(onlyContext(selection), t('Edit streams in which context?'));
       if (context === undefined) return;
       const listed = new Map((await contexts.listStreams(context)).map(({ config }) => [config.name, config]));
       const selected = selection.contexts[0]?.streams;
-      const chosen = selected ?? (await contexts.streams(context, t('Change which streams of {0}?', context)));
+      const chosen = selected ?? (await contexts.streams(context, t('Edit which streams in {0}?', context)));
       const configs = chosen?.toSorted().flatMap((name) => listed.get(name) ?? []) ?? [];
       if (configs.length === 0) return;
       const streams = configs.map(({ name }) => name);
       await drafts.begin(beginningOfChange(context, configs), {
         kind: 'change',
-        name: t('Change {0} of {1}', countOf(configs.length, 'stream'), context),
-        title: t('Plan the Change of {0} of {1}', countOf(configs.length, 'Stream'), context),
+        name: t('Change {0} in {1}', countOf(configs.length, 'stream'), context),
+        title: t('Preview Changes to {0} in {1}', countOf(configs.length, 'Stream'), context),
         request: { context, streams } satisfies ChangeOfStreams,
       });
     },
@@ -70,5 +70,5 @@ export function planChangeOfStreams(prompts: ConfigurationPrompts): PlanDraft {
 
 function readChange(value: unknown): JsonObject {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as JsonObject;
-  throw invalidOption('change', t('must be an object with fields of a stream configuration'));
+  throw invalidOption('change', t('must be an object with stream configuration fields'));
 }

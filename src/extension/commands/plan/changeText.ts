@@ -10,12 +10,12 @@ export function beginningOfChange(context: string, configs: readonly StreamConfi
   const names = configs.map(({ name }) => visible(name));
   const listed = firstNames(names, 8);
   const help = t(
-    'Durations are nanoseconds, sizes bytes. Save this to see in a plan what\nwould happen, stream by stream. Nothing is sent before you apply that.',
+    'Durations are in nanoseconds and sizes in bytes. Save this document to preview\nthe changes for each stream. Nothing is sent until you apply the plan.',
   );
   return [
-    `// ${t('What to change in {0} of {1}:', countOf(names.length, 'stream'), context)}`,
+    `// ${t('Changes to {0} in {1}:', countOf(names.length, 'stream'), context)}`,
     `// ${listed}`,
-    `// ${t('Only the fields that stand here are changed; null takes one away.')}`,
+    `// ${t('Only the fields that you specify here are changed. Use null to remove a field.')}`,
     ...help.split('\n').map((line) => `// ${line}`),
     '{',
     ...offered.map((field) => `  // "${field}": ${presentValue(configs, field)},`),

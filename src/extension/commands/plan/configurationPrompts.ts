@@ -55,7 +55,7 @@ export class ConfigurationPrompts {
   async restoreOnly(context: string, streams: string[]): Promise<RestoreConfigurationResult | undefined> {
     const source = await this.sources.choose(
       context,
-      t('Restore the configuration of {0} from where?', streams.join(', ')),
+      t('Restore the configuration of {0} from which source?', streams.join(', ')),
     );
     if (source === undefined) return undefined;
     return await this.review({ context, source, streams, updateStreams: true, confirmed: [] });
@@ -87,7 +87,8 @@ export class ConfigurationPrompts {
   /** Creates a plan that undoes an applied plan. Nothing is sent until the user approves the new plan too. */
   async undo(page: PlanPage): Promise<void> {
     const saved = page.result?.saved;
-    if (saved === undefined) throw new BackupError('internal', t('Nothing was saved before this plan.'));
+    if (saved === undefined)
+      throw new BackupError('internal', t('Cannot undo this plan because the previous configuration was not saved.'));
     await this.review({ context: page.plan.context, source: saved, updateStreams: true, confirmed: [] });
   }
 
@@ -97,8 +98,9 @@ export class ConfigurationPrompts {
     if (plan.problems.length === 0 && plan.items.every(({ change }) => change.action === 'unchanged')) {
       const count = countOf(plan.items.length, 'configuration');
       if (plan.items.length > 0)
-        this.notifier.info(t('Nothing to apply: {0} has {1} just as in {2}.', context, count, source));
-      else this.notifier.warn(t('Nothing to apply: {0} holds no configuration of what was asked for.', source));
+        this.notifier.info(t('Nothing to apply: {0} already matches {2} ({1}).', context, count, source));
+      else
+        this.notifier.warn(t('Nothing to apply: no configuration for the requested items was found in {0}.', source));
       return undefined;
     }
     const { page, decision } = await this.pages.open(withSomethingToApply(plan));
@@ -139,8 +141,8 @@ export class ConfigurationPrompts {
    */
   private async undoPlace(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
     if (!(await this.configurations.lacksUndoPlace(plan))) return {};
-    const title = t('Save the configuration of {0} as it is now in which folder?', plan.context);
-    const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: t('Save It Here') };
+    const title = t('Select a folder to save the current configuration of {0}', plan.context);
+    const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: t('Save Here') };
     const backupFolder = await showOpenDialog({ title, ...choice });
     return backupFolder === undefined ? undefined : { backupFolder };
   }
@@ -191,7 +193,7 @@ function choiceOf({
 }
 
 function sourceOf({ sources, changed }: ConfigurationPlan): string {
-  if (changed !== undefined) return t('the change of {0}', changed.join(', '));
+  if (changed !== undefined) return t('the change to {0}', changed.join(', '));
   return describeSources(sources, (path) => workspace.asRelativePath(path));
 }
 
@@ -220,14 +222,14 @@ export function summarizeApplied(context: string, { applied, failed }: RestoreCo
   const done = [created > 0 ? t('{0} created', created) : '', updated > 0 ? t('{0} updated', updated) : ''];
   const parts = [
     applied.length === 0
-      ? t('Nothing was changed on {0}.', context)
+      ? t('Nothing was changed in {0}.', context)
       : t('Configuration of {0}: {1}.', context, done.filter((part) => part !== '').join(', ')),
     ...dropped.map(({ stream, consumer, differences }) => {
       const fields = differences.map(({ field }) => field).join(', ');
-      return t('The server stored {0} of {1} otherwise than it was sent.', fields, consumer ?? stream);
+      return t('The server stored different values than were sent for {1}: {0}.', fields, consumer ?? stream);
     }),
     ...failed.slice(0, 3).map(({ error }) => error.message),
-    failed.length > 3 ? t('And {0}.', countOf(failed.length - 3, 'more failure')) : '',
+    failed.length > 3 ? t('Not shown: {0}.', countOf(failed.length - 3, 'more failure')) : '',
   ];
   return parts.filter((part) => part !== '').join(' ');
 }

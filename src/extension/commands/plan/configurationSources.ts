@@ -37,7 +37,7 @@ export class ConfigurationSources {
     return [
       {
         label: t('Configuration files of {0}', context),
-        description: t('kept in the workspace'),
+        description: t('in the workspace'),
         detail: path,
         value: path,
       },
@@ -55,7 +55,7 @@ function choiceOf(backup: ListedBackup, context: string): Choice<string>[] {
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
   const description = from === context ? streams : `${from}, ${streams}`;
   return [
-    { label: t('Backup of {0}', describeTime(backup.time)), description, detail: backup.path, value: backup.path },
+    { label: t('Backup from {0}', describeTime(backup.time)), description, detail: backup.path, value: backup.path },
   ];
 }
 

@@ -41,12 +41,12 @@ export class DeletionPrompts {
     const others = atStake.slice(mostListed);
     if (others.length > 0)
       lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describe(sumOf(others))));
-    const question = t('Applying this deletes messages in {0}.', context);
+    const question = t('Applying this plan will delete messages in {0}.', context);
     const detail = [
       t('From {0}:', source),
       lines.join('\n'),
       '',
-      t('Undo brings the configuration back, not the messages.'),
+      t('Undo restores the configuration, but not the deleted messages.'),
     ].join('\n');
     const answer = await showModal('warning', question, detail, backUp, goOn);
     if (answer === goOn) return true;
@@ -66,8 +66,8 @@ export class DeletionPrompts {
 function confirmationsOf(atStake: readonly StreamLoss[]): Step[] {
   const losses = new Map(atStake.map((loss) => [loss.stream, describe(loss)]));
   const promptOf = (stream: string) =>
-    t('{0} loses {1}. Type the name of the stream to confirm.', visible(stream), losses.get(stream) ?? '');
-  const all = t('{0} lose {1}.', countOf(atStake.length, 'stream'), describe(sumOf(atStake)));
+    t('{0} will lose {1}. Type the name of the stream to confirm.', visible(stream), losses.get(stream) ?? '');
+  const all = t('{0} will lose {1}.', countOf(atStake.length, 'stream'), describe(sumOf(atStake)));
   return typedNames([...losses.keys()], promptOf, all);
 }
 

@@ -34,7 +34,10 @@ export function planChange(
     const uri = draft === undefined ? undefined : Uri.parse(draft, true);
     const found = uri && drafts.find(uri);
     if (uri === undefined || found === undefined)
-      throw new BackupError('internal', t('This draft is not known any more. Begin it again.'));
+      throw new BackupError(
+        'internal',
+        t('This draft is no longer available. Run the command again to create a new one.'),
+      );
     const [key, plan] = [uri.toString(), Symbol()];
     latest.set(key, plan);
     const isLatest = () => latest.get(key) === plan;
@@ -59,10 +62,10 @@ async function readDraft(uri: Uri): Promise<JsonObject> {
     const place = t('line {0}, column {1}', line + 1, character + 1);
     const text =
       error instanceof RepeatedNameError
-        ? t('The document has {0} ({1}). Mend it, then plan it again.', error.what, place)
-        : t('The document is not JSON ({0}). Mend it, then plan it again.', place);
+        ? t('The document has {0} ({1}). Fix it, then try again.', error.what, place)
+        : t('The document is not valid JSON ({0}). Fix it, then try again.', place);
     throw new BackupError('invalidOption', text, { cause: error });
   }
   if (isObject(content)) return content;
-  throw new BackupError('invalidOption', t('The document must be an object with fields of a stream configuration.'));
+  throw new BackupError('invalidOption', t('The document must be an object with stream configuration fields.'));
 }

@@ -26,6 +26,7 @@ export function planCommands(pages: PlanPages, prompts: ConfigurationPrompts): R
 
 function pageOf(pages: PlanPages, { plan }: Selection): PlanPage {
   const page = plan === undefined ? undefined : pages.find(plan);
-  if (page === undefined) throw new BackupError('internal', t('This plan is of an earlier window. Make it again.'));
+  if (page === undefined)
+    throw new BackupError('internal', t('This plan is from an earlier VS Code session. Create the plan again.'));
   return page;
 }

@@ -25,7 +25,7 @@ export function assessRecovery(recoveries: Recoveries, contexts: ContextPrompts)
     },
     prompt: async (selection) => {
       const known = onlyContext(selection);
-      const context = await contexts.contextToUse(known, t('Assess the recovery of which context?'));
+      const context = await contexts.contextToUse(known, t('Assess recovery for which context?'));
       if (context === undefined) return;
       await commands.executeCommand(`${viewIds.recovery}.focus`);
       await withViewProgress(viewIds.recovery, () => recoveries.show(context));

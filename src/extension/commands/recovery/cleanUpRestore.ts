@@ -90,11 +90,11 @@ async function cleanUpAsked(
 function nothingFound(context: string, streams: readonly string[] | undefined): string {
   return streams === undefined
     ? t(
-        'Nothing in {0} shows that a failed restore left it, or its restore still goes on. Nothing was changed.',
+        'No leftovers of a failed restore were found in {0}, or the restore is still in progress. Nothing was changed.',
         context,
       )
     : t(
-        'Nothing of {0} in {1} shows that a failed restore left it, or its restore still goes on. Nothing was changed.',
+        'No leftovers of a failed restore were found for {0} in {1}, or the restore is still in progress. Nothing was changed.',
         streams.map(visible).join(', '),
         context,
       );
@@ -102,7 +102,7 @@ function nothingFound(context: string, streams: readonly string[] | undefined): 
 
 async function choose(context: string, found: readonly CleanedUpStream[]): Promise<CleanedUpStream[] | undefined> {
   const choices = found.map((stream) => ({ label: visible(stream.name), description: seen(stream), value: stream }));
-  return await pickMany(t('Left in {0} by failed restores', context), t('What is to be deleted?'), choices);
+  return await pickMany(t('Leftovers of failed restores in {0}', context), t('Select the streams to delete'), choices);
 }
 
 /**
@@ -113,8 +113,8 @@ async function choose(context: string, found: readonly CleanedUpStream[]): Promi
 async function confirmed(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
   const all = new Map(streams.map((stream) => [stream.name, seen(stream)]));
   const promptOf = (name: string) => t('{0} Type its name to delete it.', all.get(name) ?? '');
-  const steps = typedNames([...all.keys()], promptOf, t('{0} are deleted.', firstOf([...all.keys()])));
-  return await askSteps(t('Delete what failed restores left in {0}', context), () => steps);
+  const steps = typedNames([...all.keys()], promptOf, t('{0} will be deleted.', firstOf([...all.keys()])));
+  return await askSteps(t('Delete the leftovers of failed restores in {0}', context), () => steps);
 }
 
 /**
@@ -132,6 +132,7 @@ function seen({ name, left }: CleanedUpStream): string {
 
 function describeCleanedUp({ name, outcome, error }: CleanedUpStream): string {
   if (error !== undefined) return error.message;
-  if (outcome === 'removed') return t('Deleted what a failed restore left of {0}. The name is free.', visible(name));
-  return t('{0} was changed meanwhile, and left as it is.', visible(name));
+  if (outcome === 'removed')
+    return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', visible(name));
+  return t('{0} was not deleted because it has changed since it was checked.', visible(name));
 }

@@ -7,14 +7,14 @@ import type { Notifier } from '../../ui/notify';
 const mostListed = 12;
 
 const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string>> = {
-  everything: (stream) => t('{0} is on it alone', stream),
+  everything: (stream) => t('{0} is stored only on this server', stream),
   newest: (stream) => t('{0} may lose its newest messages', stream),
-  notKnown: (stream) => t('{0} may be on it alone, as no server that answers has it', stream),
+  notKnown: (stream) => t('{0} may be stored only on this server, because no online server has it', stream),
 };
 
 /** Returns a sentence that names the streams that may lose messages if the server is removed. */
 export function describeAtStake({ peer, atStake }: ServerRemovalPlan): string {
-  if (atStake.length === 0) return t('No stream that can be seen loses messages when {0} is removed.', peer);
+  if (atStake.length === 0) return t('No visible stream will lose messages when {0} is removed.', peer);
   const names = atStake.slice(0, mostListed).map(({ name }) => name);
   const which = andMore(names.join(', '), atStake.length - names.length);
   return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), which);
@@ -32,17 +32,23 @@ export function removalDetail(
   const lines = atStake.slice(0, mostListed).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
     const saved =
       backup === undefined ? t('no verified backup') : t('backup {0}', describeAge(Date.parse(backup.takenAt), now));
-    return `• ${losses[loses](of ? t('{0} of {1}', name, context) : name)}; ${saved}`;
+    return `• ${losses[loses](of ? t('{0} in {1}', name, context) : name)}; ${saved}`;
   });
   return [
     ...lines,
     ...(atStake.length > mostListed ? [t('• and {0} more', atStake.length - mostListed)] : []),
     ...(atStake.length > 0
-      ? [t('What is on it alone comes up empty on another server, also if it ever returns.')]
+      ? [
+          t(
+            'Streams stored only on this server are recreated empty on another server, even if this one comes back later.',
+          ),
+        ]
       : []),
-    ...(shrunk.length > 0 ? [t('{0} keeps one replica less, as no other server can take it.', listed(shrunk))] : []),
+    ...(shrunk.length > 0
+      ? [t('{0} will have one fewer replica, because no other server can host it.', listed(shrunk))]
+      : []),
     t(
-      'The cluster counts on {0} servers, {1} of which answer; without {2} {3} of {4} are needed.',
+      'Servers online: {1} of {0}. Without {2}, a quorum requires {3} of {4}.',
       before.size,
       before.online,
       peer,
@@ -66,9 +72,9 @@ function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
     only === undefined
       ? ''
       : current.length === 1
-        ? t('{0} has its {1}, all current.', only.name, countOf(only.replicas, 'replica'))
-        : t('{0} have all of their replicas, current.', countOf(current.length, 'stream'));
-  const more = rest.length > 3 ? t('And {0}.', countOf(rest.length - 3, 'more stream')) : '';
+        ? t('{0} has {1} and is fully up to date.', only.name, countOf(only.replicas, 'replica'))
+        : t('All replicas of {0} are current.', countOf(current.length, 'stream'));
+  const more = rest.length > 3 ? t('Not shown: {0}.', countOf(rest.length - 3, 'more stream')) : '';
   return [done, ...told, more].filter((part) => part !== '').join(' ');
 }
 

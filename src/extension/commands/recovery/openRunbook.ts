@@ -13,7 +13,7 @@ export function openRunbook(runbooks: Runbooks, contexts: ContextPrompts): Comma
       await runbooks.open(requiredText(rawOptions(options), 'context'));
     },
     prompt: async (selection) => {
-      const context = await contexts.contextToUse(onlyContext(selection), t('Open the runbook of which context?'));
+      const context = await contexts.contextToUse(onlyContext(selection), t('Open the runbook for which context?'));
       if (context !== undefined) await runbooks.open(context);
     },
   };

@@ -10,17 +10,17 @@ import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';
 export function recoveryMarkdown(report: RecoveryReport, supposed: readonly string[]): string {
   const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
   const lines = [
-    `# ${t('Recovery of {0}', text(context))}`,
+    `# ${t('Recovery report for {0}', text(context))}`,
     '',
-    t('Seen {0}, nats-server {1}. {2}.', at, serverVersion, countVerdicts(streams) || t('No streams')),
+    t('Assessed at {0}, nats-server {1}. {2}.', at, serverVersion, countVerdicts(streams) || t('No streams')),
     ...(supposed.length === 0
       ? []
-      : ['', t('**This is what would be if {0} were lost.**', joinWithAnd(supposed.map(text)))]),
+      : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(supposed.map(text)))]),
     ...(meta === undefined
       ? []
-      : ['', meta.held ? t('The meta group has its quorum.') : t('The meta group does not have its quorum.')]),
+      : ['', meta.held ? t('The meta group has a quorum.') : t('The meta group has no quorum.')]),
     '',
-    `| ${t('Stream')} | ${t('Verdict')} | ${t('Replicas current')} | ${t('Last verified backup')} | ${t('Why')} |`,
+    `| ${t('Stream')} | ${t('Status')} | ${t('Current replicas')} | ${t('Last verified backup')} | ${t('Reason')} |`,
     '| --- | --- | --- | --- | --- |',
     ...streams.toSorted(worstFirst).map(rowOf),
     '',
@@ -34,7 +34,7 @@ export function recoveryMarkdown(report: RecoveryReport, supposed: readonly stri
       ? []
       : [
           '',
-          t('Deleted or lost, and still in backups:'),
+          t('Deleted or lost streams that still exist in backups:'),
           '',
           ...onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt } }) => `- ${text(name)}, ${takenAt}`),
         ]),

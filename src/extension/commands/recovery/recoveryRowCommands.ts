@@ -25,16 +25,16 @@ export function recoveryRowCommands(
       const { report, context } = shownOf(recoveries);
       if (report.servers.length === 1) return await recoveries.suppose(report.servers.map(({ name }) => name));
       const online = report.servers.filter((server) => server.online).map(({ name }) => ({ label: name, value: name }));
-      const lost = await pickMany(t('What if servers of {0} were lost?', context), t('Which servers?'), online);
+      const lost = await pickMany(t('Simulate server loss in {0}', context), t('Which servers?'), online);
       if (lost !== undefined) await recoveries.suppose(lost);
     },
     sortRecovery: async () => {
-      const order = await pickOne(t('Sort the streams'), t('By what?'), [
-        { label: t('How bad it is'), value: 'verdict' as const },
+      const order = await pickOne(t('Sort streams'), t('Sort by'), [
+        { label: t('Severity'), value: 'verdict' as const },
         { label: t('Name'), value: 'name' as const },
         {
           label: t('Age of the last verified backup'),
-          detail: t('First those without one.'),
+          detail: t('Streams without a backup come first.'),
           value: 'backup' as const,
         },
       ]);
@@ -43,7 +43,7 @@ export function recoveryRowCommands(
     endSupposition: () => recoveries.suppose([]),
     openRecoveryReport: async () => {
       const { report, context, supposed } = shownOf(recoveries);
-      const form = await pickOne(t('Recovery report of {0}', context), t('In which form?'), [
+      const form = await pickOne(t('Recovery report for {0}', context), t('Select a format'), [
         { label: t('Markdown'), value: 'markdown' },
         { label: 'JSON', value: 'json' },
       ]);
@@ -58,5 +58,5 @@ export function recoveryRowCommands(
 function shownOf(recoveries: Recoveries): ShownRecovery & Required<Pick<ShownRecovery, 'report'>> {
   const { shown } = recoveries;
   if (shown?.report !== undefined) return { ...shown, report: shown.report };
-  throw new BackupError('internal', t('Nothing was assessed yet. Assess the recovery of a context first.'));
+  throw new BackupError('internal', t('No context has been assessed yet. Assess recovery for a context first.'));
 }

@@ -38,7 +38,7 @@ export class RemovalPrompts {
   ) {}
 
   async remove(selection: Selection): Promise<undefined> {
-    const title = t('Remove a server that is gone: of which context?');
+    const title = t('Remove a peer from which context?');
     const context = await this.contexts.contextToUse(onlyContext(selection), title);
     if (context === undefined) return;
     this.writes.assertWritable(context);
@@ -70,20 +70,20 @@ export class RemovalPrompts {
     const planned = planStreamRemoval(report, { streams: names, peer });
     const streams = planned.filter(({ error }) => error === undefined);
     const refused = planned.flatMap(({ error }) => error ?? []);
-    if (streams.length === 0) throw refused[0] ?? new BackupError('internal', t('No stream was chosen.'));
+    if (streams.length === 0) throw refused[0] ?? new BackupError('internal', t('No stream was selected.'));
     const what = nameOrCount(streams.map(({ name }) => name));
     const detail = [
       streams.length === 1
-        ? t('Another server takes its place. What else is on {0} stays as it is.', peer)
-        : t('Another server takes its place in each. What else is on {0} stays as it is.', peer),
+        ? t('Another server will replace it. Other data on {0} is not affected.', peer)
+        : t('Another server will replace it in each stream. Other data on {0} is not affected.', peer),
       ...streams.flatMap(({ cautions }) => cautions),
       ...refused.map(({ message }) => message),
     ];
-    if (!(await confirm(t('Take {0} out of {1}?', peer, what), detail.map(visible).join('\n'), t('Take It Out…'))))
+    if (!(await confirm(t('Remove {0} from {1}?', peer, what), detail.map(visible).join('\n'), t('Remove Peer…'))))
       return;
     const step = typedName(peer, t('Type the name of the server to confirm.'));
-    if (!(await askSteps(t('Take {0} out of {1}', peer, what), () => [step]))) return;
-    const permit = await this.writes.permit(context, t('Take {0} out of {1}', peer, what));
+    if (!(await askSteps(t('Remove {0} from {1}', peer, what), () => [step]))) return;
+    const permit = await this.writes.permit(context, t('Remove {0} from {1}', peer, what));
     if (permit === undefined) return;
     this.tell((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
@@ -121,7 +121,7 @@ export class RemovalPrompts {
 
   private tell(outcomes: readonly ReplicaOutcome[], peer: string): void {
     const isDone = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    tellReplicas(this.notifier, outcomes, isDone ? t('{0} was taken out.', peer) : '');
+    tellReplicas(this.notifier, outcomes, isDone ? t('{0} was removed.', peer) : '');
   }
 }
 
@@ -132,7 +132,7 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
   const gone = report.servers.filter(({ name, online }) => !online && isOfThese(name));
   const [only] = gone;
   if (only === undefined) {
-    const text = t('Every server of {0} answers. One that is to be removed is stopped first.', report.context);
+    const text = t('All servers of {0} are online. Stop a server before you remove it.', report.context);
     throw new BackupError('notSupported', text);
   }
   if (gone.length === 1) return only.name;
@@ -140,7 +140,7 @@ async function choosePeer(report: RecoveryReport, streams: readonly string[] | u
     ...{ label: name, value: name },
     description: offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince),
   }));
-  return await pickOne(t('Remove a server of {0}', report.context), t('Which one?'), choices);
+  return await pickOne(t('Remove a peer from {0}', report.context), t('Which server?'), choices);
 }
 
 /** Prompts for the scope: the streams from which the server can be removed without loss, or the whole cluster. */
@@ -152,19 +152,23 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
   const free = planned.flatMap(({ name, error }) => (error === undefined ? [name] : []));
   const choices: Choice<string[] | 'all'>[] = [
     {
-      label: t('Take it out of {0}', nameOrCount(free)),
-      detail: t('Another server takes its place there. What is on it alone stays as it is, for the day it comes back.'),
+      label: t('Remove it from {0}', nameOrCount(free)),
+      detail: t(
+        'Another server replaces it. Streams stored only on this server are unchanged, in case it comes back online.',
+      ),
       value: free,
     },
     {
       label: t('Remove it from the cluster…'),
-      detail: t('For good, and for all accounts. Streams that are on it alone come up empty: restore them first.'),
+      detail: t(
+        'Permanent, and affects all accounts. Streams stored only on this server are recreated empty, so restore them first.',
+      ),
       value: 'all',
     },
   ];
   return await pickOne(
-    t('{0} is gone', peer),
-    t('What is to be done?'),
+    t('{0} is offline', peer),
+    t('What do you want to do?'),
     free.length === 0 ? choices.slice(1) : choices,
   );
 }
@@ -175,8 +179,8 @@ async function typed(plan: ServerRemovalPlan): Promise<boolean> {
   const number = String(atStake.length);
   const count: TextStep = {
     kind: 'text',
-    prompt: t('How many streams may lose messages by it? Type their number to confirm.'),
-    validate: (text) => (text === number ? undefined : t('It was told before: {0}', describeAtStake(plan))),
+    prompt: t('How many streams may lose messages? Type the number to confirm.'),
+    validate: (text) => (text === number ? undefined : t('The number does not match. {0}', describeAtStake(plan))),
     apply: () => undefined,
   };
   const name = typedName(peer, t('Type the name of the server to confirm.'));

@@ -30,7 +30,7 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
       const raw = rawOptions(options);
       const [context, peer] = [requiredText(raw, 'context'), requiredText(raw, 'peer')];
       if (optionalText(raw, 'confirm') !== peer) {
-        const text = t('Removing {0} needs the option "confirm" with its name.', peer);
+        const text = t('Removing {0} requires the option "confirm" with its name.', peer);
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
       }
       const permit = readPermit(guard, options);
@@ -49,12 +49,12 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
       const agreed = optionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
       const plan = await peers.planServer({ ...common, others: optionalTexts(raw, 'contexts') ?? [] }, token);
       if (plan.atStake.length !== agreed) {
-        const text = t('{0} Say so with the option "atStake": {1}.', describeAtStake(plan), plan.atStake.length);
+        const text = t('{0} To confirm, set the option "atStake" to {1}.', describeAtStake(plan), plan.atStake.length);
         throw new BackupError('confirmationRequired', text, { option: 'atStake' });
       }
       if (plan.notSeen.length > 0 && !flag(raw, 'unseen', false)) {
         const text = t(
-          '{0} Name their contexts in the option "contexts", or agree with the option "unseen".',
+          '{0} List their contexts in the option "contexts", or accept the risk with the option "unseen".',
           plan.notSeen.join(' '),
         );
         throw new BackupError('confirmationRequired', text, { option: 'unseen' });

@@ -53,7 +53,7 @@ export function scaleReplicas(
         const scaled = change.changes.find(({ field }) => field === 'num_replicas');
         if (scaled === undefined || Number(scaled.from ?? 1) <= replicas || confirmed.includes(change.stream)) continue;
         const text = t(
-          'Stream {0} gets fewer replicas than it has: this needs the option "confirm" with its name.',
+          'Reducing the replicas of stream {0} requires the option "confirm" with its name.',
           change.stream,
         );
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
@@ -70,20 +70,20 @@ export function scaleReplicas(
       return { streams: outcomes, seconds: (performance.now() - begin) / 1000 };
     },
     prompt: async (selection) => {
-      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Scale replicas of which context?'));
+      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Scale replicas in which context?'));
       if (context === undefined) return;
       const chosen = selection.contexts[0]?.streams;
       const streams =
-        chosen ?? (await ui.contexts.streams(context, t('Scale the replicas of which streams of {0}?', context)));
+        chosen ?? (await ui.contexts.streams(context, t('Scale the replicas of which streams in {0}?', context)));
       if (streams === undefined) return;
-      const replicas = await pickOne(t('Replicas of {0}', nameOrCount(streams)), t('How many?'), [
+      const replicas = await pickOne(t('Replicas of {0}', nameOrCount(streams)), t('How many replicas?'), [
         {
           label: '1',
-          detail: t('The loss of its server is the loss of the stream, unless there is a backup.'),
+          detail: t('If its server is lost, the stream is lost unless it has a backup.'),
           value: 1,
         },
-        { label: '3', detail: t('The loss of one server does not stop it.'), value: 3 },
-        { label: '5', detail: t('The loss of two servers does not stop it.'), value: 5 },
+        { label: '3', detail: t('Stays available if one server is lost.'), value: 3 },
+        { label: '5', detail: t('Stays available if two servers are lost.'), value: 5 },
       ]);
       if (replicas === undefined || !(await agreed(context, streams, replicas, ui.contexts))) return;
       const result = await ui.plans.reviewChange({ context, streams, change: { num_replicas: replicas } });
@@ -117,10 +117,10 @@ async function agreed(
   if (first === undefined) return true;
   const step =
     fewer.length === 1
-      ? typedName(first.name, t('{0} gets fewer replicas than it has. Type its name to confirm.', first.name))
+      ? typedName(first.name, t('The replica count of {0} will be reduced. Type its name to confirm.', first.name))
       : typedName(
           String(fewer.length),
-          t('{0} streams get fewer replicas than they have. Type their number.', fewer.length),
+          t('The replica count of {0} streams will be reduced. Type the number of streams to confirm.', fewer.length),
         );
-  return await askSteps(t('Fewer replicas'), () => [step]);
+  return await askSteps(t('Reduce replicas'), () => [step]);
 }

@@ -30,7 +30,7 @@ export function stepDown(
       const consumer = optionalText(raw, 'consumer');
       checkedNames(raw, 'stream');
       if (consumer !== undefined && stream === undefined)
-        throw invalidOption('stream', t('is missing: it has the consumer'));
+        throw invalidOption('stream', t('is required when "consumer" is set'));
       const preferred = optionalText(raw, 'peer');
       const permit =
         stream === undefined
@@ -44,28 +44,29 @@ export function stepDown(
       return await peers.stepDown(permit, { context, ...request }, readToken(options));
     },
     prompt: async (selection) => {
-      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Move a leader of which context?'));
+      const context = await ui.contexts.contextToUse(onlyContext(selection), t('Step down a leader in which context?'));
       if (context === undefined) return;
       const [stream, ...others] = selection.contexts[0]?.streams ?? [];
       if (others.length > 0)
-        throw new BackupError('invalidOption', t('Select one stream: each has a leader of its own.'));
+        throw new BackupError('invalidOption', t('Select a single stream. Each stream has its own leader.'));
       const { consumer } = selection;
       const of = stream === undefined ? await ui.systems.find(context) : context;
       if (of === undefined) return;
       ui.writes.assertWritable(of);
       const led = consumer ?? stream ?? t('the meta group');
-      const group = t('{0} of {1}', led, context);
+      const group = t('{0} in {1}', led, context);
       const detail = t(
-        'Another server is elected. While that lasts, mostly less than a second, nothing is taken or delivered.',
+        'A new leader will be elected. No messages are accepted or delivered during the election, which usually takes less than a second.',
       );
-      if (!(await confirm(t('Move the leader of {0}?', group), detail, t('Move Leader')))) return;
-      const permit = await ui.writes.permit(of, t('Move the leader of {0}', led));
+      if (!(await confirm(t('Step down the leader of {0}?', group), detail, t('Step Down Leader')))) return;
+      const permit = await ui.writes.permit(of, t('Step down the leader of {0}', led));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
       const { from, to } = await peers.stepDown(permit, { context, ...request });
-      if (to === undefined) ui.notifier.warn(t('{0} gave up leading {1}. No other server leads it yet.', from, group));
-      else if (to === from) ui.notifier.info(t('{0} was elected again to lead {1}.', from, group));
-      else ui.notifier.info(t('{0} leads {1} now, instead of {2}.', to, group, from));
+      if (to === undefined)
+        ui.notifier.warn(t('{0} stepped down as the leader of {1}. No new leader has been elected yet.', from, group));
+      else if (to === from) ui.notifier.info(t('{0} was reelected as the leader of {1}.', from, group));
+      else ui.notifier.info(t('{0} is now the leader of {1}, replacing {2}.', to, group, from));
     },
   };
 }

@@ -27,7 +27,7 @@ export class SystemContexts {
 
   /** Prompts for a system context, and saves it only if it reaches the same servers. */
   async choose(context: string): Promise<string | undefined> {
-    const title = t('Choose the system context of {0}', context);
+    const title = t('Choose the system context for {0}', context);
     const system = await this.contexts.contextToUse(undefined, title);
     if (system === undefined) return undefined;
     await this.verify(context, system);
@@ -42,10 +42,10 @@ export class SystemContexts {
     const names = (await this.access.names()).filter((name) => name !== context && name !== system);
     if (names.length === 0) return [];
     let others: string[] = [];
-    const isAnswered = await askSteps(t('Whose streams are on these servers?'), () => [
+    const isAnswered = await askSteps(t('Which other contexts use these servers?'), () => [
       {
         kind: 'tick',
-        prompt: t('Contexts beside {0} that use the same servers: their streams are looked at too', context),
+        prompt: t('Select the contexts that use the same servers as {0}. Their streams are also checked.', context),
         choices: names.map((name) => ({ label: name, value: name })),
         ticked: [],
         apply: (chosen: string[]) => (others = chosen),

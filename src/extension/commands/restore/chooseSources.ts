@@ -69,7 +69,7 @@ async function chooseSources(
   const name = await nameOfSource(source);
   const { streams, problem } = await inspectSource(source);
   if (streams.length === 0) {
-    const text = t('There are no messages in {0}: restore its configuration, or choose another backup.', name);
+    const text = t('There are no messages in {0}. Restore its configuration, or choose another backup.', name);
     throw problem ?? new BackupError('notABackup', text);
   }
   const selected = first === undefined ? into?.streams : first.streams?.map((stream) => stream.name);
@@ -108,7 +108,7 @@ function assertHeld(wanted: readonly string[], streams: readonly SourceStream[],
   const held = new Set(streams.map(({ name }) => name));
   const missing = wanted.filter((name) => !held.has(name));
   if (missing.length === 0) return;
-  const text = t('There is no data of {0} in {1}. Choose another backup.', joinNames(missing), backup);
+  const text = t('There is no data for {0} in {1}. Choose another backup.', joinNames(missing), backup);
   throw new BackupError('streamNotFound', text);
 }
 
@@ -129,7 +129,7 @@ function withoutDoubles(chosen: RestoreSource[]): RestoreSource[] {
     for (const stream of streams) {
       const other = found.get(stream);
       if (other !== undefined) {
-        const text = t('{0} is selected in {1} and in {2}. Select it in the one that is meant.', stream, other, name);
+        const text = t('{0} is selected in both {1} and {2}. Select it in only one backup.', stream, other, name);
         throw new BackupError('invalidOption', text);
       }
       found.set(stream, name);
@@ -160,6 +160,6 @@ async function chooseStreams(
  * Describes a stream's size from the manifest if there is one, because the archive size says little about the stream.
  */
 function describeHeld({ manifestEntry, archiveBytes }: SourceStream): string {
-  if (manifestEntry === undefined) return t('archive of {0}', formatBytes(archiveBytes));
+  if (manifestEntry === undefined) return t('{0} archive', formatBytes(archiveBytes));
   return phrase(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));
 }

@@ -83,7 +83,7 @@ function questionOf(context: string, existing: readonly string[]): string {
 }
 
 function lostQuestion(context: string, lost: readonly string[]): string {
-  return t('No server of {0} replies for {1}', context, nameOrCount(lost));
+  return t('No server in {0} replies for {1}', context, nameOrCount(lost));
 }
 
 function lostChoices(lost: readonly string[]): Choice<Answer>[] {
@@ -97,8 +97,8 @@ function lostChoices(lost: readonly string[]): Choice<Answer>[] {
       value: 'replace',
     },
     {
-      label: isOne ? t('Leave it as it is') : t('Leave them as they are'),
-      detail: t('Servers that come back bring their streams with them.'),
+      label: isOne ? t('Leave it unchanged') : t('Leave them unchanged'),
+      detail: t('The streams become available again if their servers come back online.'),
       value: 'leave',
     },
   ];
@@ -113,13 +113,13 @@ function choicesOf(
   lost: readonly string[],
 ): Choice<Answer>[] {
   const leave: Choice<Answer> = {
-    label: existing.length === 1 ? t('Leave it as it is') : t('Leave them as they are'),
-    detail: t('Only what is missing is restored: {0}.', countOf(missing.length, 'stream')),
+    label: existing.length === 1 ? t('Leave it unchanged') : t('Leave them unchanged'),
+    detail: t('Restores only the missing streams ({0}).', countOf(missing.length, 'stream')),
     value: 'leave',
   };
   const update: Choice<Answer> = {
     label: t('Update the configuration only'),
-    detail: t('A plan shows what would change. Messages stay as they are.'),
+    detail: t('A plan shows what would change. Messages are not affected.'),
     value: 'update',
   };
   const replace: Choice<Answer> = {
@@ -131,17 +131,21 @@ function choicesOf(
             nameOrCount(lost),
           )
         : existing.length === 1
-          ? t('Backed up and verified first, then deleted and restored. If that fails, it is put back.')
-          : t('Backed up and verified first, then deleted and restored. If that fails, they are put back.'),
+          ? t(
+              'The stream is backed up and verified, then deleted and restored. If the restore fails, it is rolled back.',
+            )
+          : t(
+              'Each stream is backed up and verified, then deleted and restored. If its restore fails, it is rolled back.',
+            ),
     value: 'replace',
   };
   const beside: Choice<Answer> = {
-    label: t('Restore it beside, under another name…'),
-    detail: t('To look at what was. The one that is there stays as it is.'),
+    label: t('Restore under a new name…'),
+    detail: t('Lets you inspect older data. The existing stream is not changed.'),
     value: 'beside',
   };
   const compare: Choice<Answer> = {
-    label: t('Compare with live first'),
+    label: t('Compare with the server first'),
     detail: t('Shows how the configuration differs. Nothing is restored.'),
     value: 'compare',
   };

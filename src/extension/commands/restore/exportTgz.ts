@@ -29,13 +29,13 @@ export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: 
     prompt: async (selection) => {
       const sources = await chooseExtractSources(selection, sets, 'export');
       if (sources === undefined) return;
-      const target = await chooseFolder(t('Where to write the files'), t('Export Here'));
+      const target = await chooseFolder(t('Select the destination folder'), t('Export Here'));
       if (target === undefined) return;
       const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
         extractions.exportTgz({ source, streams, target }, token);
       const done = {
-        one: (stream: string) => t('{0} is written to {1}.', stream, target),
-        several: (streams: string) => t('{0} are written to {1}.', streams, target),
+        one: (stream: string) => t('{0} was exported to {1}.', stream, target),
+        several: (streams: string) => t('{0} were exported to {1}.', streams, target),
       };
       await extractInTurn('exportTgz', sources, extract, done, notifier);
     },

@@ -42,12 +42,12 @@ function tellExtracted(verb: Verb, streams: readonly ExtractedStream[], done: Do
   if (first !== undefined) {
     const text = extracted.length === 1 ? done.one(first.name) : done.several(countOf(extracted.length, 'stream'));
     const [note, ...more] = warnings;
-    const others = more.length === 0 ? '' : ` ${t('And {0} in the log.', countOf(more.length, 'more note'))}`;
+    const others = more.length === 0 ? '' : ` ${t('See the log for {0}.', countOf(more.length, 'more warning'))}`;
     if (note === undefined) notifier.info(text, notifier.showLog());
     else notifier.warn(`${text} ${note}${others}`, notifier.showLog());
   }
   const [error] = failed;
   if (error === undefined) return;
-  const more = failed.length > 1 ? ` ${t('And {0} failed.', countOf(failed.length - 1, 'more stream'))}` : '';
+  const more = failed.length > 1 ? ` ${t('{0} failed.', countOf(failed.length - 1, 'more stream'))}` : '';
   notifier.error(verb, new BackupError(error.code, `${error.message}${more}`));
 }

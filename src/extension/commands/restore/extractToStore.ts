@@ -17,7 +17,7 @@ import type { RestoreSource } from './restoreSource';
 import { extractInTurn } from './extractInTurn';
 
 const known = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
-const title = t('Extract into a Stopped Server');
+const title = t('Extract to Server Data Directory');
 
 /** Creates the command that extracts streams from a backup into a stopped server's data directory. */
 export function extractToStore(
@@ -56,7 +56,10 @@ async function promptFor(
 ): Promise<void> {
   const sources = await chooseExtractSources(selection, sets, 'extract');
   if (sources === undefined) return;
-  const storeDirectory = await chooseFolder(t('The data directory (store_dir) of the stopped server'), t('Lay Here'));
+  const storeDirectory = await chooseFolder(
+    t('Select the data directory (store_dir) of the stopped server'),
+    t('Extract Here'),
+  );
   if (storeDirectory === undefined) return;
   const store = await findStore(storeDirectory);
   const account = await chooseAccount(store);
@@ -64,8 +67,8 @@ async function promptFor(
   const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
     extractions.extractToStore({ source, streams, storeDirectory, account, confirm: stoppedWord }, token);
   const done = {
-    one: (stream: string) => t('{0} is laid into {1}; start the server to use it.', stream, store.path),
-    several: (streams: string) => t('{0} are laid into {1}; start the server to use it.', streams, store.path),
+    one: (stream: string) => t('{0} was extracted to {1}. Start the server to use it.', stream, store.path),
+    several: (streams: string) => t('{0} were extracted to {1}. Start the server to use them.', streams, store.path),
   };
   await extractInTurn('extractToStore', sources, extract, done, notifier);
 }
@@ -82,9 +85,9 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
   }
   let account: string | undefined;
   const prompt = t(
-    'The account: $G where the server has none, else its name in the configuration, or its public key (A…) from an operator',
+    'Enter the account name from the server configuration, its public key (A…) in operator mode, or $G if the server has no accounts',
   );
-  const validate = (text: string) => (text === '' ? t('Type the account.') : undefined);
+  const validate = (text: string) => (text === '' ? t('Enter an account.') : undefined);
   await askSteps(title, () => [
     { kind: 'text', prompt, value: '$G', validate, apply: (text: string) => (account = text) },
   ]);
@@ -98,6 +101,6 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
 async function isStopped({ path }: ServerStore): Promise<boolean> {
   const { openBy, doubt } = await whoUses(path);
   if (doubt === undefined || openBy.length > 0) return true;
-  const prompt = t('{0} Make sure that no server runs on {1}, then type "{2}".', doubt, path, stoppedWord);
+  const prompt = t('{0} Make sure that no server is using {1}, then type "{2}".', doubt, path, stoppedWord);
   return await askSteps(title, () => [typedName(stoppedWord, prompt)]);
 }

@@ -102,9 +102,9 @@ function describePlanned(planned: PlannedStream): string {
     case 'replace':
       return t('⚠ {0}: {1} in the backup. {2}', name, figures, warnings.join(' '));
     case 'update':
-      return [t('✓ {0}: exists, its configuration is updated', name), ...warnings].join('. ');
+      return [t('✓ {0}: already exists, configuration will be updated', name), ...warnings].join('. ');
     case 'skip':
-      return [t('– {0}: exists, is left as it is', name), ...unfinished].join('. ');
+      return [t('– {0}: already exists, will be skipped', name), ...unfinished].join('. ');
     case 'refused':
       return [`✗ ${error?.message ?? name}`, ...unfinished].join(' ');
   }

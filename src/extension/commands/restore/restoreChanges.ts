@@ -68,7 +68,7 @@ export class RestoreChanges {
   async ask(restore: ChangeableRestore): Promise<RestoreChange | undefined> {
     const [only, ...others] = restore.streams;
     const single = only !== undefined && others.length === 0 ? only : undefined;
-    const what = await pickOne<What>(t('Restore into {0}', restore.context), t('What is to be changed?'), [
+    const what = await pickOne<What>(t('Restore into {0}', restore.context), t('What do you want to change?'), [
       ...(single === undefined ? [] : [nameChoice]),
       placementChoice,
       ...(restore.streams.some(({ outputs }) => outputs === 'active') ? [disableOutputsChoice] : []),
@@ -101,7 +101,7 @@ export class RestoreChanges {
     const steps = (): Step[] => [
       {
         kind: 'text',
-        prompt: t('The name that {0} gets in {1}', visible(config.name), context),
+        prompt: t('New name for {0} in {1}', visible(config.name), context),
         value: name,
         validate: (text) => nameProblem(text, taken),
         apply: (text) => (name = text),
@@ -113,7 +113,7 @@ export class RestoreChanges {
       other = chosen === undefined;
       wanted = chosen;
     }
-    if (!(await askSteps(t('Restore {0} under another name', visible(config.name)), steps))) return undefined;
+    if (!(await askSteps(t('Restore {0} under a new name', visible(config.name)), steps))) return undefined;
     const isSame = wanted === undefined || wanted === subjects;
     const changed = isSame ? {} : { subjects: wanted };
     const { overrides } = change;
@@ -129,7 +129,7 @@ export class RestoreChanges {
     const before = [...new Set(backedUp.map((config) => config.num_replicas ?? 1))].sort().join(', ');
     const replicas: Step = {
       kind: 'pick',
-      prompt: t('How many replicas? In the backup: {0}.', before),
+      prompt: t('How many replicas? The backup has {0}.', before),
       choices: [1, 2, 3, 4, 5].map((value) => ({ label: String(value), detail: survives(value), value })),
       active: overrides.replicas ?? backedUp[0]?.num_replicas ?? 1,
       apply: (value: number) => (overrides.replicas = value),
@@ -138,7 +138,7 @@ export class RestoreChanges {
       kind: 'pick',
       prompt: t('In which cluster?'),
       choices: [
-        { label: t('Any'), detail: t('The servers choose, by the tags that come next.'), value: '' },
+        { label: t('Any'), detail: t('The servers choose a cluster based on the tags in the next step.'), value: '' },
         ...clusters.map((name) => ({ label: name, value: name })),
       ],
       active: overrides.cluster ?? '',
@@ -146,7 +146,7 @@ export class RestoreChanges {
     };
     const tagged: Step = {
       kind: 'tick',
-      prompt: t('Only on servers with all of these tags? None is an answer too.'),
+      prompt: t('Select the tags that a server must have, or select none.'),
       choices: tags.map((tag) => ({ label: tag, value: tag })),
       ticked: overrides.tags ?? backedUp[0]?.placement?.tags ?? [],
       apply: (values: string[]) => (overrides.tags = values),
@@ -170,7 +170,7 @@ export class RestoreChanges {
     const draft: Draft = {
       kind: 'restore',
       name: t('Restore {0} into {1}', visible(name), context),
-      title: t('Plan the Restore of {0} into {1}', visible(name), context),
+      title: t('Preview Restore of {0} into {1}', visible(name), context),
       request: { context, choices, change, backedUp } satisfies EditedRestore as unknown as JsonObject,
     };
     await this.drafts.begin(canonicalStreamConfig(config), draft, async (right) => {
@@ -182,10 +182,10 @@ export class RestoreChanges {
       const run = () => commands.executeCommand(commandId('planChange'), right);
       this.notifier.info(
         t(
-          'Change what {0} is restored with, on the right, and save it to see the plan. Nothing is sent before.',
+          'Edit the configuration of {0} on the right, then save it to see the restore plan. Nothing is sent until then.',
           visible(name),
         ),
-        { title: t('Plan the Restore'), run },
+        { title: t('Preview Restore'), run },
       );
     });
   }
@@ -208,14 +208,14 @@ export function planEditedRestore(
 }
 
 const nameChoice: Choice<What> = {
-  label: t('The name…'),
-  detail: t('Also beside the stream itself, to look at what was.'),
+  label: t('Name…'),
+  detail: t('Lets you restore a copy next to the existing stream to inspect older data.'),
   value: 'name',
 };
 
 const placementChoice: Choice<What> = {
   label: t('Replicas and placement…'),
-  detail: t('How many copies there are, and on which servers.'),
+  detail: t('Sets the number of replicas and the servers that host them.'),
   value: 'placement',
 };
 
@@ -226,8 +226,8 @@ const disableOutputsChoice: Choice<What> = {
 };
 
 const configurationChoice: Choice<What> = {
-  label: t('The configuration, in an editor…'),
-  detail: t('Limits, subjects and all else, beside those of the backup.'),
+  label: t('Edit configuration…'),
+  detail: t('Edit limits, subjects and other settings side by side with those in the backup.'),
   value: 'configuration',
 };
 
@@ -239,11 +239,11 @@ function subjectsStep(
 ): Step {
   const before = subjects.map((subject) => `${name}.${subject}`);
   const choices: Choice<string[] | undefined>[] = [
-    { label: t('The same'), description: subjects.join(', '), value: subjects },
-    { label: t('With the new name in front'), description: before.join(', '), value: before },
-    { label: t('Others…'), value: undefined },
+    { label: t('Same subjects'), description: subjects.join(', '), value: subjects },
+    { label: t('Prefix with the new name'), description: before.join(', '), value: before },
+    { label: t('Other subjects…'), value: undefined },
   ];
-  const prompt = t('On which subjects does it get new messages? Those it has keep theirs.');
+  const prompt = t('Which subjects should the stream listen on? Existing messages keep their subjects.');
   return { kind: 'pick', prompt, choices, active: isTaken ? before : subjects, apply };
 }
 
@@ -251,22 +251,22 @@ function subjectsStep(
 export function otherSubjectsStep(
   subjects: readonly string[],
   apply: (subjects: string[]) => void,
-  prompt = t('Subjects, with commas between them'),
+  prompt = t('Subjects, separated by commas'),
 ): Step {
   const texts = (text: string) => text.split(/[\s,]+/).filter((subject) => subject !== '');
   return {
     kind: 'text',
     prompt,
     value: subjects.join(', '),
-    validate: (text) => (texts(text).length === 0 ? t('Name at least one subject.') : undefined),
+    validate: (text) => (texts(text).length === 0 ? t('Enter at least one subject.') : undefined),
     apply: (text) => apply(texts(text)),
   };
 }
 
 function nameProblem(name: string, taken: ReadonlySet<string>): string | undefined {
   const problem = entityNameProblem(name);
-  if (problem !== undefined) return t('No stream can be called so, because it {0}.', problem);
-  return taken.has(name) ? t('There is a stream {0} already.', name) : undefined;
+  if (problem !== undefined) return t('The stream name is invalid because it {0}.', problem);
+  return taken.has(name) ? t('Stream {0} already exists.', name) : undefined;
 }
 
 function freeName(name: string, taken: ReadonlySet<string>): string {
@@ -292,6 +292,8 @@ function tagsOf(configs: readonly StreamConfig[]): string[] {
 
 function survives(replicas: number): string {
   const lost = replicas - (Math.floor(replicas / 2) + 1);
-  if (lost === 0) return t('Not there while one of its servers is away.');
-  return lost === 1 ? t('Goes on without one of its servers.') : t('Goes on without {0} of its servers.', lost);
+  if (lost === 0) return t('Unavailable if any of its servers goes down.');
+  return lost === 1
+    ? t('Stays available if one of its servers goes down.')
+    : t('Stays available if {0} of its servers go down.', lost);
 }

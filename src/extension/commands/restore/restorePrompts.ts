@@ -211,7 +211,7 @@ async function decide(
   { server, caution }: RestorePlan,
 ): Promise<'restore' | 'change' | 'keepOutputs' | undefined> {
   const { text, detail: from, restorable, deletes } = restoreQuestion(context, parts);
-  const into = t('Into {0}.', visible(describeKnownServer(server)));
+  const into = t('Target: {0}.', visible(describeKnownServer(server)));
   const detail = [from, caution === undefined ? into : `${into} ${caution}`].join('\n\n');
   const [restoreIt, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
   const keepOutputs = t('Keep Outputs Active…');
@@ -256,5 +256,5 @@ async function confirmReplaced(context: string, streams: readonly PlannedStream[
     promptOf,
     t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream')),
   );
-  return steps.length === 0 || (await askSteps(t('Replace streams of {0}', context), () => steps));
+  return steps.length === 0 || (await askSteps(t('Replace streams in {0}', context), () => steps));
 }

@@ -20,7 +20,7 @@ export function summarizeRestore(context: string, result: RestoreResult, asRead:
     ...outcomeOf(context, result),
     ...streams.filter(mayBeLost).map(whatWasThere),
     ...streams.flatMap(({ replaced }) => replaced?.warnings ?? []),
-    cancelled.length > 1 ? t('{0} were cancelled.', countOf(cancelled.length, 'stream')) : '',
+    cancelled.length > 1 ? t('{0} were canceled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
       .toSorted((a, b) => gravityOf(b) - gravityOf(a))
       .flatMap((stream) => [
@@ -44,9 +44,11 @@ function outcomeOf(context: string, { streams, seconds }: RestoreResult): string
       ? nameOrCount(restored.map(({ restoredAs }) => restoredAs))
       : streamsOf(restored.length, restored.length + lacking.length);
   return [
-    isCancelled ? t('The restore was cancelled.') : lacking.length > 0 ? t('The restore is incomplete.') : '',
+    isCancelled ? t('The restore was canceled.') : lacking.length > 0 ? t('The restore is incomplete.') : '',
     t('Restored {0} into {1}: {2} in {3} s.', what, context, countOf(messages, 'message'), seconds.toFixed(1)),
-    restored.every(({ compared }) => compared === 'equal') ? t('Read back and equal to the backup.') : '',
+    restored.every(({ compared }) => compared === 'equal')
+      ? t('The restored state was read back and matches the backup.')
+      : '',
   ];
 }
 
@@ -92,20 +94,24 @@ function describeReplaced(stream: string, replaced: ReplacedStream, asRead: AsRe
   const savedIn = replaced.savedIn === undefined ? '' : asRead(replaced.savedIn);
   switch (now) {
     case 'asItWas':
-      return t('{0} is as it was.', stream);
+      return t('{0} is unchanged.', stream);
     case 'replaced':
       return savedIn === ''
-        ? t('The {0} that no server answered for was given up.', stream)
-        : t('The {0} that was there is kept in {1}.', stream, savedIn);
+        ? t('The original stream {0}, for which no server replied, was deleted.', stream)
+        : t('The original stream {0} was backed up to {1}.', stream, savedIn);
     case 'putBack':
-      return t('{0} is there again as it was before.', stream);
+      return t('{0} was rolled back to its previous state.', stream);
     case 'onlyInBackup':
-      return t('The {0} that was there is only in {1} now: restore it from there.', stream, savedIn);
+      return t(
+        'The original stream {0} was deleted and could not be rolled back. Restore it from {1}.',
+        stream,
+        savedIn,
+      );
     case 'unknown':
       return savedIn === ''
-        ? t('The replace of {0} did not finish, and the stream may be missing.', stream)
+        ? t('The replacement of {0} did not finish, and the stream may be missing.', stream)
         : t(
-            'The replace of {0} did not finish, and the stream may be missing or reject publishers. Its safety backup is {1}.',
+            'The replacement of {0} did not finish, and the stream may be missing or reject publishers. Its safety backup is {1}.',
             stream,
             savedIn,
           );

@@ -22,7 +22,7 @@ export async function chosenSets(
   if (part?.streams !== undefined) {
     const names = joinNames(part.streams.map(({ name }) => visible(name)));
     const text = t(
-      '{0} is a part of {1}, which stays whole. Select the backup itself.',
+      'The selection ({0}) is only part of {1}. This command applies to an entire backup, so select the backup itself.',
       names,
       await nameOfSource(part.source),
     );
@@ -30,7 +30,8 @@ export async function chosenSets(
   }
   if (sources.length > 0) return sources.map(({ source }) => source);
   const [other] = paths;
-  if (other !== undefined) throw new BackupError('invalidOption', t('{0} is no backup set. Select a backup.', other));
+  if (other !== undefined)
+    throw new BackupError('invalidOption', t('{0} is not a backup set. Select a backup.', other));
   const chosen = await chooseBackup(sets, question, 'set');
   return chosen === undefined ? undefined : [chosen];
 }

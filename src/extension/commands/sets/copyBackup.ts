@@ -27,7 +27,7 @@ export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifi
     prompt: async (selection) => {
       const chosen = await chosenSets(selection, sets, t('Copy which backup?'));
       if (chosen === undefined) return;
-      const target = await chooseFolder(t('Where to copy to'), t('Copy Here'));
+      const target = await chooseFolder(t('Select the destination folder'), t('Copy Here'));
       if (target === undefined) return;
       const copies: CopyBackupResult[] = [];
       try {
@@ -51,7 +51,7 @@ function tell(copies: readonly CopyBackupResult[], target: string, sets: BackupS
     sets.show(first.directory);
   };
   const text = t(
-    'Copied {0} to {1} and proved every file there: {2} on disk.',
+    'Copied {0} to {1} and verified every copied file: {2} on disk.',
     countOf(copies.length, 'backup'),
     where,
     bytes,

@@ -32,7 +32,7 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
       if (missing.length > 0) {
         const names = joinNames(missing.map((directory) => `"${basename(directory)}"`));
         const text = t(
-          'Deleting backups needs the option "confirm" with the name of each folder. Missing is {0}.',
+          'Deleting backups requires the option "confirm" with the name of each folder. Missing: {0}.',
           names,
         );
         throw new BackupError('confirmationRequired', text, { option: 'confirm' });
@@ -43,7 +43,7 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
       if (await removedPartials(selection, sets)) return;
       const chosen = await chosenSets(selection, sets, t('Delete which backup?'));
       if (chosen === undefined) return;
-      const stake = await withWaiting(t('Looking at what would be gone'), keeper.lookAt(chosen));
+      const stake = await withWaiting(t('Checking what would be deleted'), keeper.lookAt(chosen));
       const question =
         chosen.length === 1
           ? t('Delete {0}?', await nameOfSource(chosen.join('')))
@@ -80,8 +80,7 @@ export function throwFailures(sets: readonly Pick<RemovedSet, 'error'>[]): void 
   const errors = sets.flatMap(({ error }) => error ?? []);
   const [first] = errors;
   if (first === undefined) return;
-  const more =
-    errors.length > 1 ? ` ${t('And {0} could not be deleted.', countOf(errors.length - 1, 'more backup'))}` : '';
+  const more = errors.length > 1 ? ` ${t('{0} could not be deleted.', countOf(errors.length - 1, 'more backup'))}` : '';
   throw fromPlainError({ ...first, message: `${first.message}${more}` });
 }
 
@@ -89,12 +88,12 @@ export function throwFailures(sets: readonly Pick<RemovedSet, 'error'>[]): void 
 export async function agreedForGood(directories: readonly string[]): Promise<boolean> {
   const question =
     directories.length === 1
-      ? t('Delete this backup for good?')
-      : t('Delete these {0} backups for good?', directories.length);
+      ? t('Permanently delete this backup?')
+      : t('Permanently delete these {0} backups?', directories.length);
   const detail =
     directories.length === 1
-      ? t('There is no trash here that could take it: nothing brings back what is deleted.')
-      : t('There is no trash here that could take them: nothing brings back what is deleted.');
+      ? t('The backup cannot be moved to the trash, so the deletion cannot be undone.')
+      : t('The backups cannot be moved to the trash, so the deletion cannot be undone.');
   const word = t('delete');
   return await askSteps(question, () => [typedName(word, `${detail} ${t('Type {0} to confirm.', word)}`)]);
 }
@@ -109,7 +108,7 @@ export function describeStake(sets: readonly SetAtStake[], now: number): string 
   const lastWarning =
     sets.length === 1
       ? t('This is the last verified backup of {0}.', last)
-      : t('Among them is the last verified backup of {0}.', last);
+      : t('These include the last verified backup of {0}.', last);
   const resetWarning = t(
     'You are deleting the last backup of {0} from before an open reset. No later backup has its messages.',
     beforeReset,
@@ -129,7 +128,7 @@ function listStreams(sets: readonly SetAtStake[], list: 'lastOf' | 'beforeResetO
 }
 
 function describeSet({ directory, summary, bytes }: SetAtStake, now: number): string {
-  if (summary === undefined) return t('{0}: damaged, nobody can tell what it holds', visible(directory));
+  if (summary === undefined) return t('{0}: damaged, contents unknown', visible(directory));
   const { context, started, outcomes, messages } = summary;
   const time = Date.parse(started);
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');

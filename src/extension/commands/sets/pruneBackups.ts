@@ -53,15 +53,15 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       const title = where.context === undefined ? t('Prune backups') : t('Prune the backups of {0}', where.context);
       const rule = await askRule(title);
       if (rule === undefined) return;
-      const planned = await withWaiting(t('Looking through the backups'), keeper.plan({ ...where, rule }));
+      const planned = await withWaiting(t('Scanning backups'), keeper.plan({ ...where, rule }));
       const going = planned.filter(({ action }) => action === 'remove');
       if (going.length === 0) {
-        notifier.info(t('Nothing to prune: {0}, and all are to stay.', countOf(planned.length, 'backup')));
+        notifier.info(t('Nothing to prune. Kept {0}.', countOf(planned.length, 'backup')));
         return;
       }
       const staying = planned.filter(({ action }) => action === 'keep');
       const question = t(
-        'What is ticked is deleted, {0} of {1}. Untick what is to stay.',
+        'The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.',
         going.length,
         countOf(planned.length, 'backup'),
       );
@@ -78,7 +78,7 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       );
       const gone = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
       const spared = pruned.filter(({ action, directory }) => action === 'keep' && chosen.includes(directory)).length;
-      const summary = t('Deleted {0}. {1} stay.', countOf(gone, 'backup'), pruned.length - gone);
+      const summary = t('Deleted {0} and kept {1}.', countOf(gone, 'backup'), pruned.length - gone);
       if (spared > 0) {
         const text = t(
           'Kept {0} that you selected, because a newer backup is damaged or no longer exists.',
@@ -96,7 +96,8 @@ function readNumbers(raw: RawOptions): RetentionRule {
     const value = optionalInteger(raw, name, bounds);
     return value === undefined ? [] : [[name, value] as const];
   });
-  if (given.length === 0) throw invalidOption('keepLast', t('is missing, and so are "daily", "weekly" and "monthly"'));
+  if (given.length === 0)
+    throw invalidOption('keepLast', t('is required unless "daily", "weekly" or "monthly" is set'));
   return Object.fromEntries(given);
 }
 
@@ -106,7 +107,7 @@ function readNumbers(raw: RawOptions): RetentionRule {
  */
 function ownFolders(sets: BackupSets): string[] {
   const own = sets.folders().filter(({ opened }) => !opened);
-  if (own.length === 0) throw invalidOption('folder', t('is missing, and no folder is open'));
+  if (own.length === 0) throw invalidOption('folder', t('is required because no folder is open'));
   return own.map(({ path }) => path);
 }
 
@@ -130,7 +131,7 @@ function choiceOf({ directory, context, started, bytes, action, why }: PrunedSet
   return {
     label: describeTime(time),
     description: phrase(
-      stays ? t('stays') : '',
+      stays ? t('kept') : '',
       name,
       context,
       describeAge(time, now),

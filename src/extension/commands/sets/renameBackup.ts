@@ -42,7 +42,7 @@ async function askName(path: string): Promise<string | undefined> {
   await askSteps(t('Rename {0}', await nameOfSource(path)), () => [
     {
       kind: 'text',
-      prompt: t('Its name from now on. Its date and all that is in it stay.'),
+      prompt: t('Enter a new name. The date and contents of the backup are not changed.'),
       value: basename(path),
       validate,
       apply: (text) => (name = text),
