@@ -9,7 +9,7 @@ import type { Invocation } from './readArguments';
 export async function contextOf({ context }: Invocation): Promise<string> {
   const name = context ?? (process.env['NATS_CONTEXT'] || (await new ContextStore().selected()));
   if (name !== undefined) return name;
-  throw new BackupError('invalidOption', 'No context is selected. Name one with --context or NATS_CONTEXT.');
+  throw new BackupError('invalidOption', 'No context is selected. Specify one with --context or NATS_CONTEXT.');
 }
 
 /**
@@ -25,6 +25,6 @@ export async function settingsOf(invocation: Invocation, signal: AbortSignal): P
     return { ...(await resolveContext(name, file, { allowPrograms, signal })), readOnly: true };
   } catch (error) {
     if (!isBackupError(error) || error.option !== 'allowPrograms') throw error;
-    throw new BackupError('invalidOption', `${error.message} Give it with --allow-programs.`, { cause: error });
+    throw new BackupError('invalidOption', `${error.message} To allow it, pass --allow-programs.`, { cause: error });
   }
 }

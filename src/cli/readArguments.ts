@@ -51,14 +51,16 @@ export function readArguments(args: string[]): Invocation | 'help' | 'version' {
   if (!isCommand(command)) throw invalid('The command must be backup, verify or drift.');
   const seen = new Set<string>();
   for (const { name, value } of tokens.filter((token) => token.kind === 'option')) {
-    if (!optionsOf[command].includes(name)) throw invalid(`${command} has no option --${name}.`);
-    if (value === '') throw invalid(`--${name} is empty.`);
-    if (seen.has(name) && name !== 'stream') throw invalid(`--${name} is given twice.`);
+    if (!optionsOf[command].includes(name)) throw invalid(`The ${command} command has no option --${name}.`);
+    if (value === '') throw invalid(`--${name} must not be empty.`);
+    if (seen.has(name) && name !== 'stream') throw invalid(`--${name} was specified more than once.`);
     seen.add(name);
   }
   const [source] = sources;
-  if (command === 'backup' && source !== undefined) throw invalid('backup takes options only, such as --stream.');
-  if (sources.length > 1 || source === '') throw invalid(`${command} takes one source, which is not empty.`);
+  if (command === 'backup' && source !== undefined)
+    throw invalid('The backup command accepts only options, such as --stream.');
+  if (sources.length > 1 || source === '')
+    throw invalid(`The ${command} command accepts only one source, which must not be empty.`);
   const { parallel = '2' } = values;
   if (!/^[1-8]$/.test(parallel)) throw invalid('--parallel must be a number from 1 to 8.');
   checkStreamNames(values.stream, '--stream');

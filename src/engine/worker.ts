@@ -15,6 +15,6 @@ const roles: Record<ThreadRole, () => Promise<(port: MessagePort, workerFile: st
 };
 
 const port = parentPort;
-if (port === null) throw new Error('worker.js runs as a worker thread of the extension');
+if (port === null) throw new Error('worker.js must run as a worker thread of the extension');
 
 void roles[workerData as ThreadRole]().then((serve) => serve(port, __filename));

@@ -135,12 +135,12 @@ class Verifier implements ArchiveVerifier {
     const { stream } = this.options;
     const whose = stream === undefined ? 'The archive' : `The archive of stream "${stream}"`;
     const fault = {
-      archiveTruncated: 'is not whole',
-      archiveMismatch: 'is another one',
-      limitExceeded: 'passes a limit',
+      archiveTruncated: 'is incomplete',
+      archiveMismatch: 'belongs to a different stream',
+      limitExceeded: 'exceeds a limit',
     }[error.code as string];
     const where = `chunk ${this.s2.chunks}, byte ${this.s2.compressedBytes} of the archive`;
-    const text = `${whose} ${fault ?? 'is damaged'}: ${error.message} (${where}). Use another backup, or make a new one.`;
+    const text = `${whose} ${fault ?? 'is damaged'}: ${error.message} (${where}). Use another backup, or create a new one.`;
     return new BackupError(error.code, text, { cause: error });
   }
 }

@@ -56,7 +56,7 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
   const free: Buffer[] = [];
   try {
     const identity = await identityOfOpen(path, file);
-    assertSame(path, identity, options.identity ?? identity, 'since it was looked at');
+    assertSame(path, identity, options.identity ?? identity, 'after it was checked');
     const { begin, end } = options.range ?? { begin: 0, end: identity.size };
     let offset = begin;
     do {
@@ -74,7 +74,7 @@ export async function* readChunks(path: string, options: ReadOptions = {}): Asyn
       // Only the last chunk can be short, so a reused buffer is always large enough.
       if (inPlace) free.push(chunk);
     } while (ahead.length > 0 || offset < end);
-    assertSame(path, await identityOfOpen(path, file), identity, 'while it was read');
+    assertSame(path, await identityOfOpen(path, file), identity, 'while it was being read');
   } finally {
     await Promise.allSettled(ahead);
     await file.close();
@@ -87,7 +87,7 @@ async function readFully(path: string, file: FileHandle, offset: number, chunk: 
     const { bytesRead } = await withFileErrors('read the archive', path, () =>
       file.read(chunk, filled, chunk.length - filled, offset + filled),
     );
-    if (bytesRead === 0) throw changed(path, 'while it was read');
+    if (bytesRead === 0) throw changed(path, 'while it was being read');
     filled += bytesRead;
   }
   return chunk;
@@ -115,5 +115,5 @@ function assertSame(path: string, now: FileIdentity, before: FileIdentity, when:
 }
 
 function changed(path: string, when: string): BackupError {
-  return new BackupError('archiveMismatch', `${path} changed ${when}. Verify it again before it is restored.`);
+  return new BackupError('archiveMismatch', `${path} changed ${when}. Verify it again before you restore it.`);
 }

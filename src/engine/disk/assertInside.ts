@@ -14,5 +14,5 @@ export async function assertInside(folder: string, file: string): Promise<void> 
     Promise.all([realpath(folder), realpath(file)]),
   );
   if (target.startsWith(root + sep)) return;
-  throw new BackupError('archiveMismatch', `${file} is a link out of its backup set, to ${target}.`);
+  throw new BackupError('archiveMismatch', `${file} is a link to ${target}, which is outside the backup set.`);
 }

@@ -19,7 +19,7 @@ const noPermission: Reason = {
 
 const tooManyFiles: Reason = {
   cause: 'too many files are open',
-  next: 'Close other programs or raise the limit of open files, then try again.',
+  next: 'Close other programs or raise the open file limit, then try again.',
 };
 
 const reasons: Record<string, Reason> = {
@@ -28,16 +28,16 @@ const reasons: Record<string, Reason> = {
   EACCES: noPermission,
   EPERM: noPermission,
   EROFS: { cause: 'the file system is read-only', next: 'Choose another folder.' },
-  ENOENT: { cause: 'it does not exist', next: 'Check the path; it may have been moved or deleted meanwhile.' },
+  ENOENT: { cause: 'it does not exist', next: 'Check the path; it may have been moved or deleted.' },
   ENOTDIR: { cause: 'a part of the path is a file, not a folder', next: 'Check the path.' },
   EISDIR: { cause: 'it is a folder, not a file', next: 'Check the path.' },
   ENAMETOOLONG: { cause: 'the path is too long', next: 'Choose a folder with a shorter path.' },
-  ELOOP: { cause: 'its symbolic links lead round in a circle', next: 'Check the path.' },
-  EFBIG: { cause: 'the file system does not hold files of this size', next: 'Choose a folder on another disk.' },
+  ELOOP: { cause: 'the path contains a symbolic link loop', next: 'Check the path.' },
+  EFBIG: { cause: 'the file is too large for the file system', next: 'Choose a folder on another disk.' },
   EMFILE: tooManyFiles,
   ENFILE: tooManyFiles,
   EBUSY: { cause: 'another program is using it', next: 'Close that program, then try again.' },
-  EIO: { cause: 'the disk reports an error', next: 'Check the disk.' },
+  EIO: { cause: 'the disk reported an I/O error', next: 'Check the disk.' },
 };
 
 /**

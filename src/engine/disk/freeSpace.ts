@@ -15,7 +15,7 @@ export async function freeBytes(path: string): Promise<number> {
       return bavail * bsize;
     } catch (error) {
       if (errorNumber(error) !== 'ENOENT' || folder === dirname(folder)) {
-        throw fileError(error, 'measure the free space', folder);
+        throw fileError(error, 'determine free disk space', folder);
       }
     }
   }

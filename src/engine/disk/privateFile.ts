@@ -24,7 +24,7 @@ export const createNew = constants.O_CREAT | constants.O_EXCL | constants.O_WRON
 
 /** Creates an owner-only folder and any missing parents. Returns the topmost folder that was created. */
 export async function makePrivateFolder(path: string): Promise<string | undefined> {
-  const action = 'make the folder';
+  const action = 'create the folder';
   return await withFileErrors(action, path, async () => {
     try {
       return await mkdir(path, { recursive: true, mode: privateFolderMode });
@@ -43,7 +43,7 @@ async function whyNotMade(action: string, path: string): Promise<unknown> {
   while ((await ifExists(lstat(there))) === undefined && dirname(there) !== there)
     [there, below] = [dirname(there), there];
   if ((await ifExists(stat(there))) === undefined) {
-    const text = `Could not ${action} (${path}): ${there} is a link to a place that does not exist. Correct the link, or choose another folder.`;
+    const text = `Could not ${action} (${path}): ${there} is a broken symbolic link. Fix the link, or choose another folder.`;
     return new BackupError('fileAccess', text);
   }
   if (there === path) return undefined;

@@ -24,7 +24,8 @@ export async function readJsonObject(path: string, maxBytes: number): Promise<Js
  */
 export async function parseJsonObject(bytes: Buffer, path: string): Promise<JsonObject> {
   const value = await parse(bytes, path);
-  if (!isObject(value)) throw new BackupError('archiveDamaged', `${path} is damaged: it holds no JSON object.`);
+  if (!isObject(value))
+    throw new BackupError('archiveDamaged', `${path} is damaged: it does not contain a JSON object.`);
   return value;
 }
 
@@ -66,7 +67,10 @@ async function readWhole(path: string, maxBytes: number): Promise<Buffer> {
   // Check the file type first, because opening a named pipe would block indefinitely.
   const { size } = await regularFile(path);
   if (size > maxBytes) {
-    throw new BackupError('limitExceeded', `${path} is ${size} bytes long; such a file is at most ${maxBytes}.`);
+    throw new BackupError(
+      'limitExceeded',
+      `${path} is too large: it has ${size} bytes, but the limit for this kind of file is ${maxBytes}.`,
+    );
   }
   const file = await open(path, 'r');
   try {

@@ -39,7 +39,7 @@ export async function takeTurn(folder: string, signal: AbortSignal, onWait: () =
     await want(folder);
     if (await isAbandoned(folder)) await removeAbandoned(folder);
     else await delay(lookMs);
-    throwIfAborted(signal, 'Waiting for a turn');
+    throwIfAborted(signal, 'Waiting for a lock');
   }
   if (waits) await rmdir(signOf(folder)).catch(() => undefined);
   const remove = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
@@ -71,7 +71,7 @@ function signOf(folder: string): string {
 }
 
 async function made(folder: string): Promise<boolean> {
-  return await withFileErrors('make the folder', folder, async () => {
+  return await withFileErrors('create the folder', folder, async () => {
     try {
       await mkdir(folder, { mode: privateFolderMode });
       return true;

@@ -189,8 +189,8 @@ class HashedSource implements UploadSource {
     if (this.hash.digest('hex') === this.task.sha256) return;
     throw new BackupError(
       'archiveMismatch',
-      `Stream ${this.task.stream}: ${this.task.archivePath} changed after it was verified; the restore was not ended. ` +
-        `Verify the backup again.`,
+      `Stream ${this.task.stream}: ${this.task.archivePath} changed after it was verified, so the restore was not ` +
+        'completed. Verify the backup again.',
     );
   }
 }

@@ -41,7 +41,7 @@ export async function transferCopy(
     assertListed(source, file, sha256);
     if ((await hashOf(target, signal, report)) !== sha256) {
       const next = 'Check the disk, or choose another folder.';
-      throw new BackupError('archiveMismatch', `${target} cannot be read as it was written. ${next}`);
+      throw new BackupError('archiveMismatch', `The copy ${target} does not match the data that was written. ${next}`);
     }
   }
   for (const folder of folders) await flush(folder, 'folder');
@@ -88,6 +88,6 @@ async function hashOf(path: string, signal: AbortSignal, report: (bytes: number)
 
 function assertListed(source: string, listed: CopiedFile, sha256: string): void {
   if (listed.sha256 === undefined || listed.sha256 === sha256) return;
-  const text = `${source} is not the file that was backed up: its SHA-256 differs. Nothing is copied of a damaged backup.`;
+  const text = `${source} is not the file that was backed up: its SHA-256 differs. A damaged backup cannot be copied.`;
   throw new BackupError('archiveMismatch', text);
 }

@@ -30,7 +30,7 @@ export async function transferExtract(
   if (as === 'tgz') await writeGzipFile(path, tar);
   else await writeStreamFolder(path, tar, owner);
   if (hash.digest('hex') === sha256) return;
-  const text = `${archivePath} changed after it was verified, so nothing of it is used. Verify the backup again.`;
+  const text = `${archivePath} changed after it was verified, so the extracted data was discarded. Verify the backup again.`;
   throw new BackupError('archiveMismatch', text);
 }
 

@@ -134,7 +134,7 @@ function checkHash(task: VerifyTask, sha256: string): void {
   if (task.sha256 === undefined || task.sha256 === sha256) return;
   throw new BackupError(
     'archiveMismatch',
-    `${task.archivePath} is whole, but it is not the file that this backup wrote: its SHA-256 is ${sha256}, the ` +
-      `manifest says ${task.sha256}.`,
+    `${task.archivePath} is intact, but it is not the file that this backup wrote: its SHA-256 is ${sha256}, but ` +
+      `the manifest lists ${task.sha256}.`,
   );
 }

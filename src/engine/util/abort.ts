@@ -5,7 +5,7 @@ import { settledWithin } from './withTimeout';
 
 /** @throws BackupError `cancelled` if the signal is aborted. */
 export function throwIfAborted(signal: AbortSignal | undefined, what: string): void {
-  if (signal?.aborted) throw new BackupError('cancelled', `${what} was cancelled.`);
+  if (signal?.aborted) throw new BackupError('cancelled', `${what} was canceled.`);
 }
 
 /**
@@ -32,7 +32,7 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
 export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined, what: string): Promise<T> {
   let stopListening: () => void = () => undefined;
   const aborted = new Promise<never>((_, reject) => {
-    stopListening = onAbort(signal, () => reject(new BackupError('cancelled', `${what} was cancelled.`)));
+    stopListening = onAbort(signal, () => reject(new BackupError('cancelled', `${what} was canceled.`)));
   });
   try {
     return await Promise.race([work, aborted]);

@@ -13,18 +13,18 @@ export function heldNameProblem(name: string): string | undefined {
   const problem = tokenProblem(name);
   if (problem !== undefined) return problem;
   const size = Buffer.byteLength(name);
-  return size > maxNameBytes ? `is ${size} bytes long, and at most ${maxNameBytes} are allowed` : undefined;
+  return size > maxNameBytes ? `is ${size} bytes long (the maximum is ${maxNameBytes})` : undefined;
 }
 
 /**
- * Describes an invalid name as a sentence predicate, such as `names the stream "A B", but …`. Returns undefined for a
+ * Describes an invalid name as a sentence predicate, such as `has the stream name "A B", which …`. Returns undefined for a
  * valid name.
  */
 export function wrongName(kind: 'stream' | 'consumer', name: string): string | undefined {
   const problem = heldNameProblem(name);
   if (problem === undefined) return undefined;
   const shown = JSON.stringify(name.length > 300 ? `${name.slice(0, 300)}…` : name);
-  return `names the ${kind} ${shown}, but no ${kind} can be called so, because it ${problem}`;
+  return `has the ${kind} name ${shown}, which is invalid because it ${problem}`;
 }
 
 /**

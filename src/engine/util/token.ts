@@ -4,7 +4,7 @@ const refused: readonly [RegExp, string][] = [
   [/[*>]/, 'a wildcard'],
   [/[ \t\r\n\f]/, 'a space or line break'],
   // A lone surrogate would be sent as a different character.
-  [/\p{Cs}/u, 'half a character'],
+  [/\p{Cs}/u, 'an unpaired Unicode surrogate'],
 ];
 
 /**
@@ -14,5 +14,5 @@ const refused: readonly [RegExp, string][] = [
 export function tokenProblem(token: string): string | undefined {
   if (token === '') return 'is empty';
   const found = refused.find(([pattern]) => pattern.test(token));
-  return found === undefined ? undefined : `holds ${found[1]}`;
+  return found === undefined ? undefined : `contains ${found[1]}`;
 }

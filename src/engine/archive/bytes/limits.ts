@@ -73,5 +73,5 @@ export const highestSequence = 3n * 2n ** 60n;
  */
 export function withinLimit(value: number, max: number, what: string): number {
   if (Number.isSafeInteger(value) && value >= 0 && value <= max) return value;
-  throw new BackupError('limitExceeded', `${what} is ${value}, at most ${max} is allowed`);
+  throw new BackupError('limitExceeded', `${what} is ${value}, but the maximum is ${max}`);
 }

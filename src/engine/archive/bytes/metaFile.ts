@@ -29,7 +29,7 @@ export class MetaFile {
 
   /** @throws BackupError `archiveDamaged` */
   setMeta(bytes: Uint8Array): void {
-    this.json = parseObject(bytes, 'it', this.exact);
+    this.json = parseObject(bytes, 'the file', this.exact);
     this.expectedSum = Buffer.from(hash64(this.hashKeyOf(this.json), bytes)).toString('hex');
     this.compare();
   }
@@ -78,8 +78,8 @@ export function parseObject(bytes: Uint8Array, what: string, exact?: readonly st
  */
 export function streamFromMeta(meta: JsonObject): { config: StreamConfig; created: string | undefined } {
   const { Created: created, ...config } = meta;
-  checkTime(created, 'the time of creation');
-  if (typeof config.name !== 'string' || config.name === '') throw damaged('meta.inf does not name a stream');
+  checkTime(created, 'the creation time');
+  if (typeof config.name !== 'string' || config.name === '') throw damaged('meta.inf has no stream name');
   const wrong = wrongName('stream', config.name);
   if (wrong !== undefined) throw damaged(`meta.inf ${wrong}`);
   return { config: config as StreamConfig, created: typeof created === 'string' ? created : undefined };
@@ -94,19 +94,19 @@ export function streamFromMeta(meta: JsonObject): { config: StreamConfig; create
 export function checkConsumerName(name: string, { name: configured, durable_name: durable }: ConsumerConfig): void {
   const other = [durable, configured].find((each) => (each ?? '') !== '' && each !== name);
   if (other === undefined) return;
-  throw damaged(`the configuration of consumer ${name} names it ${JSON.stringify(other)}`);
+  throw damaged(`the configuration of consumer ${name} has a different name, ${JSON.stringify(other)}`);
 }
 
 /** @throws BackupError `archiveDamaged` if a server could not parse the timestamp. */
 export function checkTime(value: JsonValue | undefined, what: string): void {
   if (value === undefined || value === null || (typeof value === 'string' && isServerTime(value))) return;
-  throw damaged(`${what} is none`);
+  throw damaged(`${what} is not a valid timestamp`);
 }
 
 /** Extracts a consumer's configuration from its `meta.inf`, without the properties that the file store adds. */
 export function consumerFromMeta(meta: JsonObject): ConsumerConfig {
   const config = { ...meta };
-  checkTime(config.Created, 'the time of creation');
+  checkTime(config.Created, 'the creation time');
   delete config.Created;
   // The store's own name for the consumer; the configuration has `name` and `durable_name`.
   delete config.Name;

@@ -130,7 +130,7 @@ export class SequenceSet {
   }
 
   private take(bytes: number): void {
-    this.bytes = withinLimit(this.bytes + bytes, this.mostBytes, 'the memory for sequences');
+    this.bytes = withinLimit(this.bytes + bytes, this.mostBytes, 'the memory needed to track sequences');
   }
 }
 

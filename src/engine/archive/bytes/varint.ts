@@ -47,7 +47,7 @@ export class VarintReader {
       }
       if (shift === 63) break;
     }
-    if (p - this.position >= 10) throw damaged('a number passes 64 bits');
+    if (p - this.position >= 10) throw damaged('a number exceeds 64 bits');
     return false;
   }
 

@@ -75,7 +75,7 @@ export class MessageIndexer implements MessageObserver {
 
   message(offset: number, size: number, high: number, low: number, nanoseconds: number): void {
     if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
-      throw damaged(`message ${wholeNumber(high, low)} comes after a later one`);
+      throw damaged(`message ${wholeNumber(high, low)} is out of order`);
     }
     const position = this.inBlock.position + offset;
     if (this.open !== undefined && position - this.open.begin >= sectionBytesAt(position)) this.close();
@@ -128,6 +128,8 @@ function withoutDeleted(all: Section[], { sequences, blocks }: KeptRecords, summ
     return count === 0 ? [] : [{ ...section, firstSeq, lastSeq }];
   });
   if (total === summary.messages + (summary.uncounted ?? 0)) return sections;
-  const text = `The archive of stream "${summary.stream}" has messages in other blocks than its index says. Use another backup.`;
+  const text =
+    `The archive of stream "${summary.stream}" has messages in different blocks than its index lists. ` +
+    'Use another backup.';
   throw new BackupError('archiveDamaged', text);
 }

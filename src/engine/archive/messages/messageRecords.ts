@@ -60,7 +60,7 @@ const readBlockRecord: ReadHead = (bytes) => {
   if (bytes.length < headersAt) return headersAt;
   const headersSize = hasHeaders ? bytes.readUInt32LE(headersAt - 4) : 0;
   const bodySize = size - headersAt - headersSize - checksumSize;
-  if (bodySize < 0) throw damaged('a record is shorter than its parts');
+  if (bodySize < 0) throw damaged('a record is too short for its contents');
   const [seq, nanoseconds] = [bytes.readBigUInt64LE(4), bytes.readBigInt64LE(12)];
   return { bytes, seq, nanoseconds, subjectAt, subjectSize, headersAt, headersSize, bodySize, size };
 };

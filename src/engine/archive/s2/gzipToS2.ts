@@ -72,6 +72,6 @@ class EndedTar {
 function gzipError(error: unknown): Error {
   if (isBackupError(error)) return error;
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
-  if (code === 'Z_BUF_ERROR') return truncated('the gzip file ends before its end');
+  if (code === 'Z_BUF_ERROR') return truncated('the gzip file is truncated');
   return damaged(`the gzip file cannot be read: ${messageOf(error)}`, error);
 }

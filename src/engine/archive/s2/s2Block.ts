@@ -39,8 +39,8 @@ export function decodeBlock(source: Uint8Array, start: number, end: number, leng
   const fault = wasm.call.decode(from, from + end - start, at, length);
   if (fault === 0) return wasm.memory.subarray(at, at + length);
   const reached = wasm.results[0]!;
-  if (fault === faults.length) throw damaged(`a compressed block holds ${reached} bytes instead of ${length}`);
-  throw damaged(`a compressed block is corrupt: ${faults[fault]} at its byte ${reached} passes its bounds`);
+  if (fault === faults.length) throw damaged(`a compressed block contains ${reached} bytes instead of ${length}`);
+  throw damaged(`a compressed block is corrupt: ${faults[fault]} at byte ${reached} is out of bounds`);
 }
 
 /**

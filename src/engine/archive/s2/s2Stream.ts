@@ -86,7 +86,7 @@ export class S2Decoder {
 
   /** @throws BackupError `archiveTruncated` unless the input ends at a chunk boundary. */
   end(): void {
-    if (!this.identified) throw truncated('it does not reach the end of its first 10 bytes');
+    if (!this.identified) throw truncated('it is shorter than the 10-byte S2 header');
     if (!this.inHeader || this.missing !== headerSize) {
       throw truncated(`it ends inside chunk ${this.chunks + (this.inHeader ? 1 : 0)}`);
     }
@@ -122,14 +122,14 @@ export class S2Decoder {
       if (size !== s2Identifier.length) throw damaged('a stream identifier has the wrong length');
     } else if (type === compressedChunk) {
       if (size <= crcSize || size > limits.s2Compressed)
-        throw damaged(`a compressed block of ${size} bytes is not possible`);
+        throw damaged(`a compressed block has an invalid size of ${size} bytes`);
     } else if (type === storedChunk) {
       if (size < crcSize || size - crcSize > this.maxBlock)
-        throw damaged(`a stored block of ${size} bytes is not possible`);
+        throw damaged(`an uncompressed block has an invalid size of ${size} bytes`);
     } else {
       // S2 defines more skippable types (0x80 and up), but no server writes them, and one flipped bit would turn a data
       // chunk into one.
-      throw damaged(`chunk type 0x${type.toString(16)} is one that no server writes`);
+      throw damaged(`chunk type 0x${type.toString(16)} is not used by any NATS server`);
     }
   }
 
@@ -144,14 +144,14 @@ export class S2Decoder {
 
   private identify(): void {
     const text = String.fromCharCode(...this.body.subarray(0, this.bodySize));
-    if (text !== s2Identifier && text !== snappyIdentifier) throw damaged('a stream identifier is wrong');
+    if (text !== s2Identifier && text !== snappyIdentifier) throw damaged('a stream identifier is invalid');
     this.maxBlock = text === s2Identifier ? limits.s2Block : limits.snappyBlock;
     this.identified = true;
   }
 
   private decompress(): void {
     const { length, used } = readBlockLength(this.body, crcSize, this.bodySize);
-    if (length > this.maxBlock) throw damaged(`a block of ${length} bytes is not possible`);
+    if (length > this.maxBlock) throw damaged(`a block has an invalid size of ${length} bytes`);
     this.emit(decodeBlock(this.body, crcSize + used, this.bodySize, length));
   }
 
@@ -166,5 +166,5 @@ export class S2Decoder {
 
 function notS2(header: Uint8Array): Error {
   const gzip = header[0] === 0x1f;
-  return damaged(gzip ? 'it is compressed with gzip, not with S2' : 'it does not begin as an S2 stream');
+  return damaged(gzip ? 'it is compressed with gzip, not with S2' : 'it does not start with an S2 header');
 }

@@ -67,10 +67,10 @@ const noChecksum = new Uint8Array(0);
  * @throws BackupError `archiveDamaged` if the file is not a block index.
  */
 export function readBlockIndex(bytes: Uint8Array): BlockIndex {
-  if (bytes[0] !== magic || bytes[1] !== version) throw damaged('it does not begin as a block index');
+  if (bytes[0] !== magic || bytes[1] !== version) throw damaged('it does not start with a block index header');
   const reader = new VarintReader().at(bytes, 2, bytes.length);
   const next = (): bigint => {
-    if (!reader.read()) throw damaged('it ends inside a number');
+    if (!reader.read()) throw damaged('it ends in the middle of a number');
     return reader.bigint & ~erasedBit;
   };
   const messages = next();
@@ -83,7 +83,7 @@ export function readBlockIndex(bytes: Uint8Array): BlockIndex {
   const checksumAt = reader.position;
   if (checksumAt + checksumSize > bytes.length) throw damaged('it ends before its checksum');
   reader.at(bytes, checksumAt + checksumSize, bytes.length);
-  if (firstSeq > highestSequence || lastSeq > highestSequence) throw damaged('its sequences are impossible');
+  if (firstSeq > highestSequence || lastSeq > highestSequence) throw damaged('its sequence numbers are out of range');
   const deleted = new SequenceSet();
   if (messages !== lastSeq - firstSeq + 1n - deletedCount) {
     return new BlockIndex(messages, size, firstSeq, lastSeq, noChecksum, deleted, true);

@@ -14,10 +14,11 @@ const flagBit = 1n << 63n;
  */
 export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
   const version = bytes[1];
-  if (bytes[0] !== magic || (version !== 1 && version !== 2)) throw damaged('it does not begin as a consumer state');
+  if (bytes[0] !== magic || (version !== 1 && version !== 2))
+    throw damaged('it does not start with a consumer state header');
   const reader = new VarintReader().at(bytes, 2, bytes.length);
   const skip = (count: number): void => {
-    for (let i = 0; i < count; i++) if (!reader.read()) throw damaged('it ends inside a number');
+    for (let i = 0; i < count; i++) if (!reader.read()) throw damaged('it ends in the middle of a number');
   };
   const next = (): bigint => {
     skip(1);
@@ -31,7 +32,7 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
     if (ackFloor.consumer > 1n) delivered.consumer += ackFloor.consumer - 1n;
     if (ackFloor.stream > 1n) delivered.stream += ackFloor.stream - 1n;
   }
-  if (((ackFloor.stream | delivered.stream) & flagBit) !== 0n) throw damaged('its sequences are impossible');
+  if (((ackFloor.stream | delivered.stream) & flagBit) !== 0n) throw damaged('its sequence numbers are out of range');
 
   const ackPending = countOf(next(), bytes.length);
   const pending = new SequenceSet();
@@ -41,12 +42,12 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
     skip(version === 1 ? 1 : 2);
     // The server keys pending messages by sequence, so duplicates would collapse into one.
     if (seq >= flagBit || !pending.add(Number(seq >> 32n), Number(seq & 0xffff_ffffn))) {
-      throw damaged(`it names sequence ${seq} twice, or it is impossible`);
+      throw damaged(`pending sequence ${seq} is duplicated or out of range`);
     }
   }
   const redelivered = countOf(next(), bytes.length);
   skip(2 * redelivered);
-  if (reader.position !== bytes.length) throw damaged('it has bytes after its end');
+  if (reader.position !== bytes.length) throw damaged('it has unexpected trailing bytes');
   return { delivered, ackFloor, ackPending, redelivered };
 }
 
@@ -54,6 +55,6 @@ export function readConsumerState(bytes: Uint8Array): ConsumerPosition {
  * Converts an entry count to a number. Every entry takes at least two bytes, so a count above the file size is invalid.
  */
 function countOf(value: bigint, fileSize: number): number {
-  if (value > BigInt(fileSize)) throw damaged('it names more entries than it can hold');
+  if (value > BigInt(fileSize)) throw damaged('it declares more entries than fit in the file');
   return Number(value);
 }

@@ -47,5 +47,5 @@ function decode(bytes: Uint8Array): string {
 }
 
 function unreadable(): Error {
-  return damaged('an extended tar header is unreadable, or none that a server writes');
+  return damaged('an extended tar header is unreadable or was not written by a NATS server');
 }

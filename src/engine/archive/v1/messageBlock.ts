@@ -114,7 +114,7 @@ export class MessageBlockScanner {
 
   /** @throws BackupError `archiveDamaged` if the block ends inside a record. */
   end(): ScannedBlock {
-    if (this.items.inItem) throw damaged(`the record at byte ${this.offset} passes the end of the block`);
+    if (this.items.inItem) throw damaged(`the record at byte ${this.offset} extends past the end of the block`);
     this.tellTimes();
     const last = wholeNumber(this.lastHigh, this.lastLow);
     const tombstone = wholeNumber(this.tombstoneHigh, this.tombstoneLow);
@@ -135,7 +135,7 @@ export class MessageBlockScanner {
     const word = read32(bytes, start);
     const size = word & ~hasHeadersBit;
     if (size < smallestRecord || size > limits.record) {
-      throw damaged(`the record at byte ${this.offset} has the impossible length ${size}`);
+      throw damaged(`the record at byte ${this.offset} has an invalid length of ${size}`);
     }
     if (end - start < size) return -size;
     const { wasm, tally } = this;
@@ -166,8 +166,10 @@ export class MessageBlockScanner {
 
   private fault(flags: number, sequence: bigint): Error {
     const record = `the record at byte ${this.offset}`;
-    if (flags === messageFlags.subjectTooLong) return damaged(`${record} has a subject that passes its end`);
-    if (flags === messageFlags.headersTooLong) return damaged(`${record} has headers that pass its end`);
+    if (flags === messageFlags.subjectTooLong)
+      return damaged(`${record} has a subject that extends past the end of the record`);
+    if (flags === messageFlags.headersTooLong)
+      return damaged(`${record} has headers that extend past the end of the record`);
     return damaged(`${record}, sequence ${sequence}, does not match its checksum`);
   }
 
@@ -192,7 +194,7 @@ export class MessageBlockScanner {
       // such a block.
       this.isUneven = true;
       if (this.blockIndex === undefined || (flagged & erasedBit) !== 0) return false;
-      throw damaged(`the record at byte ${this.offset}, sequence ${wholeNumber(high, low)}, comes after a later one`);
+      throw damaged(`the record at byte ${this.offset}, sequence ${wholeNumber(high, low)}, is out of order`);
     }
     this.checkGap(high, low);
     this.lastHigh = high;
@@ -229,7 +231,7 @@ export class MessageBlockScanner {
     if (this.messages === 0) return;
     this.missing += count;
     if (this.missing <= limits.missingInBlock) return;
-    throw damaged(`the record at byte ${this.offset} leaves out ${count} sequences, more than a block can`);
+    throw damaged(`the record at byte ${this.offset} skips ${count} sequences, which exceeds the limit for a block`);
   }
 
   private keepTime(high: number, low: number): void {

@@ -90,7 +90,10 @@ export class OlderIndex {
   private takeDigit(byte: number): number {
     this.value += (byte & 0x7f) * 2 ** (7 * this.digits++);
     if (this.digits > longestNumber) {
-      throw new BackupError('limitExceeded', 'msgs/index.db has larger numbers than fit into that of an older server');
+      throw new BackupError(
+        'limitExceeded',
+        'msgs/index.db contains numbers that are too large for the index format of an older server',
+      );
     }
     const digit = this.inPadding ? 0 : byte & 0x7f;
     if (byte >= 0x80) return digit | 0x80;

@@ -30,7 +30,7 @@ export class RenamedBlock {
 
   /** @returns The block's last eight bytes before and after the rewrite, or zeros if the block is empty. */
   finish(): { was: Uint8Array; is: Uint8Array } {
-    if (this.items.inItem) throw damaged('a record passes the end of the block');
+    if (this.items.inItem) throw damaged('a record extends past the end of the block');
     return { was: this.was, is: this.is };
   }
 
@@ -42,7 +42,7 @@ export class RenamedBlock {
     const subjectEnd = headSize + view.getUint16(20, true);
     // The hash excludes the length fields of the record, the subject and the headers.
     const rest = subjectEnd + ((word & hasHeadersBit) === 0 ? 0 : 4);
-    if (size < rest + hashSize) throw damaged(`a record has the impossible length ${size}`);
+    if (size < rest + hashSize) throw damaged(`a record has an invalid length of ${size}`);
     if (end - start < size) return -size;
     const record = bytes.subarray(start, start + size);
     const checksum = record.subarray(size - hashSize);

@@ -106,7 +106,7 @@ export class RenamedTar {
     this.releaseIndex();
     if (path === 'meta.inf') {
       return collectFile(size, limits.metadata, (bytes) => {
-        const meta = Buffer.from(stringifyJson(this.streamMeta(parseObject(bytes, 'it'))));
+        const meta = Buffer.from(stringifyJson(this.streamMeta(parseObject(bytes, 'the file'))));
         this.writeMeta({ headers, bytes: meta }, hashKeys.stream(this.name));
       });
     }
@@ -132,7 +132,7 @@ export class RenamedTar {
 
   private consumerMeta(bytes: Uint8Array): Uint8Array {
     if (this.changes === undefined && this.redirect === undefined) return bytes;
-    const meta = parseObject(bytes, 'it', ['Name']);
+    const meta = parseObject(bytes, 'the file', ['Name']);
     const most = this.changes === undefined ? Infinity : (this.changes.config.num_replicas ?? 1);
     const subject = this.redirect?.(meta);
     const changed = {
@@ -273,7 +273,7 @@ function setSize(block: Buffer, size: number): void {
 function checksumIn(index: Uint8Array): number {
   let at = 1;
   for (let numbers = numbersOfBlockIndex; numbers > 0; at++) {
-    if (at >= index.length) throw damaged('it ends too soon');
+    if (at >= index.length) throw damaged('a block index is truncated');
     if (index[at]! < 0x80) numbers--;
   }
   return at;

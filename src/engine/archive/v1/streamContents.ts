@@ -135,7 +135,9 @@ export class StreamContents {
     // A server would trust this size, and remove messages to stay within the stream's limit.
     const tooLarge = kept.find((block) => block.bytes > BigInt(this.blocks.get(block.index)?.size ?? 0));
     if (tooLarge !== undefined)
-      throw damaged(`msgs/index.db claims ${tooLarge.bytes} bytes in block ${tooLarge.index}`);
+      throw damaged(
+        `msgs/index.db lists ${tooLarge.bytes} bytes for block ${tooLarge.index}, more than the block contains`,
+      );
     if (kept.reduce((sum, block) => sum + messagesOf(block), 0n) !== index.messages) return false;
     if (kept.reduce((sum, block) => sum + block.bytes, 0n) !== index.bytes) return false;
     if (kept.reduce((most, { lastSeq }) => (lastSeq > most ? lastSeq : most), 0n) !== index.lastSeq) return false;
@@ -157,13 +159,15 @@ export class StreamContents {
       for (const { index: number, firstSeq, lastSeq } of kept) {
         if (lastSeq < firstSeq) continue;
         // With overlapping ranges, a small archive could cause the same messages to be counted almost indefinitely.
-        if (firstSeq <= last) throw damaged(`msgs/index.db has block ${number} begin before the one before it ends`);
+        if (firstSeq <= last) throw damaged(`in msgs/index.db, block ${number} overlaps the previous block`);
         counted += live.countRange(firstSeq, lastSeq);
         last = lastSeq;
       }
     }
     if (claimed !== BigInt(counted)) {
-      throw damaged(`msgs/index.db claims ${countOf(claimed, 'message')}, but the blocks do not hold just these`);
+      throw damaged(
+        `msgs/index.db lists ${countOf(claimed, 'message')}, which does not match the contents of the blocks`,
+      );
     }
   }
 
@@ -234,10 +238,10 @@ function isUpToDate(index: BlockIndex, block: ScannedBlock): boolean {
 
 function checkBlockIndex(index: BlockIndex, block: ScannedBlock): void {
   if (index.messages !== BigInt(block.messages) && !index.miscounts) {
-    throw damaged(`it holds ${countOf(block.messages, 'message')}, but its index claims ${index.messages}`);
+    throw damaged(`it contains ${countOf(block.messages, 'message')}, but its index lists ${index.messages}`);
   }
   if (index.bytes > BigInt(block.size)) {
-    throw damaged(`it has ${block.size} bytes, but its index claims ${index.bytes}`);
+    throw damaged(`it has ${block.size} bytes, but its index lists ${index.bytes}`);
   }
 }
 

@@ -166,13 +166,13 @@ export class StreamIndexReader {
         return this.readTail(bytes, start, end);
       case 'end':
         if (this.version > newestVersion) return end - start;
-        throw damaged('it has bytes after its end');
+        throw damaged('it has unexpected trailing bytes');
     }
   }
 
   private readHead(bytes: Uint8Array, start: number, end: number): number | undefined {
     if (end - start < 2) return undefined;
-    if (bytes[start] !== magic || bytes[start + 1] === 0) throw damaged('it does not begin as an index');
+    if (bytes[start] !== magic || bytes[start + 1] === 0) throw damaged('it does not start with an index header');
     this.version = bytes[start + 1]!;
     if (this.version > newestVersion) {
       this.step = 'end';
@@ -182,7 +182,7 @@ export class StreamIndexReader {
     const values = this.readNumbers(7);
     if (values === undefined) return undefined;
     const [messages, size, firstSeq, , lastSeq, , subjects] = values as SevenNumbers;
-    if (firstSeq > highestSequence || lastSeq > highestSequence) throw damaged('its sequences are impossible');
+    if (firstSeq > highestSequence || lastSeq > highestSequence) throw damaged('its sequence numbers are out of range');
     Object.assign(this.index, { version: this.version, messages, bytes: size, firstSeq, lastSeq });
     this.left = subjects;
     this.step = subjects > 0n ? 'subject' : 'blockCount';
@@ -192,7 +192,7 @@ export class StreamIndexReader {
   private readSubject(start: number): number | undefined {
     if (!this.numbers.read()) return undefined;
     const length = withinLimit(this.numbers.number, limits.subject, 'the length of a subject in index.db');
-    if (length === 0) throw damaged('it has a subject without a name');
+    if (length === 0) throw damaged('it contains an empty subject');
     this.step = 'subjectPlace';
     return this.numbers.position - start + length;
   }
@@ -224,7 +224,7 @@ export class StreamIndexReader {
     const values = this.readNumbers(7 + Math.min(this.version - 1, 2));
     if (values === undefined) return undefined;
     const [index, bytes, firstSeq, , lastSeq, , deleted] = values as SevenNumbers;
-    if (lastSeq > highestSequence) throw damaged('its sequences are impossible');
+    if (lastSeq > highestSequence) throw damaged('its sequence numbers are out of range');
     // Block numbers have 32 bits, both on disk and in the server.
     this.index.blocks.push({ index: Number(index & 0xffff_ffffn), bytes, firstSeq, lastSeq, deleted });
     if (deleted > 0n) this.step = 'deletedHead';
@@ -280,7 +280,7 @@ export class StreamIndexReader {
    */
   private endDeleted(): void {
     if (this.index.blocks.at(-1)?.deleted !== BigInt(this.deletedBits)) {
-      throw damaged('a set of deleted sequences has not as many as it should');
+      throw damaged('a set of deleted sequences does not match its declared size');
     }
     this.nextBlock();
   }

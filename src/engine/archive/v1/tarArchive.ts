@@ -109,7 +109,7 @@ export class TarArchiveReader {
     // A server on Windows writes consumer paths with backslashes. Names cannot contain a backslash, so replacing them
     // is safe.
     const path = written.replaceAll('\\', '/');
-    if (this.paths.has(path)) throw damaged(`${path} is there twice`);
+    if (this.paths.has(path)) throw damaged(`${path} appears twice`);
     this.paths.add(path);
     if (path.startsWith('obs/')) this.sumUp();
     return naming(
@@ -134,7 +134,7 @@ export class TarArchiveReader {
     if (number !== undefined && Number(number) <= highestBlock) return this.openBlockFile(Number(number), kind!, size);
     const [, consumer, file] = /^obs\/([^/]+)\/(meta\.inf|meta\.sum|o\.dat)$/s.exec(path) ?? [];
     if (consumer !== undefined) return this.openConsumerFile(consumer, file!, size);
-    throw damaged('no server writes a file of this name');
+    throw damaged('NATS servers do not write a file with this name');
   }
 
   private setStreamMeta(bytes: Uint8Array): void {
@@ -143,7 +143,7 @@ export class TarArchiveReader {
     const { name } = stream.config;
     const { stream: expected, sent } = this.options;
     if (expected !== undefined && name !== expected) {
-      throw new BackupError('archiveMismatch', `it names stream ${JSON.stringify(name)}`);
+      throw new BackupError('archiveMismatch', `it contains stream ${JSON.stringify(name)}`);
     }
     this.stream = stream;
     if (sent === undefined) return;
@@ -184,7 +184,7 @@ export class TarArchiveReader {
   }
 
   private openStreamIndex(size: number): FileSink {
-    if (this.sums !== undefined) throw damaged('it comes after the consumers, which come last');
+    if (this.sums !== undefined) throw damaged('it appears after the consumers, which must be last');
     const key = hashKeys.stream(this.streamOrFail().config.name);
     const { live, spread } = this.contents.tally;
     this.blocksEnded = this.contents.hasBlocks;
@@ -202,16 +202,16 @@ export class TarArchiveReader {
   }
 
   private openBlockFile(index: number, kind: string, size: number): FileSink {
-    if (this.sums !== undefined) throw damaged('it comes after the consumers, which come last');
+    if (this.sums !== undefined) throw damaged('it appears after the consumers, which must be last');
     if (kind === 'fss') return ignoredFile(size, limits.blockIndex);
-    if (this.blocksEnded) throw damaged('it comes after index.db, which comes before all blocks or after them');
+    if (this.blocksEnded) throw damaged('it appears after index.db, which must either precede or follow all blocks');
     const { indexedBlock } = this;
     this.indexedBlock = kind === 'idx' ? index : undefined;
     if (indexedBlock !== undefined && (kind === 'idx' || indexedBlock !== index)) {
-      throw damaged(`it stands where block ${indexedBlock} belongs, whose index comes before`);
+      throw damaged(`it follows the index of block ${indexedBlock}, where that block was expected`);
     }
     if (kind === 'idx') {
-      if (this.contents.hasBlock(index)) throw damaged('it comes after its block');
+      if (this.contents.hasBlock(index)) throw damaged('it appears after its block');
       return collectFile(size, limits.blockIndex, (bytes) => {
         this.contents.addBlockIndex(index, readBlockIndex(bytes));
       });
@@ -232,7 +232,7 @@ export class TarArchiveReader {
     const files = this.consumers.get(name) ?? this.addConsumer(name);
     if (file === 'meta.inf') {
       this.configurationBytes += size;
-      withinLimit(this.configurationBytes, limits.configurations, 'the size of all configurations of consumers');
+      withinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
       return collectFile(size, limits.metadata, (bytes) => files.meta.setMeta(bytes));
     }
     if (file === 'meta.sum') return collectFile(size, limits.metadata, (bytes) => files.meta.setSum(bytes));
@@ -245,7 +245,11 @@ export class TarArchiveReader {
     });
     return this.placed(size, state, (place) => {
       if (cut === undefined) return;
-      this.aheadBytes = withinLimit(this.aheadBytes + cut.length, limits.consumer, 'the size of consumers ahead');
+      this.aheadBytes = withinLimit(
+        this.aheadBytes + cut.length,
+        limits.consumer,
+        'the total state size of the consumers that are ahead of the stream',
+      );
       this.ahead.push({ ...place, bytes: cut });
     });
   }
@@ -281,7 +285,7 @@ function consumerOf(name: string, files: ConsumerFiles): ConsumerSnapshot {
 }
 
 function failOfServer(bytes: Uint8Array): never {
-  throw truncated(`the server gave up: ${new TextDecoder().decode(bytes).trim()}`);
+  throw truncated(`the server aborted the snapshot: ${new TextDecoder().decode(bytes).trim()}`);
 }
 
 /** Wraps a sink so that every error message is prefixed with the file's path. */

@@ -59,7 +59,7 @@ export class TarReader {
     if (this.sink !== undefined) throw truncated(`it ends inside ${this.path}`);
     if (this.zeroBlocks < 2 || this.blockBytes > 0) {
       throw truncated(
-        this.path === '' ? 'it ends before its first file' : `it ends after ${this.path} without an end mark`,
+        this.path === '' ? 'it ends before its first file' : `it ends after ${this.path} without an end marker`,
       );
     }
   }
@@ -109,7 +109,7 @@ export class TarReader {
       this.zeroBlocks++;
       return;
     }
-    if (this.zeroBlocks > 0) throw damaged('the tar goes on after a block of zeros');
+    if (this.zeroBlocks > 0) throw damaged('the tar continues after a block of zeros');
     const header = decodeHeader(this.block);
     if (!header.cksumValid)
       throw damaged(`the tar header after ${this.path || 'the beginning'} does not match its checksum`);
@@ -123,7 +123,7 @@ export class TarReader {
     } else if (header.type === 'File' || header.type === 'OldFile') {
       this.beginFile(path, withinLimit(size, Number.MAX_SAFE_INTEGER, `the size of ${path}`));
     } else {
-      throw damaged(`${path} is a tar entry of type ${header.type}, which no server writes`);
+      throw damaged(`${path} is a tar entry of type ${header.type}, which NATS servers do not write`);
     }
   }
 

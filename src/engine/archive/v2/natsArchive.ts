@@ -112,7 +112,7 @@ export class NatsArchiveReader {
   /** @throws BackupError `archiveTruncated` if the end marker was not reached. */
   end(): ContentSummary {
     if (this.expects !== 'nothing') {
-      const inside = this.items.inItem ? 'inside an entry' : 'without its end mark';
+      const inside = this.items.inItem ? 'inside an entry' : 'without an end marker';
       throw truncated(`it ends ${inside}, after ${this.progress()}`);
     }
     const last = wholeNumber(this.lastHigh, this.lastLow);
@@ -147,7 +147,7 @@ export class NatsArchiveReader {
   }
 
   private readExpected(bytes: Uint8Array, start: number, end: number): number {
-    if (this.expects === 'nothing') throw damaged('there are bytes after its end mark');
+    if (this.expects === 'nothing') throw damaged('there are bytes after its end marker');
     if (this.expects === 'magic') return this.readMagic(bytes, start, end);
     if (this.expects === 'message') return this.readMessage(bytes, start, end);
     const head = this.readHead(bytes, start, end);
@@ -195,12 +195,12 @@ export class NatsArchiveReader {
     const at = wasm.addressOf(bytes, start, end);
     const flags = wasm.call.entry(at, at + end - start, longestHeaders);
     if (flags === 0) return -(end - start + 1);
-    if (flags < 0) throw damaged('a number passes 64 bits');
+    if (flags < 0) throw damaged('a number exceeds 64 bits');
     const headSize = r[0]!;
     const low = r[6]!;
     const high = r[7]!;
     const nameSize = withinLimit(r[3]! * word + r[2]!, limits.entryName, 'the length of a name');
-    const headersSize = withinLimit(r[9]! * word + r[8]!, Number.MAX_SAFE_INTEGER, 'the size of headers');
+    const headersSize = withinLimit(r[9]! * word + r[8]!, Number.MAX_SAFE_INTEGER, "the size of a message's headers");
     const payloadSize = withinLimit(r[11]! * word + r[10]!, Number.MAX_SAFE_INTEGER, 'the size of a message');
     const headersAt = headSize + nameSize;
     const isToBeSeen = headersSize > 0 && headersSize <= longestHeaders;
@@ -211,7 +211,7 @@ export class NatsArchiveReader {
     }
     // Request more input before counting anything, because the entry will be parsed again.
     if ((flags & messageFlags.isSeen) === 0) return -(headersAt + (isToBeSeen ? headersSize : 0));
-    if (isZero) throw damaged(`an entry after ${this.progress()} is neither a message nor the end mark`);
+    if (isZero) throw damaged(`an entry after ${this.progress()} is neither a message nor the end marker`);
     const size = recordOverhead + nameSize + headersSize + payloadSize + (headersSize > 0 ? 4 : 0);
     if (size > limits.message) withinLimit(size, limits.message, `the size of message ${wholeNumber(high, low)}`);
     this.checkOrder(high, low);
@@ -258,22 +258,22 @@ export class NatsArchiveReader {
   private readState(name: string, head: EntryHead, data: Uint8Array): void {
     if (name !== stateName || !head.isPlain) throw damaged('its first entry is not state.json');
     const json = parseObject(data, stateName);
-    const messages = unsigned(json.messages, 'messages of state.json');
-    const firstSeq = unsigned(json.first_seq, 'first_seq of state.json');
-    const lastSeq = unsigned(json.last_seq, 'last_seq of state.json');
-    const bytes = unsigned(json.bytes, 'bytes of state.json');
+    const messages = unsigned(json.messages, '"messages" in state.json');
+    const firstSeq = unsigned(json.first_seq, '"first_seq" in state.json');
+    const lastSeq = unsigned(json.last_seq, '"last_seq" in state.json');
+    const bytes = unsigned(json.bytes, '"bytes" in state.json');
     // The server reserves this much space before it reads the first message.
-    withinLimit(Number(bytes), Number.MAX_SAFE_INTEGER, 'bytes of state.json');
+    withinLimit(Number(bytes), Number.MAX_SAFE_INTEGER, '"bytes" in state.json');
     for (const name of ['num_subjects', 'num_deleted']) {
-      withinLimit(Number(json[name] ?? 0), Number.MAX_SAFE_INTEGER, `${name} of state.json`);
+      withinLimit(Number(json[name] ?? 0), Number.MAX_SAFE_INTEGER, `"${name}" in state.json`);
     }
-    for (const name of ['first_ts', 'last_ts']) checkTime(json[name], `${name} of state.json`);
+    for (const name of ['first_ts', 'last_ts']) checkTime(json[name], `"${name}" in state.json`);
     const consumers = withinLimit(
-      Number(unsigned(json.consumer_count, 'consumer_count of state.json')),
+      Number(unsigned(json.consumer_count, '"consumer_count" in state.json')),
       limits.consumers,
-      'consumer_count of state.json',
+      '"consumer_count" in state.json',
     );
-    if (lastSeq > highestSequence) throw damaged(`last_seq of state.json, ${lastSeq}, is one that no stream can reach`);
+    if (lastSeq > highestSequence) throw damaged(`"last_seq" in state.json is ${lastSeq}, which is out of range`);
     const range = firstSeq === 0n ? 0n : lastSeq - firstSeq + 1n;
     if ((firstSeq === 0n && lastSeq !== 0n) || range < 0n || messages > range) {
       throw damaged(
@@ -290,18 +290,19 @@ export class NatsArchiveReader {
   private readConsumer(entry: string, head: EntryHead, data: Uint8Array): void {
     if (!entry.startsWith(consumerPrefix) || entry === consumerPrefix || !head.isPlain) {
       throw damaged(
-        `an entry named ${JSON.stringify(entry)} stands where consumer ${this.consumers.size + 1} of ${this.state.consumers} belongs`,
+        `expected consumer ${this.consumers.size + 1} of ${this.state.consumers}, ` +
+          `but found an entry named ${JSON.stringify(entry)}`,
       );
     }
     const name = entry.slice(consumerPrefix.length);
     const wrong = wrongName('consumer', name);
     if (wrong !== undefined) throw damaged(`an entry ${wrong}`);
-    if (this.consumers.has(name)) throw damaged(`consumer ${name} is there twice`);
+    if (this.consumers.has(name)) throw damaged(`consumer ${name} appears twice`);
     const json = parseObject(data, entry);
     if (!isObject(json.config)) throw damaged(`${entry} has no config`);
     checkConsumerName(name, json.config);
     this.configurationBytes += stringifyJson(json.config).length;
-    withinLimit(this.configurationBytes, limits.configurations, 'the size of all configurations of consumers');
+    withinLimit(this.configurationBytes, limits.configurations, 'the total size of the consumer configurations');
     if (!isObject(json.state)) throw damaged(`${entry} has no state`);
     this.consumers.set(name, {
       name,
@@ -318,20 +319,20 @@ export class NatsArchiveReader {
  * @throws BackupError `archiveDamaged` if server 2.15 would reject it.
  */
 function readPosition(state: JsonObject, what: string): ConsumerPosition {
-  const delivered = readPair(state.delivered, `delivered of ${what}`);
-  const ackFloor = readPair(state.ack_floor, `ack_floor of ${what}`);
+  const delivered = readPair(state.delivered, `"delivered" in ${what}`);
+  const ackFloor = readPair(state.ack_floor, `"ack_floor" in ${what}`);
   if (ackFloor.consumer > delivered.consumer || ackFloor.stream > delivered.stream) {
-    throw damaged(`${what} acknowledges more than was delivered`);
+    throw damaged(`${what} has an ack floor above its last delivered sequence`);
   }
-  const pending = keysOf(state.pending, `pending of ${what}`);
+  const pending = keysOf(state.pending, `"pending" in ${what}`);
   for (const key of pending) {
     const seq = /^[1-9]\d{0,19}$/.test(key) ? BigInt(key) : -1n;
     if (seq <= ackFloor.stream || seq > delivered.stream)
-      throw damaged(`${what} has sequence ${key} pending, out of its range`);
+      throw damaged(`pending sequence ${key} in ${what} is out of range`);
     if (hasLongNumber((state.pending as JsonObject)[key]))
-      throw damaged(`${what} has sequence ${key} pending since a time that no server can read`);
+      throw damaged(`pending sequence ${key} in ${what} has an invalid timestamp`);
   }
-  const redelivered = keysOf(state.redelivered, `redelivered of ${what}`).length;
+  const redelivered = keysOf(state.redelivered, `"redelivered" in ${what}`).length;
   return { delivered, ackFloor, ackPending: pending.length, redelivered };
 }
 
@@ -357,5 +358,5 @@ function unsigned(value: JsonValue | undefined, what: string): bigint {
     const exact = BigInt(value);
     if (exact >= 0n && exact < 1n << 64n) return exact;
   }
-  throw damaged(`${what} is not a whole number that fits 64 bits`);
+  throw damaged(`${what} is not an unsigned 64-bit integer`);
 }

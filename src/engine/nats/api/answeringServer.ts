@@ -136,7 +136,7 @@ async function accountOf(
 async function askForCluster(connection: ServerConnection, withinMs: number): Promise<boolean | undefined> {
   const tokens = ['STREAM', 'LEADER', 'STEPDOWN', unusedName()];
   try {
-    await apiRequest(connection, tokens, 'Asking for a cluster', undefined, withinMs);
+    await apiRequest(connection, tokens, 'Checking whether the server is clustered', undefined, withinMs);
   } catch (error) {
     const code = isBackupError(error) ? error.serverCode : undefined;
     if (code === serverCodes.notClustered) return false;

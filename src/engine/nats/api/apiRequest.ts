@@ -69,7 +69,7 @@ export async function changeRequest(...request: Parameters<typeof apiRequest>): 
   } catch (thrown) {
     const error = toBackupError(thrown);
     if (error.code !== 'timeout' && error.code !== 'connectionLost') throw error;
-    const text = `${error.message} The server may have done it all the same: look before you try again.`;
+    const text = `${error.message} The server may still have applied the change, so check before you retry.`;
     throw new BackupError(error.code, text, { cause: error });
   }
 }
@@ -148,7 +148,7 @@ function toServerError(error: JsonObject, what: string): BackupError {
   if (isNameTaken(serverCode)) return new BackupError('streamExists', `${what}: ${text} (${serverCode}).`, details);
   switch (serverCode) {
     case serverCodes.streamNotFound:
-      return new BackupError('streamNotFound', `${what}: the server has no such stream.`, details);
+      return new BackupError('streamNotFound', `${what}: the stream does not exist.`, details);
     case serverCodes.notEnabled:
     case serverCodes.notEnabledForAccount:
       return new BackupError(

@@ -22,7 +22,7 @@ export interface LedGroup {
  * with 10075 if no replacement is available (up to 2.14 the peer is removed anyway)
  */
 export async function removeStreamPeer(connection: ServerConnection, stream: string, peer: string): Promise<void> {
-  const what = `Taking ${peer} out of stream ${stream}`;
+  const what = `Removing peer ${peer} from stream ${stream}`;
   await changeRequest(connection, ['STREAM', 'PEER', 'REMOVE', stream], what, { peer }, removalMs);
 }
 
@@ -35,7 +35,7 @@ export async function removeStreamPeer(connection: ServerConnection, stream: str
  */
 export async function removeServer(connection: ServerConnection, peer: string, isId: boolean): Promise<void> {
   const body = isId ? { peer: '', peer_id: peer } : { peer };
-  await changeRequest(connection, ['SERVER', 'REMOVE'], `Taking ${peer} out of the cluster`, body, removalMs);
+  await changeRequest(connection, ['SERVER', 'REMOVE'], `Removing peer ${peer} from the cluster`, body, removalMs);
 }
 
 /**
@@ -52,5 +52,5 @@ export async function stepDown(
   const of = stream === undefined ? ['META'] : consumer === undefined ? ['STREAM'] : ['CONSUMER'];
   const names = [stream, consumer].flatMap((name) => name ?? []);
   const body: JsonObject | undefined = preferred === undefined ? undefined : { placement: { preferred } };
-  await changeRequest(connection, [...of, 'LEADER', 'STEPDOWN', ...names], 'Moving the leader', body, 10_000);
+  await changeRequest(connection, [...of, 'LEADER', 'STEPDOWN', ...names], 'Stepping down the leader', body, 10_000);
 }

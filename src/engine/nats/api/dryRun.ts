@@ -27,7 +27,7 @@ export async function askAboutStream(api: JetStreamApi, config: StreamConfig): P
 
 async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryRunAnswer> {
   const tokens = ['STREAM', 'UPDATE', unusedName()];
-  const what = `Asking about stream ${config.name}`;
+  const what = `Validating the configuration of stream ${config.name}`;
   return answerOf(await refusalOf(api.connection, tokens, what, config), serverCodes.streamMismatch, what);
 }
 
@@ -58,9 +58,12 @@ export async function askAboutConsumer(
   stream: string,
   config: ConsumerConfig,
 ): Promise<DryRunAnswer> {
-  const what = `Asking about a consumer of stream ${stream}`;
+  const what = `Validating a consumer configuration for stream ${stream}`;
   if (!api.rules.consumerActions)
-    throw new BackupError('notSupported', `${what}: a server below 2.10 would create it.`);
+    throw new BackupError(
+      'notSupported',
+      `${what}: a server older than 2.10 would create the consumer instead of only validating it.`,
+    );
   const name = unusedName();
   // Servers before 2.12 reject a consumer whose name differs from its durable name, so preserve any mismatch.
   const isSame = config.name === undefined || config.name === config.durable_name;
@@ -76,7 +79,7 @@ export async function askAboutConsumer(
 
 function answerOf(refusal: Refusal | undefined, valid: number, what: string): DryRunAnswer {
   if (refusal === undefined) {
-    throw new BackupError('serverError', `${what}: the answer is not that of a JetStream server.`);
+    throw new BackupError('serverError', `${what}: the reply is not a valid JetStream reply.`);
   }
   return refusal.code === valid ? { valid: true } : { valid: false, ...refusal };
 }

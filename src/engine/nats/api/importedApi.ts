@@ -48,11 +48,10 @@ export async function isImported(connection: ServerConnection): Promise<boolean>
 export async function assertOwnAccount(connection: ServerConnection): Promise<void> {
   if (!(await isImported(connection))) return;
   const { context, apiPrefix } = connection.settings;
-  const text = `Context "${context}": its JetStream API ${apiPrefix} is imported from another account, and no server takes a restore that way.`;
-  throw new BackupError(
-    'notSupported',
-    `${text} Restore with a context for a user of the account that owns the streams.`,
-  );
+  const text =
+    `Context "${context}": cannot restore, because its JetStream API ${apiPrefix} is imported from another ` +
+    'account. Servers do not support restores through an imported API.';
+  throw new BackupError('notSupported', `${text} Use a context with a user of the account that owns the streams.`);
 }
 
 const what = 'Reading the JetStream account';

@@ -244,7 +244,7 @@ export class JetStreamApi {
   }
 
   private async allStreamNames(): ReturnType<typeof readNames> {
-    const what = 'Listing the names of the streams';
+    const what = 'Listing the stream names';
     return await readNames(this.connection, { tokens: ['STREAM', 'NAMES'], list: 'streams', what });
   }
 

@@ -14,7 +14,7 @@ export interface ReplicaTrouble {
 /** The problem reported for a stream for which no server responded during a listing. */
 export const unansweredStream: ReplicaTrouble = {
   kind: 'noLeader',
-  text: 'No server answers for this stream: it has no leader, its servers are gone, or a restore of it failed.',
+  text: 'No server responds for this stream. It has no leader, its servers are unavailable, or a restore of it failed.',
 };
 
 /**
@@ -35,7 +35,7 @@ export function troubleOfStream(info: StreamInfo): ReplicaTrouble | undefined {
   if (cluster === undefined) return undefined;
   const trouble = troubleOfGroup(cluster, config.num_replicas ?? 1);
   if (trouble === undefined || !mayBeLeftByRestore(info)) return trouble;
-  return { ...trouble, text: `${trouble.text} The stream is empty: it may be what a failed restore left.` };
+  return { ...trouble, text: `${trouble.text} The stream is empty and may have been left by a failed restore.` };
 }
 
 /** @param replicas Configured number of replicas. The quorum is the smallest majority of them. */
@@ -46,10 +46,10 @@ export function troubleOfGroup({ leader, replicas: peers }: ClusterInfo, replica
   const reachable = replicas - offline.length;
   if (reachable < quorum) {
     const needed = quorum === 1 ? '1 is needed' : `${quorum} are needed`;
-    const text = `Quorum is lost: ${reachable} of ${countOf(replicas, 'replica')} can be reached, ${needed}.`;
+    const text = `Quorum is lost: ${reachable} of ${countOf(replicas, 'replica')} can be reached, but ${needed}.`;
     return { kind: 'lostQuorum', text: `${text} Offline: ${namesOf(offline)}.` };
   }
-  if (leader === undefined) return { kind: 'noLeader', text: 'There is no leader: nothing can be written or read.' };
+  if (leader === undefined) return { kind: 'noLeader', text: 'There is no leader, so nothing can be written or read.' };
   if (offline.length > 0) return { kind: 'offlineReplica', text: `Offline: ${namesOf(offline)}.` };
   if (lagging.length > 0) return { kind: 'laggingReplica', text: `Not current: ${namesOf(lagging)}.` };
   return undefined;

@@ -47,7 +47,7 @@ export interface ServerReport {
  * @returns Undefined before 2.10, or if the user lacks permission for the request.
  */
 export async function accountOfUser(connection: ServerConnection): Promise<string | undefined> {
-  const what = 'Reading the account of the user';
+  const what = "Reading the user's account";
   try {
     const reply = await connection.request(parseSubject('$SYS.REQ.USER.INFO'), '', 2000);
     return textOf(objectOf(readReply(reply, what)['data'])['account']) || undefined;
@@ -161,7 +161,7 @@ export async function* collectReplies(
   body: JsonObject,
   isComplete: () => boolean,
 ): AsyncGenerator<JsonObject, void> {
-  const what = 'Asking the servers for their JetStream';
+  const what = 'Querying the JetStream state of the servers';
   const waiting: Received[] = [];
   let wake: () => void = () => undefined;
   let failure: unknown;

@@ -196,15 +196,18 @@ export function clampWindowSize(bytes: number): number {
 
 function heldBack(version: string): string {
   const since = (minor: number, patch = 0) => isAtLeast(version, minor, patch);
-  if (since(15)) return 'Nothing is held back while a snapshot runs: publishing, deletes and limits go on.';
+  if (since(15)) return 'A snapshot does not block anything: publishing, deletes and limits work as usual.';
   if ((since(11, 12) && !since(12)) || since(12, 3)) {
-    return 'Publishing, deletes and limits go on while a snapshot runs; a second snapshot of that stream is refused.';
+    return 'Publishing, deletes and limits work as usual during a snapshot. A second snapshot of the same stream is rejected.';
   }
   if (since(10)) {
-    return 'While a snapshot runs the server refuses to delete single messages of that stream; the rest goes on.';
+    return (
+      'During a snapshot, the server rejects requests to delete individual messages from the stream. ' +
+      'Everything else works as usual.'
+    );
   }
   return (
-    'While a snapshot runs the server refuses to delete messages of that stream, and removes none by age, limit or ' +
-    'acknowledgement until it ends; publishing goes on.'
+    'During a snapshot, the server rejects requests to delete messages from the stream, and does not remove ' +
+    'messages by age, limit or acknowledgment. Publishing works as usual.'
   );
 }

@@ -61,7 +61,7 @@ export async function nextRawMessage(
     const message = toRawMessage(objectOf(reply['message']));
     // A lower sequence would send the caller's search into an endless loop.
     if (message.seq >= seq && isServerTime(message.time)) return message;
-    throw new BackupError('serverError', `${what}: the reply is no message from ${seq} on.`);
+    throw new BackupError('serverError', `${what}: the reply is not a valid message at or after sequence ${seq}.`);
   } catch (error) {
     if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return undefined;
     throw error;

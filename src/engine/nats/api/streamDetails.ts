@@ -63,7 +63,7 @@ export async function messageFrom(
 
 /** Lists the sequences between a stream's first and last that have no message. */
 export async function deletedSequences(api: JetStreamApi, stream: string): Promise<bigint[]> {
-  const what = `Reading the deletes of ${stream}`;
+  const what = `Reading the deleted sequences of ${stream}`;
   const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], what, { deleted_details: true }, 30_000);
   return listOf(objectOf(reply['state'])['deleted']).map(bigintOf);
 }

@@ -6,7 +6,7 @@ import { expiryOfJwt } from './userJwt';
 /** The error for a peer that closed the connection before sending its INFO greeting. */
 export class NoGreetingError extends Error {
   constructor() {
-    super('the connection was closed before the server said who it is');
+    super('the connection was closed before the server sent its INFO greeting');
   }
 }
 
@@ -32,7 +32,7 @@ export function toConnectError(error: unknown, settings: ConnectionSettings, ser
 export function toLostError(error: unknown, settings: ConnectionSettings, server: string): BackupError {
   const { code, cause, next } =
     error === undefined || error === null
-      ? { code: undefined, cause: 'the server closed it or went away', next: '' }
+      ? { code: undefined, cause: 'the server closed it or became unreachable', next: '' }
       : diagnose(error, settings);
   const refused = code === 'unauthorized' || code === 'timeout' ? code : 'connectionLost';
   const advice = refused === 'unauthorized' ? next : 'Check the server and the network, then try again.';
@@ -47,12 +47,12 @@ export function toAllFailedError(failures: readonly BackupError[], settings: Con
   const ranked = [...failures].sort((a, b) => rank(telling, a.code) - rank(telling, b.code));
   const [first] = ranked;
   if (first === undefined) {
-    return new BackupError('invalidContext', `Context "${context}" names no server. Edit its "url".`, { context });
+    return new BackupError('invalidContext', `Context "${context}" has no server URL. Set its "url".`, { context });
   }
   if (failures.length === 1) return first;
   const prefix = `Context "${context}": `;
   const each = ranked.map((failure) => failure.message.replace(prefix, ''));
-  const message = `${prefix}none of its ${failures.length} servers can be used. ${each.join(' ')}`;
+  const message = `${prefix}could not connect to any of its ${failures.length} servers. ${each.join(' ')}`;
   return new BackupError(first.code, message, { cause: first, context });
 }
 
@@ -73,25 +73,25 @@ const natsDiagnoses: Partial<Record<string, (error: unknown, settings: Connectio
   [NatsCode.AccountExpired]: unauthorized,
   [NatsCode.AuthenticationTimeout]: () => ({
     code: 'timeout',
-    cause: 'the server did not wait for the credentials',
+    cause: 'authentication timed out',
     next: 'Try again.',
   }),
   [NatsCode.Timeout]: (_, { tls }) => ({
     code: 'timeout',
-    cause: 'no answer in time',
-    next: `Check the address, the network and whether the server is stalled${tls?.handshakeFirst ? '' : '; one with TLS first needs "tls_first"'}.`,
+    cause: 'the connection timed out',
+    next: `Check the address, the network and whether the server is stalled.${tls?.handshakeFirst ? '' : ' If the server expects the TLS handshake first, set "tls_first".'}`,
   }),
   [NatsCode.ServerOptionNotAvailable]: (_, { tls }) => (tls?.handshakeFirst ? tlsEndsBefore : noTls),
   [NatsCode.ProtocolError]: (error) => ({
     code: 'connectionRefused',
-    cause: `the server says ${serverText(error)}`,
-    next: 'See the limits and the log of the server.',
+    cause: `the server reported ${serverText(error)}`,
+    next: "Check the server's limits and log.",
   }),
 };
 
 const noTls: Diagnosis = {
   code: 'tlsFailed',
-  cause: 'TLS is asked for and the server offers none; no credentials were sent',
+  cause: 'the context requires TLS, but the server does not offer it; no credentials were sent',
   next: 'Use a server with TLS, or remove tls://, "ca" and "cert" from the context.',
 };
 
@@ -102,8 +102,10 @@ const noTls: Diagnosis = {
 const tlsEndsBefore: Diagnosis = {
   code: 'tlsFailed',
   cause:
-    'a balancer or proxy in front of the server ends TLS, and the server behind it offers none; no credentials were sent',
-  next: 'Let it pass TLS through to a server that has TLS, or give that server a "tls" block and "allow_non_tls: true".',
+    'a load balancer or proxy terminates TLS, and the server behind it does not offer TLS; no credentials were sent',
+  next:
+    'Configure TLS passthrough to a server that has TLS, or add a "tls" block and "allow_non_tls: true" to ' +
+    "the server's configuration.",
 };
 
 function unauthorized(error: unknown, settings: ConnectionSettings): Diagnosis {
@@ -111,20 +113,20 @@ function unauthorized(error: unknown, settings: ConnectionSettings): Diagnosis {
   const expired = expiry !== undefined && expiry.getTime() <= Date.now();
   if (expired) {
     const cause = `the credentials expired on ${expiry.toISOString()}`;
-    return { code: 'unauthorized', cause, next: 'Get new credentials and put them into the context.' };
+    return { code: 'unauthorized', cause, next: 'Update the context with new credentials.' };
   }
   const cause =
     codeOf(error) === (NatsCode.AuthorizationViolation as string)
-      ? `the server refuses ${kindOfCredentials(settings)} (${serverText(error)})`
-      : `the server says ${serverText(error)}`;
-  return { code: 'unauthorized', cause, next: 'Check the credentials of the context.' };
+      ? `the server rejected ${kindOfCredentials(settings)} (${serverText(error)})`
+      : `the server reported ${serverText(error)}`;
+  return { code: 'unauthorized', cause, next: "Check the context's credentials." };
 }
 
 function kindOfCredentials({ credentials }: ConnectionSettings): string {
   if (credentials.jwt !== undefined) return 'these credentials';
   if (credentials.seed !== undefined) return 'this NKEY';
   // Omit the user name, because a token may have been entered in its place by mistake.
-  if (credentials.user !== undefined) return 'the user or the password';
+  if (credentials.user !== undefined) return 'the user name or password';
   return credentials.token === undefined ? 'a connection without credentials' : 'this token';
 }
 
@@ -132,20 +134,21 @@ function kindOfCredentials({ credentials }: ConnectionSettings): string {
 function systemDiagnosis(code: string, error: unknown, settings: ConnectionSettings): Diagnosis {
   const text = messageOf(error);
   if (error instanceof NoGreetingError) {
-    const next = 'Check that it is a NATS server; one with TLS first needs "tls_first" in the context.';
+    const next =
+      'Check that it is a NATS server. If it expects the TLS handshake first, set "tls_first" in the context.';
     return { code: settings.tls === undefined ? 'connectionRefused' : 'tlsFailed', cause: text, next };
   }
   if (code === 'ECONNREFUSED' || code === (NatsCode.ConnectionRefused as string)) {
     return {
       code: 'connectionRefused',
-      cause: 'nobody listens there',
+      cause: 'connection refused',
       next: 'Start the server or correct the address.',
     };
   }
   if (code === 'ENOTFOUND' || code === 'EAI_AGAIN') {
     return {
       code: 'connectionRefused',
-      cause: 'its name does not resolve',
+      cause: 'the host name could not be resolved',
       next: 'Check the address and the network.',
     };
   }
@@ -157,17 +160,17 @@ function systemDiagnosis(code: string, error: unknown, settings: ConnectionSetti
       return {
         code: 'tlsFailed',
         cause,
-        next: 'Check "ca", "cert" and "key" of the context; the log of the server says why.',
+        next: 'Check "ca", "cert" and "key" in the context, and see the server log for the reason.',
       };
     }
-    const next = 'It may be full or shutting down: see its log.';
+    const next = 'The server may be at its connection limit or shutting down. Check its log.';
     return { code: 'connectionRefused', cause: 'the server closed the connection', next };
   }
   if (code === 'ETIMEDOUT') {
-    return { code: 'timeout', cause: 'no answer in time', next: 'Check the address and the network.' };
+    return { code: 'timeout', cause: 'the connection timed out', next: 'Check the address and the network.' };
   }
   if (error instanceof Error && error.name === 'NKeysError') {
-    return { code: 'invalidContext', cause: 'the NKEY seed is damaged', next: 'Replace the seed of the context.' };
+    return { code: 'invalidContext', cause: 'the NKEY seed is invalid', next: 'Replace the seed in the context.' };
   }
   if (isTlsCode(code)) return { code: 'tlsFailed', cause: tlsText(code, text), next: tlsAdvice(code) };
   return { code: 'connectionRefused', cause: text, next: 'Check the address and the network.' };
@@ -190,13 +193,13 @@ function tlsText(code: string, text: string): string {
 
 function tlsAdvice(code: string): string {
   if (/SELF_SIGNED|DEPTH_ZERO|UNABLE_TO_/.test(code)) {
-    return 'Set "ca" of the context to the authority that signed it.';
+    return 'Set "ca" in the context to the certificate authority that signed it.';
   }
   if (/CERTIFICATE_REQUIRED|BAD_CERTIFICATE|HANDSHAKE_FAILURE|UNKNOWN_CA/.test(code)) {
-    return 'The server wants a certificate that it trusts: check "cert" and "key" of the context.';
+    return 'The server requires a trusted client certificate. Check "cert" and "key" in the context.';
   }
-  if (/WRONG_VERSION|PACKET_LENGTH|RECORD/.test(code)) return 'Check "tls_first" of the context and the port.';
-  return 'Check the address and the TLS fields of the context.';
+  if (/WRONG_VERSION|PACKET_LENGTH|RECORD/.test(code)) return 'Check the port and "tls_first" in the context.';
+  return "Check the address and the context's TLS settings.";
 }
 
 /** Returns the server's message in double quotes, replacing the single quotes that the client passes on. */

@@ -73,7 +73,8 @@ export class MessagesInPlace {
         const begun = this.line;
         const part = bytes.subarray(at, end === 0 ? bytes.length : end);
         const line = begun === undefined ? part : Buffer.concat([begun, part]);
-        if (line.length > longestLine) throw new Error(`the server began a line of over ${longestLine} bytes`);
+        if (line.length > longestLine)
+          throw new Error(`the server sent a protocol line longer than ${longestLine} bytes`);
         this.line = end === 0 ? Buffer.from(line) : undefined;
         if (end === 0) return passTo(bytes.length);
         const isTaken = this.takeLine(line);
@@ -106,7 +107,7 @@ export class MessagesInPlace {
     const [, subject = '', id = ''] = words;
     const take = isPlain ? this.takers.get(id) : undefined;
     if (take === undefined) return false;
-    if (size > mostBytes) throw new Error(`the server began a message of ${size} bytes`);
+    if (size > mostBytes) throw new Error(`the server announced an oversized message of ${size} bytes`);
     this.message = { take, subject, reply: words.length > 4 ? words[3] : undefined, size };
     if (size === 0) this.takePiece(this.message, line.subarray(0, 0));
     return true;

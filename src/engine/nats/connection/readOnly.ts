@@ -50,6 +50,6 @@ export function assertWritable({ context, readOnly }: ConnectionSettings): void 
 
 /** Creates the error for a write to a read-only context, with advice on how to change the setting. */
 export function readOnlyContext(context: string): BackupError {
-  const next = 'Use another context, or take it out of the user setting "jetstream.readOnlyContexts".';
-  return new BackupError('readOnlyContext', `Context "${context}" is read-only: nothing is changed there. ${next}`);
+  const next = 'Use another context, or remove this one from the user setting "jetstream.readOnlyContexts".';
+  return new BackupError('readOnlyContext', `Context "${context}" is read-only, so changes are not allowed. ${next}`);
 }

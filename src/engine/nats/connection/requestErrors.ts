@@ -18,13 +18,14 @@ export function toNatsError(error: unknown, what: string, lost?: BackupError): B
     case NatsCode.NoResponders:
       return new BackupError(
         'jetStreamNotEnabled',
-        `${what}: nobody answers JetStream requests. Enable JetStream on the server and for this account, and check the domain or API prefix of the context.`,
+        `${what}: no server responds to JetStream requests. Enable JetStream on the server and for this account, ` +
+          "and check the context's domain or API prefix.",
         { cause: error },
       );
     case NatsCode.Timeout:
       return new BackupError(
         'timeout',
-        `${what}: no answer in time. Check the server and the network, then try again.`,
+        `${what}: the request timed out. Check the server and the network, then try again.`,
         {
           cause: error,
         },
@@ -36,7 +37,7 @@ export function toNatsError(error: unknown, what: string, lost?: BackupError): B
     case NatsCode.Disconnect:
       return new BackupError('connectionLost', `${what}: the connection was lost. Connect again.`, { cause: error });
     case NatsCode.MaxPayloadExceeded:
-      return new BackupError('limitExceeded', `${what}: the message is larger than the server takes.`, {
+      return new BackupError('limitExceeded', `${what}: the message exceeds the server's maximum payload size.`, {
         cause: error,
       });
     case undefined:
@@ -51,7 +52,7 @@ function permissionDenied(error: unknown, what: string): BackupError {
   const cause = subject === undefined ? messageOf(error) : `no permission for ${operation} on "${subject}"`;
   const next =
     operation === 'subscription'
-      ? 'Let the user subscribe there, or set "inbox_prefix" of the context to what it may use.'
+      ? 'Allow the user to subscribe to this subject, or set "inbox_prefix" in the context to a permitted prefix.'
       : 'Ask for this permission, or use a context that has it.';
   return new BackupError('permissionDenied', `${what}: ${cause}. ${next}`, { cause: error });
 }

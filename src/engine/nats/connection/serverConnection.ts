@@ -166,7 +166,7 @@ export class ServerConnection {
   async request(subject: Subject, data: Uint8Array | string = '', timeoutMs = 5000): Promise<Uint8Array> {
     let onLost = () => {};
     const lost = new Promise<never>((_, reject) => {
-      onLost = () => reject(new NatsError('the link was lost', ErrorCode.Disconnect));
+      onLost = () => reject(new NatsError('the connection was lost', ErrorCode.Disconnect));
     });
     this.unanswered.add(onLost);
     try {
@@ -253,7 +253,7 @@ export class ServerConnection {
 
   /** Closes the connection because its operation was canceled. Requests on it then fail with `cancelled`. */
   async cancel(): Promise<void> {
-    this.cancelled ??= new BackupError('cancelled', `Context "${this.settings.context}": it was cancelled.`);
+    this.cancelled ??= new BackupError('cancelled', `Context "${this.settings.context}": the operation was canceled.`);
     await this.close();
   }
 

@@ -14,7 +14,7 @@ import { MessagesInPlace } from './messagesInPlace';
 /** The error for a server that did not respond to two pings. */
 export class DeadLinkError extends Error {
   constructor() {
-    super('the server no longer answers');
+    super('the server stopped responding');
   }
 }
 

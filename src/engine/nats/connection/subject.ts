@@ -55,12 +55,12 @@ export function prefixesOf({ context, apiPrefix, inboxPrefix }: ConnectionSettin
     try {
       return parseSubject(text);
     } catch (cause) {
-      const message = `Context "${context}": ${what} ${JSON.stringify(text)} is not a subject. Edit the context.`;
+      const message = `Context "${context}": ${what} ${JSON.stringify(text)} is not a valid subject. Edit the context.`;
       throw new BackupError('invalidContext', message, { cause, context });
     }
   };
   return {
-    api: prefix('the prefix of the JetStream API', apiPrefix),
+    api: prefix('the JetStream API prefix', apiPrefix),
     inbox: prefix('"inbox_prefix"', inboxPrefix ?? '_INBOX'),
   };
 }
@@ -77,6 +77,9 @@ export function snapshotSubject(text: string, kind: 'ACK' | 'RESTORE', what: str
   if (own.startsWith(`$JS.SNAPSHOT.${kind}.`) && text.split('.').every((token) => tokenProblem(token) === undefined)) {
     return parseSubject(text);
   }
-  const next = 'Is another program answering for the JetStream API? Nothing was sent there.';
-  throw new BackupError('serverError', `${what}: the server names ${JSON.stringify(text)} for the data. ${next}`);
+  const next = 'Nothing was sent to that subject. Check whether another program is replying to JetStream API requests.';
+  throw new BackupError(
+    'serverError',
+    `${what}: the server specified an unexpected subject for the transfer, ${JSON.stringify(text)}. ${next}`,
+  );
 }

@@ -6,9 +6,9 @@ import type { ConnectionSettings } from '../../model';
  * but the data goes to an inbox and the acknowledgments go to separate subjects.
  */
 export function missingExports(stream: string, { apiPrefix, inboxPrefix = '_INBOX' }: ConnectionSettings): BackupError {
-  const cause = `the JetStream API ${apiPrefix} is imported from another account, and the data of the snapshot does not come through whole`;
+  const cause = `the snapshot data did not arrive in full, because the JetStream API ${apiPrefix} is imported from another account`;
   const next =
-    `That account must export the stream "${inboxPrefix}.>" and the service "$JS.SNAPSHOT.ACK.>" too, and this one import ` +
-    `both. Or back up with a context for a user of that account.`;
+    `That account must also export the stream "${inboxPrefix}.>" and the service "$JS.SNAPSHOT.ACK.>", and this ` +
+    'account must import both. Alternatively, use a context with a user of the exporting account.';
   return new BackupError('notSupported', `Stream ${stream}: ${cause}. ${next}`);
 }

@@ -237,7 +237,10 @@ function requestRestore(
       try {
         if (error !== null) throw toNatsError(error, what);
         if (message.status?.code === 503) {
-          throw new BackupError('jetStreamNotEnabled', `${what}: no server answers for JetStream in this account.`);
+          throw new BackupError(
+            'jetStreamNotEnabled',
+            `${what}: no server responds to JetStream requests in this account.`,
+          );
         }
         resolve(snapshotSubject(textOf(readReply(message.data, what)['deliver_subject']), 'RESTORE', what));
       } catch (thrown) {
@@ -254,8 +257,9 @@ function requestRestore(
 
 function unanswered(what: string): BackupError {
   const text =
-    `${what}: no answer to the request in ${requestTimeoutMs / 1000} s. A cluster without a meta leader is silent, ` +
-    `and so is one that gave the stream to a server that was lost just now. Assess the recovery in three minutes, then restore it again.`;
+    `${what}: no reply to the request within ${requestTimeoutMs / 1000} s. The cluster may have no meta leader, ` +
+    'or may have assigned the stream to a server that just went down. ' +
+    'Wait three minutes, check the recovery status, then restore the stream again.';
   return new BackupError('timeout', text);
 }
 
@@ -302,7 +306,7 @@ class Failure {
   private error: BackupError | undefined;
 
   constructor(connection: ServerConnection, what: string, signal: AbortSignal | undefined) {
-    this.atEnd(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was cancelled.`))));
+    this.atEnd(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was canceled.`))));
     this.atEnd(
       connection.onRefused((refusal, subject) => {
         // Other transfers may share the connection.
@@ -366,18 +370,18 @@ function explainRestoreError(error: BackupError, stream: string): BackupError {
 function adviceFor(code: number | undefined, text: string): string | undefined {
   switch (code) {
     case 10065:
-      return 'Another stream takes the same subjects: restore {stream} with other subjects, or remove the overlap.';
+      return 'Another stream listens on the same subjects. Restore {stream} with different subjects, or remove the overlap.';
     case 10074:
-      return 'This server is not in a cluster: restore with one replica.';
+      return 'This is a standalone server. Restore with one replica.';
     case 10047:
     case 10028:
     case 10002:
       return 'Free space in the account or raise its limit, then restore again.';
     case 10005:
-      return 'No servers fit the replicas, cluster or tags asked for: restore with others.';
+      return 'No servers match the requested replicas, cluster or tags. Restore with different values.';
     default:
       return text.includes('archive/tar: invalid tar header')
-        ? 'The archive is of server 2.15 or later; restore it to such a server.'
+        ? 'The archive was created by server 2.15 or later and can be restored only to server 2.15 or later.'
         : undefined;
   }
 }

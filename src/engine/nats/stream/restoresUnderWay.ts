@@ -32,7 +32,9 @@ export function listenForRestores(connection: ServerConnection, streams: readonl
     isUnderWay: (stream) => heard.has(stream),
     assertHeard: () => {
       if (refusal === undefined) return;
-      const text = `Context "${connection.settings.context}": whether a restore is under way cannot be heard. Ask for the permission to subscribe to $JS.SNAPSHOT.RESTORE.>`;
+      const text =
+        `Context "${connection.settings.context}": cannot detect whether a restore is in progress. ` +
+        'Ask for permission to subscribe to $JS.SNAPSHOT.RESTORE.>';
       throw new BackupError('permissionDenied', `${text}.`, { cause: refusal });
     },
     stop: () => {

@@ -77,7 +77,7 @@ export async function takeSnapshot(
 ): Promise<number> {
   const receiver = new SnapshotReceiver(connection, rules, request, sink);
   const stopListening = onAbort(signal, () => {
-    receiver.fail(new BackupError('cancelled', `The backup of stream ${request.stream} was cancelled.`));
+    receiver.fail(new BackupError('cancelled', `The backup of stream ${request.stream} was canceled.`));
   });
   try {
     receiver.start();
@@ -183,7 +183,10 @@ class SnapshotReceiver {
   private takeReply(message: Received): void {
     const what = `Backing up stream ${this.stream}`;
     if (message.status?.code === 503) {
-      throw new BackupError('jetStreamNotEnabled', `${what}: no server answers for JetStream in this account.`);
+      throw new BackupError(
+        'jetStreamNotEnabled',
+        `${what}: no server responds to JetStream requests in this account.`,
+      );
     }
     const reply = readReply(message.data, what);
     this.announced = true;
@@ -215,7 +218,8 @@ class SnapshotReceiver {
     if (number === this.chunks) return;
     throw new BackupError(
       'archiveTruncated',
-      `Stream ${this.stream}: chunk ${number} came where chunk ${this.chunks} was due; data was lost. Back it up again.`,
+      `Stream ${this.stream}: snapshot data was lost in transit (expected chunk ${this.chunks}, ` +
+        `received chunk ${number}). Back it up again.`,
     );
   }
 
@@ -248,10 +252,10 @@ class SnapshotReceiver {
   private endedBy(code: number, text: string): BackupError {
     if (code === 408) {
       if (this.isUnheard()) return missingExports(this.stream, this.connection.settings);
-      const cause = `the server stopped sending (408 ${text}) because it saw no acknowledgement in time`;
-      return new BackupError('stalled', `Stream ${this.stream}: ${cause}. ${this.whyLate()} Back it up again.`);
+      const cause = `the server stopped sending (408 ${text}) because it did not receive an acknowledgment in time`;
+      return new BackupError('stalled', `Stream ${this.stream}: ${cause}. ${this.whyLate()} Back up the stream again.`);
     }
-    return new BackupError('serverError', `Stream ${this.stream}: the server gave up the snapshot: ${code} ${text}.`);
+    return new BackupError('serverError', `Stream ${this.stream}: the server aborted the snapshot: ${code} ${text}.`);
   }
 
   /**
@@ -271,13 +275,15 @@ class SnapshotReceiver {
     // A delay of less than 2 s does not make a server abort.
     const behind = Math.round(this.pace.secondsBehind);
     return behind < 2
-      ? 'Is the link slow?'
-      : `The disk has taken nothing for ${behind} s: check it, or use another one.`;
+      ? 'The network may be too slow.'
+      : `Disk writes stalled for ${behind} s. Check the disk, or use another one.`;
   }
 
   private slept(): string | undefined {
     const { seconds } = this.standstill;
-    return seconds === 0 ? undefined : `This computer stood still for ${seconds} s: keep it from sleeping.`;
+    return seconds === 0
+      ? undefined
+      : `This computer was suspended for ${seconds} s. Prevent it from sleeping during a backup.`;
   }
 
   private checkIdle(): void {
@@ -295,12 +301,12 @@ class SnapshotReceiver {
         ? new BackupError(
             'stalled',
             `Stream ${this.stream}: the server sent nothing for ${seconds} s in the middle of the snapshot. ` +
-              `Is it overloaded or gone? Back it up again.`,
+              'The server may be overloaded or down. Back up the stream again.',
           )
         : new BackupError(
             'timeout',
-            `Stream ${this.stream}: no answer to the snapshot request in ${seconds} s. A stream without a leader ` +
-              `stays silent; check the cluster.`,
+            `Stream ${this.stream}: no reply to the snapshot request within ${seconds} s. ` +
+              'The stream may have no leader. Check the cluster.',
           ),
     );
   }
@@ -314,7 +320,10 @@ class SnapshotReceiver {
   private lost(cause: BackupError | undefined): BackupError {
     const text = `Stream ${this.stream}: the connection to ${this.connection.server} was lost in the middle of the snapshot.`;
     const slept = this.slept();
-    const next = slept === undefined ? 'Back it up again when the server is back.' : `${slept} Back it up again.`;
+    const next =
+      slept === undefined
+        ? 'Back up the stream again when the server is available.'
+        : `${slept} Back up the stream again.`;
     return new BackupError('connectionLost', `${text} ${next}`, { cause });
   }
 }

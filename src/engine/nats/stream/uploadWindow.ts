@@ -104,7 +104,7 @@ export class UploadWindow {
     const answer = new Promise<Uint8Array>((resolve) => (this.takeEnd = resolve));
     this.connection.publish(subject, new Uint8Array(0), subjectBelow(this.inbox, 'end'));
     const late = () => {
-      const text = `${this.what}: the server did not finish its part in ${Math.round(timeoutMs / 60_000)} min.`;
+      const text = `${this.what}: the server did not finish the restore within ${Math.round(timeoutMs / 60_000)} min.`;
       return new BackupError('timeout', text);
     };
     return withTimeout(Promise.race([answer, this.failed()]), timeoutMs, late);
@@ -183,15 +183,17 @@ export class UploadWindow {
   private checkIdle(): void {
     if (this.waiting.size === 0 || performance.now() - this.lastHeard < this.limit.idleTimeoutMs) return;
     const seconds = Math.round(this.limit.idleTimeoutMs / 1000);
-    const text = `${this.what}: the server acknowledged nothing for ${seconds} s. Is it overloaded or gone? Restore it again.`;
+    const text =
+      `${this.what}: the server sent no acknowledgment for ${seconds} s. It may be overloaded or down. ` +
+      'Restore the stream again.';
     this.fail(new BackupError('stalled', text));
   }
 
   private abandoned(): BackupError {
     return new BackupError(
       'stalled',
-      `${this.what}: the server stopped taking data. It gives up after 5 s without a chunk, on a lost leader and when ` +
-        `it shuts down. Restore it again.`,
+      `${this.what}: the server stopped accepting data. A server aborts a restore if it receives no chunk for 5 s, ` +
+        'if the leader is lost, or if it shuts down. Restore the stream again.',
     );
   }
 
@@ -203,14 +205,17 @@ export class UploadWindow {
     const text = new TextDecoder().decode(data);
     if (text.startsWith('-ERR')) {
       const cause = text.replace(/^-ERR\s*/, '').replaceAll("'", '');
-      return new BackupError('serverError', `${this.what}: ${cause}. Is the server's disk full?`);
+      return new BackupError('serverError', `${this.what}: ${cause}. Check whether the server's disk is full.`);
     }
     try {
       readReply(data, this.what);
     } catch (error) {
       return toBackupError(error);
     }
-    return new BackupError('serverError', `${this.what}: the server answered a chunk with ${text.slice(0, 200)}`);
+    return new BackupError(
+      'serverError',
+      `${this.what}: the server sent an unexpected reply to a chunk: ${text.slice(0, 200)}`,
+    );
   }
 
   private async failed(): Promise<never> {

@@ -13,6 +13,9 @@ export class AnnouncedSink {
 
   announced(): SnapshotAnnouncement {
     if (this.announcement !== undefined) return this.announcement;
-    throw new BackupError('internal', `Stream ${this.stream}: the snapshot ended before it was announced.`);
+    throw new BackupError(
+      'internal',
+      `Stream ${this.stream}: the snapshot ended before the server replied to the request.`,
+    );
   }
 }

@@ -53,7 +53,8 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
   chunk(bytes: Uint8Array): void {
     this.bytes += bytes.length;
     this.isOutgrown = this.bytes > mostBytes;
-    if (this.isOutgrown) throw new BackupError('internal', `Stream ${this.stream} has grown.`);
+    if (this.isOutgrown)
+      throw new BackupError('internal', `Stream ${this.stream} has grown too large to buffer in memory.`);
     this.chunks.push(new Uint8Array(bytes));
   }
 }

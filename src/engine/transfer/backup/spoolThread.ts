@@ -119,8 +119,8 @@ export class Spool {
   write(bytes: Uint8Array): void {
     this.hash.update(bytes);
     if (this.ring.write(bytes, fullRingMs)) return;
-    const text = `Stream ${this.order.stream}: ${this.order.folder} took nothing for ${fullRingMs / 1000} s.`;
-    throw new BackupError('stalled', `${text} Check its disk, then back the stream up again.`);
+    const text = `Stream ${this.order.stream}: writing to ${this.order.folder} stalled for ${fullRingMs / 1000} s.`;
+    throw new BackupError('stalled', `${text} Check the disk, then back up the stream again.`);
   }
 
   /**
@@ -168,7 +168,7 @@ export class Spool {
 
   private readonly end = (cause: unknown): void => {
     const why = cause instanceof Error ? `: ${cause.message}` : '.';
-    const text = `Stream ${this.order.stream}: the thread that writes its archive ended${why}`;
+    const text = `Stream ${this.order.stream}: the thread that writes its archive exited unexpectedly${why}`;
     this.resolveFailed(new BackupError('internal', text, { cause }));
     this.resolveAborted();
   };

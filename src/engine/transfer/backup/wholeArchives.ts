@@ -40,7 +40,9 @@ export class WholeArchives {
   }
 
   private end(why: string, cause?: unknown): void {
-    const error = new BackupError('internal', `The thread that writes small archives ended${why}`, { cause });
+    const error = new BackupError('internal', `The thread that writes small archives exited unexpectedly${why}`, {
+      cause,
+    });
     for (const { reject } of this.waiting.values()) reject(error);
     this.waiting.clear();
   }

@@ -69,5 +69,5 @@ export function serveHash(port: MessagePort): void {
 }
 
 function fail(cause?: unknown): never {
-  throw new BackupError('internal', 'The thread that hashes the archive has ended. Try again.', { cause });
+  throw new BackupError('internal', 'The thread that hashes the archive exited unexpectedly. Try again.', { cause });
 }

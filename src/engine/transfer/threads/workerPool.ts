@@ -144,7 +144,7 @@ class TransferWorker {
       this.end(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
     );
     this.worker.on('exit', () =>
-      this.end(() => new BackupError('internal', 'The worker ended in the middle of its task.')),
+      this.end(() => new BackupError('internal', 'The worker exited before it finished its task.')),
     );
   }
 
@@ -196,7 +196,7 @@ class TransferWorker {
     this.alive = false;
     if (isKept) return;
     await settledWithin(this.worker.terminate(), endGraceMs);
-    this.end(() => new BackupError('internal', 'The worker was ended in the middle of its task.'));
+    this.end(() => new BackupError('internal', 'The worker was terminated before it finished its task.'));
   }
 
   post(message: ToWorker): void {
@@ -256,5 +256,5 @@ const words = {
 } as const;
 
 function cancelled({ kind, stream }: TransferTask, cause?: unknown): BackupError {
-  return new BackupError('cancelled', `The ${words[kind]} ${stream} was cancelled.`, { cause });
+  return new BackupError('cancelled', `The ${words[kind]} ${stream} was canceled.`, { cause });
 }

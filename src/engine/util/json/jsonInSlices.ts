@@ -139,7 +139,7 @@ async function* pieces(bytes: Buffer, start: number, end: number): AsyncGenerato
     }
   }
   if (skipSpace(bytes, from, end) < end) yield { from, to: end };
-  else if (from > start) throw new SyntaxError(`Unexpected end of a list or an object at byte ${end}`);
+  else if (from > start) throw new SyntaxError(`Unexpected end of an array or object at byte ${end}`);
 }
 
 /** Returns the offset of the closing quote of the string at `start`, or the end of the input if it is unterminated. */
@@ -190,7 +190,7 @@ function parseText(text: string, from: number, member: Member): JsonValue {
     return value;
   } catch (error) {
     if (from === 0 || !(error instanceof SyntaxError)) throw error;
-    throw new SyntaxError(`${error.message} (in the piece from byte ${from} on)`, { cause: error });
+    throw new SyntaxError(`${error.message} (in the section that starts at byte ${from})`, { cause: error });
   }
 }
 

@@ -44,11 +44,12 @@ export class JsonWeight {
   private open(): void {
     this.containers++;
     this.depth++;
-    if (this.depth > maxDepth) throw new SyntaxError(`its lists and objects are nested more than ${maxDepth} deep`);
-    if (this.containers > freeContainers + this.size / charactersOfContainer) throw tooMany('lists and objects');
+    if (this.depth > maxDepth)
+      throw new SyntaxError(`its arrays and objects are nested more than ${maxDepth} levels deep`);
+    if (this.containers > freeContainers + this.size / charactersOfContainer) throw tooMany('arrays and objects');
   }
 }
 
 function tooMany(what: string): SyntaxError {
-  return new SyntaxError(`it has far more ${what} than anything to tell with them`);
+  return new SyntaxError(`it has too many ${what} for its size`);
 }

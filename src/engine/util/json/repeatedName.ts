@@ -17,7 +17,7 @@ export function foldName(name: string): string {
  * Error for a duplicate property name. Duplicates are unsafe because this code and a server might use different values.
  */
 export class RepeatedNameError extends SyntaxError {
-  /** Phrase that completes "has …", such as `"MAX_MSGS" beside "max_msgs", which is one name to a server`. */
+  /** Phrase that completes "has …", such as `a duplicate property "max_msgs"`. */
   readonly what: string;
   /** One-based line number. */
   readonly line: number;
@@ -30,7 +30,9 @@ export class RepeatedNameError extends SyntaxError {
   ) {
     const [earlier, later] = names.map((name) => JSON.stringify(name.length > 100 ? `${name.slice(0, 100)}…` : name));
     const what =
-      earlier === later ? `${later} a second time` : `${later} beside ${earlier}, which is one name to a server`;
+      earlier === later
+        ? `a duplicate property ${later}`
+        : `both ${earlier} and ${later}, which a server treats as the same property`;
     const line = text.slice(0, offset).split('\n').length;
     super(`line ${line} has ${what}`);
     this.what = what;
