@@ -23,8 +23,8 @@ export function checkContextFile(file: ContextFile, context: string): void {
 function credentialsProblem(file: ContextFile): string | undefined {
   const kinds = (['user', 'creds', 'nkey', 'nsc', 'user_jwt'] as const).filter((field) => file[field]);
   if (kinds.length > 1) return `only one of ${kinds.map((kind) => `"${kind}"`).join(' and ')} can be used`;
-  if (file.user_seed && !file.user_jwt) return '"user_seed" needs a "user_jwt"';
-  if (file.password && !file.user) return '"password" needs a "user"';
+  if (file.user_seed && !file.user_jwt) return '"user_seed" requires "user_jwt"';
+  if (file.password && !file.user) return '"password" requires "user"';
   return undefined;
 }
 
@@ -35,18 +35,18 @@ function credentialsProblem(file: ContextFile): string | undefined {
 export function misplacedKey(file: ContextFile): string | undefined {
   for (const field of ['creds', 'nkey', 'cert', 'key', 'ca'] as const) {
     if (!holdsKey(file[field] ?? '') || /^data:/i.test(file[field] ?? '')) continue;
-    return `"${field}" holds a key itself, not the path of a file: save the key in a file that only you can read`;
+    return `"${field}" contains a key instead of a file path; save the key in a file that only you can read`;
   }
   for (const field of ['nsc', 'jetstream_domain', 'jetstream_api_prefix', 'inbox_prefix'] as const) {
-    if (holdsKey(file[field] ?? '')) return `"${field}" holds a key, which does not belong there`;
+    if (holdsKey(file[field] ?? '')) return `"${field}" must not contain a key`;
   }
   return undefined;
 }
 
 /** Validates the TLS fields. Used by {@link checkContextFile} and also before connecting. */
 export function tlsProblem(file: ContextFile): string | undefined {
-  if (file.cert && !file.key) return '"cert" needs a "key"';
-  if (file.key && !file.cert) return '"key" needs a "cert"';
+  if (file.cert && !file.key) return '"cert" requires "key"';
+  if (file.key && !file.cert) return '"key" requires "cert"';
   for (const field of ['cert', 'key', 'ca'] as const) {
     if (/^(?!file:)[a-z][a-z0-9+.-]+:(?:\/\/|.*;base64,)/i.test(file[field] ?? ''))
       return `"${field}" must be the path of a PEM file`;
@@ -59,11 +59,12 @@ export function subjectProblem(file: ContextFile): string | undefined {
   const { jetstream_domain: domain, jetstream_api_prefix: prefix, inbox_prefix: inbox } = file;
   const { jetstream_event_prefix: events } = file;
   if (domain && prefix) return '"jetstream_domain" and "jetstream_api_prefix" cannot be used together';
-  if (domain && !isSubjectPart(domain, false)) return '"jetstream_domain" must be one word without dots and wildcards';
+  if (domain && !isSubjectPart(domain, false))
+    return '"jetstream_domain" must be a single token without dots or wildcards';
   if (prefix && !isSubjectPart(prefix, true)) return '"jetstream_api_prefix" must be a subject without wildcards';
   if (events && !isSubjectPart(events, true)) return '"jetstream_event_prefix" must be a subject without wildcards';
   if (inbox && (!isSubjectPart(inbox, true) || inbox.endsWith('.'))) {
-    return '"inbox_prefix" must be a subject without wildcards and without a dot at its end';
+    return '"inbox_prefix" must be a subject without wildcards or a trailing dot';
   }
   return undefined;
 }

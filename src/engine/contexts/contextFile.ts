@@ -86,14 +86,15 @@ const knownFields = new Set(['name', ...Object.keys(emptyContextFile)]);
  */
 export function parseContextFile(text: string, context: string): ContextFile {
   const damaged = (why: string) =>
-    new BackupError('invalidContext', `The file of context "${context}" ${why}.`, { context });
+    new BackupError('invalidContext', `The file for context "${context}" ${why}.`, { context });
   let value: JsonValue;
   try {
     value = parseJson(text);
   } catch (error) {
-    throw damaged(error instanceof RepeatedNameError ? repetitionIn(error) : `is not JSON${positionOf(error)}`);
+    throw damaged(error instanceof RepeatedNameError ? repetitionIn(error) : `is not valid JSON${positionOf(error)}`);
   }
-  if (value === null || typeof value !== 'object' || Array.isArray(value)) throw damaged('holds no JSON object');
+  if (value === null || typeof value !== 'object' || Array.isArray(value))
+    throw damaged('does not contain a JSON object');
   for (const [field, content] of Object.entries(value)) {
     const wrong = fieldProblem(field, content);
     if (wrong !== undefined) throw damaged(wrong);
@@ -117,11 +118,12 @@ function fieldProblem(field: string, content: JsonValue | undefined): string | u
   if (!knownFields.has(field)) {
     // The NATS CLI matches field names case-insensitively. Ignoring "URL" would mean connecting to a different server.
     const meant = foldName(field);
-    return knownFields.has(meant) ? `has a field "${field}" that must be written "${meant}"` : undefined;
+    return knownFields.has(meant) ? `has a field "${field}" that must be spelled "${meant}"` : undefined;
   }
   // Go's decoder treats null as unset.
   if (content === null || content === undefined) return undefined;
-  if (field === 'tls_first') return typeof content === 'boolean' ? undefined : '"tls_first" must be true or false';
+  if (field === 'tls_first')
+    return typeof content === 'boolean' ? undefined : 'has a field "tls_first" that must be true or false';
   if (field === 'windows_ca_certs_match') {
     const strings = Array.isArray(content) && content.every((each) => typeof each === 'string');
     return strings ? undefined : 'has a field "windows_ca_certs_match" that must be a list of strings';
@@ -132,7 +134,7 @@ function fieldProblem(field: string, content: JsonValue | undefined): string | u
 /** Describes a duplicate field. Quotes only known field names, because an unknown name could be a secret. */
 function repetitionIn({ names, what, line }: RepeatedNameError): string {
   const isKnown = names.every((name) => knownFields.has(foldName(name)));
-  return `has ${isKnown ? what : 'a field a second time'} (line ${line}); leave only the one that is meant`;
+  return `has ${isKnown ? what : 'a duplicate field'} (line ${line}). Remove the duplicate`;
 }
 
 /**

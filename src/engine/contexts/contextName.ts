@@ -6,12 +6,12 @@ import { BackupError } from '../errors';
  */
 export function contextNameProblem(name: string, platform: NodeJS.Platform = process.platform): string | undefined {
   if (name === '') return 'is empty';
-  if (name.includes('..')) return 'holds ".."';
-  if (/[/\\]/.test(name)) return 'holds a slash';
-  if (name.includes('\0')) return 'holds a NUL character';
+  if (name.includes('..')) return 'contains ".."';
+  if (/[/\\]/.test(name)) return 'contains a slash';
+  if (name.includes('\0')) return 'contains a NUL character';
   // Saving uses a temporary file whose name is up to 26 bytes longer.
   if (Buffer.byteLength(name) > 220) return 'is longer than 220 bytes';
-  if (platform === 'win32' && refusedByWindows(name)) return 'holds what Windows refuses in a file name';
+  if (platform === 'win32' && refusedByWindows(name)) return 'is not a valid file name on Windows';
   return undefined;
 }
 

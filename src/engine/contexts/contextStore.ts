@@ -143,7 +143,7 @@ export class ContextStore {
       if (info === undefined) return undefined;
       if (!info.isFile() || info.size > maxContextFileBytes) {
         const why = info.isFile() ? `is larger than ${maxContextFileBytes} bytes` : 'is not a regular file';
-        throw new BackupError('invalidContext', `The file of context "${name}" (${path}) ${why}.`, { context: name });
+        throw new BackupError('invalidContext', `The file for context "${name}" (${path}) ${why}.`, { context: name });
       }
       return ifExists(readFile(path, 'utf8'));
     });
@@ -151,7 +151,7 @@ export class ContextStore {
 
   private async exists(name: string): Promise<boolean> {
     const path = this.path(name);
-    return withFileErrors(`look for context "${name}"`, path, async () => (await ifExists(stat(path))) !== undefined);
+    return withFileErrors(`check for context "${name}"`, path, async () => (await ifExists(stat(path))) !== undefined);
   }
 
   private async fileNames(): Promise<string[]> {
@@ -173,7 +173,7 @@ export class ContextStore {
   }
 
   private notFound(name: string): BackupError {
-    return new BackupError('contextNotFound', `There is no context "${name}" in ${this.folder}.`);
+    return new BackupError('contextNotFound', `Context "${name}" does not exist in ${this.folder}.`);
   }
 }
 
@@ -187,6 +187,6 @@ function parsed(text: string, name: string): ContextFile {
 }
 
 function nameTaken(name: string): BackupError {
-  const message = `A context "${name}" exists already. Edit it, or choose another name.`;
+  const message = `Context "${name}" already exists. Edit it, or choose another name.`;
   return new BackupError('invalidOption', message, { option: 'name' });
 }

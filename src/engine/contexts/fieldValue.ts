@@ -29,7 +29,7 @@ export type FieldValue =
   | { kind: 'unusable'; why: string };
 
 /** The supported reference forms other than files, for error messages. */
-const references = 'env://NAME, op://vault/item/field and nsc://operator/account/user';
+const references = 'env://NAME, op://vault/item/field or nsc://operator/account/user';
 
 /**
  * Classifies a field's value. Reading secrets, prompting for consent to run a program and redaction all use this
@@ -41,10 +41,10 @@ export function fieldValue(field: string, value: string, surroundings: Surroundi
   const expanded = expandPath(value, surroundings);
   const found = reference(expanded);
   if (found !== undefined && found.kind !== 'file') return found;
-  if (holdsKey(expanded)) return { kind: 'unusable', why: 'it leads to a key itself, not to the path of a file' };
-  if (/^data:/i.test(expanded)) return { kind: 'unusable', why: 'it is not of the form data:;base64,…' };
+  if (holdsKey(expanded)) return { kind: 'unusable', why: 'it resolves to a key instead of a file path' };
+  if (/^data:/i.test(expanded)) return { kind: 'unusable', why: 'it does not have the format data:;base64,…' };
   if (found === undefined && /^[a-z][a-z0-9+.-]+:\/\//i.test(expanded)) {
-    return { kind: 'unusable', why: `it is neither a path nor one of ${references}` };
+    return { kind: 'unusable', why: `it must be a file path, ${references}` };
   }
   return { kind: 'file', path: value };
 }
@@ -53,7 +53,7 @@ export function fieldValue(field: string, value: string, surroundings: Surroundi
 export function nscUser(value: string): FieldValue {
   const user = value.replace(/^nsc:\/\//i, '');
   if (/^[^/]+\/[^/]+\/[^/]+$/.test(user) && !holdsKey(user)) return { kind: 'nsc', user };
-  return { kind: 'unusable', why: 'it is not of the form operator/account/user' };
+  return { kind: 'unusable', why: 'it does not have the format operator/account/user' };
 }
 
 /** Expands `$NAME`, `${NAME}` and a leading `~` as the NATS CLI does. An unset variable expands to an empty string. */

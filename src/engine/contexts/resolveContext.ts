@@ -58,19 +58,19 @@ export async function resolveContext(
 
 function refuseUnsupported(context: string, file: ContextFile): void {
   const unsupported = file.socks_proxy
-    ? '"socks_proxy": connecting through a SOCKS proxy'
+    ? 'a SOCKS proxy ("socks_proxy")'
     : file.windows_cert_store
-      ? '"windows_cert_store": the Windows certificate store'
+      ? 'the Windows certificate store ("windows_cert_store")'
       : undefined;
   if (unsupported === undefined) return;
-  const message = `Context "${context}" asks for something that is not supported here, ${unsupported}.`;
-  throw new BackupError('notSupported', `${message} The nats command line can connect with it.`, { context });
+  const message = `Context "${context}" uses ${unsupported}, which is not supported.`;
+  throw new BackupError('notSupported', `${message} The NATS CLI can connect with this context.`, { context });
 }
 
 function refuseWebSocket(context: string, addresses: ServerAddress[]): void {
   const webSocket = addresses.find(({ scheme }) => scheme === 'ws' || scheme === 'wss');
   if (webSocket === undefined) return;
-  const message = `"url" of context "${context}" asks for a WebSocket (${webSocket.scheme}://), which is not supported here.`;
+  const message = `"url" in context "${context}" is a WebSocket address (${webSocket.scheme}://), which is not supported.`;
   throw new BackupError('notSupported', `${message} Use the server's nats:// or tls:// address.`, { context });
 }
 
@@ -78,7 +78,7 @@ function refuseWebSocket(context: string, addresses: ServerAddress[]): void {
 async function lookUpNsc(context: string, file: ContextFile, secrets: SecretOptions): Promise<NscProfile | undefined> {
   if (!file.nsc || (file.url && (file.user || file.creds))) return undefined;
   const found = nscUser(file.nsc);
-  if (found.kind !== 'nsc') throw invalid(context, '"nsc" is not of the form operator/account/user');
+  if (found.kind !== 'nsc') throw invalid(context, '"nsc" must have the format operator/account/user');
   return runNsc(found.user, { context, field: 'nsc' }, secrets);
 }
 
@@ -107,14 +107,15 @@ function credentialsIn(context: string, field: CredentialField, text: string): C
       return { [field]: text };
     case 'creds': {
       const user = parseUserCredentials(text);
-      if (user === undefined) throw invalid(context, '"creds" does not lead to a credentials file with JWT and seed');
+      if (user === undefined)
+        throw invalid(context, '"creds" does not refer to a credentials file with a JWT and a seed');
       return { ...user };
     }
     case 'nkey':
     case 'user_seed': {
       const seed = parseSeed(text);
       if (seed !== undefined) return { seed };
-      const wrong = field === 'nkey' ? 'does not lead to a file with an NKEY seed' : 'is not an NKEY seed';
+      const wrong = field === 'nkey' ? 'does not refer to a file with an NKEY seed' : 'is not an NKEY seed';
       throw invalid(context, `"${field}" ${wrong}`);
     }
     case 'user_jwt': {
@@ -133,7 +134,7 @@ function credentialsIn(context: string, field: CredentialField, text: string): C
 function withUrlCredentials(context: string, own: Credentials, addresses: ServerAddress[]): Credentials {
   const inUrl = addresses.map(({ user, password, token }) => JSON.stringify([user, password, token]));
   if (new Set(inUrl).size > 1) {
-    throw invalid(context, '"url" holds different credentials, or credentials for some of its addresses only');
+    throw invalid(context, '"url" must have the same credentials in all of its addresses or in none');
   }
   const { user, password, token } = addresses[0] ?? {};
   const jwt = own.jwt === undefined ? {} : { jwt: own.jwt, ...(own.seed === undefined ? {} : { seed: own.seed }) };
@@ -159,11 +160,11 @@ async function readTls(
     const path = file[field];
     if (!path) continue;
     const text = await readTextFile(path, { context, field }, secrets);
-    if (!text.includes('-----BEGIN ')) throw invalid(context, `"${field}" does not lead to a PEM file`);
+    if (!text.includes('-----BEGIN ')) throw invalid(context, `"${field}" does not refer to a PEM file`);
     tls[field] = text;
   }
   if (tls.key !== undefined && /-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED/.test(tls.key)) {
-    throw invalid(context, '"key" leads to a key that is locked with a passphrase, which is not supported');
+    throw invalid(context, '"key" refers to a passphrase-protected key, which is not supported');
   }
   return tls;
 }

@@ -56,8 +56,8 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
   throwIfAborted(options.signal, `Running ${program}`);
   const commandLine = [program, ...args].join(' ');
   if (!options.allowPrograms) {
-    const message = `"${of.field}" of context "${of.context}" asks to run a program: ${commandLine}.`;
-    throw new BackupError('notSupported', `${message} That needs your explicit consent.`, { option: 'allowPrograms' });
+    const message = `"${of.field}" in context "${of.context}" requires running a program: ${commandLine}.`;
+    throw new BackupError('notSupported', `${message} You must explicitly allow this.`, { option: 'allowPrograms' });
   }
   const settings = {
     // Windows searches the current folder for programs first, and that folder could be a workspace.
@@ -71,7 +71,7 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
   return new Promise((resolve, reject) => {
     execFile(program, args, settings, (error, stdout) => {
       if (error === null) resolve(stdout);
-      else if (options.signal?.aborted) reject(new BackupError('cancelled', `Running ${program} was cancelled.`));
+      else if (options.signal?.aborted) reject(new BackupError('cancelled', `Running ${program} was canceled.`));
       else reject(failed(of, program, reasonOf(error), commandLine));
     });
   });
@@ -81,16 +81,16 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
  * Describes the failure without Node's error message, which quotes the program's output and could expose the secret.
  */
 function reasonOf({ code, killed, signal }: ExecFileException): string {
-  if (code === 'ENOENT') return 'the program is not found on the path';
+  if (code === 'ENOENT') return 'it was not found on the PATH';
   if (code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return `it printed more than ${maxOutputBytes} bytes`;
-  if (killed) return `it did not end within ${programTimeout / 1000} s`;
-  if (typeof code === 'number') return `it ended with exit code ${code}`;
-  return signal ? `it was ended by ${signal}` : `it could not be started (${code ?? 'unknown cause'})`;
+  if (killed) return `it timed out after ${programTimeout / 1000} s`;
+  if (typeof code === 'number') return `it exited with code ${code}`;
+  return signal ? `it was terminated by ${signal}` : `it could not be started (${code ?? 'unknown cause'})`;
 }
 
 function failed(of: FieldOfContext, program: string, why: string, commandLine: string): BackupError {
-  const message = `"${of.field}" of context "${of.context}" needs the program ${program}, but ${why}.`;
+  const message = `"${of.field}" in context "${of.context}" requires the program ${program}, but ${why}.`;
   // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
-  const next = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Try the program ${program}`;
-  return new BackupError('invalidContext', `${message} ${next} in a terminal to see more.`, { context: of.context });
+  const next = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;
+  return new BackupError('invalidContext', `${message} ${next} in a terminal for details.`, { context: of.context });
 }

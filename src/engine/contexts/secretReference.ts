@@ -35,7 +35,7 @@ async function follow(
       return readTextFile(found.path, of, options);
     case 'environment': {
       const text = options.env[found.variable];
-      if (!text) throw unusable(of, 'the environment variable that it names is not set');
+      if (!text) throw unusable(of, 'the referenced environment variable is not set');
       return text;
     }
     case 'data':
@@ -44,7 +44,7 @@ async function follow(
       return runOp(found.reference, of, options);
     case 'nsc': {
       const { userCreds } = await runNsc(found.user, of, options);
-      if (userCreds === undefined) throw unusable(of, 'nsc knows no credentials file of this user');
+      if (userCreds === undefined) throw unusable(of, 'nsc returned no credentials file for this user');
       return readTextFile(userCreds, of, options);
     }
     case 'unusable':
@@ -60,8 +60,8 @@ async function follow(
 export async function readTextFile(value: string, of: FieldOfContext, options: SecretOptions): Promise<string> {
   const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
   if (path === '') throw unusable(of, 'its path is empty');
-  if (!isAbsolute(path)) throw unusable(of, 'it is not the absolute path of a file');
-  const refuse = (why: string) => unusable(of, `the file that it names ${why}`);
+  if (!isAbsolute(path)) throw unusable(of, 'it is not an absolute file path');
+  const refuse = (why: string) => unusable(of, `the referenced file ${why}`);
   try {
     const info = await stat(path);
     if (!info.isFile()) throw refuse('is not a regular file');
@@ -81,6 +81,6 @@ function hasUnsetVariable(path: string, { env }: SecretOptions): boolean {
 }
 
 function unusable(of: FieldOfContext, why: string): BackupError {
-  const message = `"${of.field}" of context "${of.context}" cannot be used: ${why}.`;
+  const message = `"${of.field}" in context "${of.context}" cannot be used: ${why}.`;
   return new BackupError('invalidContext', message, { context: of.context });
 }

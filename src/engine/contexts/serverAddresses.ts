@@ -17,8 +17,8 @@ export interface ServerAddress {
 const defaultUrl = 'nats://127.0.0.1:4222';
 const defaultPort = 4222;
 const adviceForUsers =
-  'Write it as nats://user:password@host:port, and in the password %25 for %, %40 for @, %2C for a comma; ' +
-  'or give user and password in fields of their own.';
+  'Use the format nats://user:password@host:port. In the password, encode % as %25, @ as %40 and a comma as %2C. ' +
+  'Alternatively, set "user" and "password" as separate fields.';
 const schemes: readonly string[] = ['nats', 'tls', 'ws', 'wss'];
 
 // Captures scheme, user information, host or [IPv6], and port. User information extends to the last @, as in Go's
@@ -39,8 +39,8 @@ export function parseServerAddresses(url: string, context: string): ServerAddres
     const address = parseAddress(part);
     if (typeof address !== 'string') return address;
     const which = parts.length === 1 ? 'an address' : `an address (number ${index + 1} of ${parts.length})`;
-    const advice = part.includes('@') ? adviceForUsers : 'Write it as nats://host:port or tls://host:port.';
-    const message = `"url" of context "${context}" holds ${which} that ${address}. ${advice}`;
+    const advice = part.includes('@') ? adviceForUsers : 'Use the format nats://host:port or tls://host:port.';
+    const message = `"url" in context "${context}" contains ${which} that ${address}. ${advice}`;
     throw new BackupError('invalidContext', message, { context });
   });
 }
@@ -51,7 +51,7 @@ export function publicUrl(url: string): string {
   // If only some addresses have user information, another "address" may be the start of a password that contains a
   // comma.
   const mixed = new Set(parts.map((part) => part.includes('@'))).size > 1;
-  if (mixed || parts.some((part) => typeof parseAddress(part) === 'string')) return 'addresses that cannot be used';
+  if (mixed || parts.some((part) => typeof parseAddress(part) === 'string')) return 'invalid addresses';
   return parts.map((part) => part.slice(part.lastIndexOf('@') + 1)).join(', ') || defaultUrl;
 }
 
@@ -80,19 +80,19 @@ function partsOf(url: string): string[] {
 /** Returns the parsed address, or a string that describes the error. */
 function parseAddress(text: string): ServerAddress | string {
   const [whole, schemeText = 'nats', userInfo, host = '', portText] = addressPattern.exec(text) ?? [];
-  if (whole === undefined) return 'cannot be read';
+  if (whole === undefined) return 'cannot be parsed';
   // A key used as a host name would be sent to the DNS resolver.
-  if (holdsKey(host)) return 'has a key where its host should be';
+  if (holdsKey(host)) return 'has a key in place of the host name';
   const scheme = schemeText.toLowerCase();
-  if (!isScheme(scheme)) return 'begins with something else than nats:// or tls://';
+  if (!isScheme(scheme)) return 'has a scheme other than nats:// or tls://';
   const port = portText === undefined ? defaultPort : Number(portText);
-  if (port < 1 || port > 65535) return 'has a port beyond 1 to 65535';
+  if (port < 1 || port > 65535) return 'has a port outside the range 1 to 65535';
   const address: ServerAddress = { scheme, host, port };
   if (userInfo === undefined) return address;
   try {
     return { ...address, ...parseUserInfo(userInfo) };
   } catch {
-    return 'has a user part that is not URL-encoded';
+    return 'has credentials that are not URL-encoded';
   }
 }
 

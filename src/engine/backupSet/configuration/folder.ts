@@ -83,7 +83,7 @@ export async function updateConfigurationFile(
   return true;
 }
 
-const next = 'Choose another folder, or move it away.';
+const next = 'Move it elsewhere, or choose another folder.';
 
 async function presentText(path: string): Promise<string | undefined> {
   const found = await withFileErrors('read the file', path, () => ifExists(lstat(path)));
@@ -91,14 +91,15 @@ async function presentText(path: string): Promise<string | undefined> {
   if (found.isFile() && found.size <= maxConfigurationBytes) {
     return (await readSmallFile(path, maxConfigurationBytes)).toString();
   }
-  const what = found.isFile() ? 'larger than any configuration' : 'no regular file';
-  throw new BackupError('notABackup', `${path} is ${what} and is not overwritten. ${next}`);
+  const what = found.isFile() ? 'too large to be a configuration file' : 'not a regular file';
+  throw new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${next}`);
 }
 
 function assertOurs(path: string, present: string, text: string): void {
   const [theirs, ours] = [parseConfiguration(present, path), parseConfiguration(text, path)];
-  const refused = (what: string) => new BackupError('notABackup', `${path} is ${what} and is not overwritten. ${next}`);
-  if (theirs.form !== 'plain') throw refused('a backup of an older form');
+  const refused = (what: string) =>
+    new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${next}`);
+  if (theirs.form !== 'plain') throw refused('a backup in an older format');
   if (theirs.kind === ours.kind && theirs.name === ours.name) return;
   throw refused(`the configuration of ${theirs.kind} ${theirs.name}`);
 }

@@ -94,9 +94,11 @@ function partAfter(prefix: string, file: string): string {
 function withoutStream(file: string, consumer: string, prefix: string | undefined, line?: number): ConfigurationError {
   const why =
     prefix === undefined
-      ? `no file of a stream, ${stem(file).split(separator)[0] ?? ''}.json or the like, is beside it`
-      : `its file ${prefix}.json cannot be used`;
-  const what = `is consumer ${JSON.stringify(consumer)} of a stream that is nowhere: ${why}. Put the stream's file there.`;
+      ? `its folder has no stream file such as ${stem(file).split(separator)[0] ?? ''}.json`
+      : `the stream file ${prefix}.json cannot be used`;
+  const what =
+    `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${why}. ` +
+    `Add a valid stream file to the same folder.`;
   return new ConfigurationError('notABackup', file, what, line);
 }
 
@@ -110,7 +112,10 @@ function namedForAnother(read: Parsed): string | undefined {
 
 function otherName({ file, parsed: { kind, name, line } }: Parsed): string {
   const where = line === undefined ? '' : `, line ${line},`;
-  return `${file}${where} is ${kind} ${name}, although the file is named for another one. Make sure that it is the one you mean.`;
+  return (
+    `${file}${where} defines ${kind} ${name}, which does not match the file name. ` +
+    `Check that this is the ${kind} you intended.`
+  );
 }
 
 function warned(warning: string | undefined): { warnings?: string[] } {

@@ -57,9 +57,12 @@ function isSame(a: FoundConfiguration, b: FoundConfiguration): boolean {
 }
 
 function double(first: FoundConfiguration, { file, line }: FoundConfiguration, more: number): ConfigurationProblem {
-  const what = first.kind === 'stream' ? `stream ${first.stream}` : `consumer ${first.consumer} of ${first.stream}`;
+  const what =
+    first.kind === 'stream' ? `stream ${first.stream}` : `consumer ${first.consumer} of stream ${first.stream}`;
   const rest = more === 0 ? '' : ` (and ${more} more)`;
-  const text = `is of ${what}, and so is ${first.file}${rest}. Leave the one that is meant, or choose its folder alone.`;
+  const text =
+    `defines ${what}, which is also defined in ${first.file}${rest}. ` +
+    `Keep only the file you want, or select only its folder.`;
   return {
     file,
     ...(line === undefined ? {} : { line }),

@@ -27,7 +27,9 @@ export async function readConfigurationFile(file: string, inside?: string): Prom
     if (inside !== undefined) await assertInside(inside, file);
     const { size } = await withFileErrors('read the file', file, () => regularFile(file));
     if (size > maxConfigurationBytes) {
-      const what = `is ${formatBytes(size)} large, and a configuration at most ${formatBytes(maxConfigurationBytes)}. Move it away.`;
+      const what =
+        `is ${formatBytes(size)}, which exceeds the ${formatBytes(maxConfigurationBytes)} limit for a ` +
+        `configuration file. Move it out of this folder.`;
       throw new ConfigurationError('limitExceeded', file, what);
     }
     const bytes = await readSmallFile(file, maxConfigurationBytes);
@@ -45,7 +47,9 @@ export async function readConfigurationFile(file: string, inside?: string): Prom
  */
 function assertMeant(file: string, parsed: ParsedConfiguration): void {
   if (parsed.kind !== 'stream' || parsed.uncertain !== true || isConfigurationName(basename(file))) return;
-  const what = `has nothing that only a stream has. If it is one, give it its "subjects", or rename the file to ${streamFileName(basename(file, '.json'))}.`;
+  const what =
+    `has no stream-specific fields. If it is a stream configuration, add "subjects" or ` +
+    `rename the file to ${streamFileName(basename(file, '.json'))}.`;
   throw new ConfigurationError('notABackup', file, what, parsed.line);
 }
 
@@ -59,11 +63,11 @@ export function problemOf(file: string, thrown: unknown): ConfigurationProblem {
 function decode(bytes: Buffer, file: string): string {
   const start = bytes.toString('hex', 0, 2);
   if (start === 'fffe' || start === 'feff') {
-    throw new ConfigurationError('notABackup', file, 'is text in UTF-16. Save it as UTF-8.', 1);
+    throw new ConfigurationError('notABackup', file, 'is encoded as UTF-16. Save it as UTF-8.', 1);
   }
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
-    throw new ConfigurationError('notABackup', file, 'is no text in UTF-8. Save it as UTF-8, or export it again.');
+    throw new ConfigurationError('notABackup', file, 'is not valid UTF-8. Save it as UTF-8, or export it again.');
   }
 }

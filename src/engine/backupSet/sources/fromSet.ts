@@ -119,8 +119,9 @@ async function withChangesTold(
     const { file, warnings = [] } = each;
     const saved = listed.get(file);
     if (saved === now.get(file)) return each;
-    const what = saved === undefined ? 'is not in the manifest of its set' : 'is not as it was backed up';
-    return { ...each, warnings: [...warnings, `${file} ${what}: it was changed by hand. It is used as it is.`] };
+    const what =
+      saved === undefined ? 'is not listed in the manifest of its backup set' : 'has changed since the backup';
+    return { ...each, warnings: [...warnings, `${file} ${what}. Its current contents are used.`] };
   });
 }
 
@@ -131,7 +132,7 @@ async function lostFiles(
   const there = new Set(read.map(({ file }) => file));
   const lost = [...listed.keys()].filter((file) => !there.has(file));
   return await inTurns(lost, (file) => {
-    const text = `${file} is not there, although the manifest of its set lists it. It was deleted or moved since.`;
+    const text = `${file} is listed in the manifest of its backup set but does not exist. It was deleted or moved.`;
     return { file, error: new BackupError('fileAccess', text) };
   });
 }

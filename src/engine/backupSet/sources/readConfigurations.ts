@@ -95,16 +95,16 @@ function assertOneBackup(path: string, { found, archives, sets = [] }: Gathered)
   const named =
     newest.length > 3 ? `${newest.slice(0, 3).join(', ')} and ${newest.length - 3} more` : newest.join(', ');
   const what = sets.length === 1 ? 'a backup set' : `${sets.length} backup sets`;
-  const beside = others.length === 0 ? '' : ', and configuration beside';
-  throw new BackupError('notABackup', `${path} holds ${what} (${named})${beside}. Choose the one that is meant.`);
+  const beside = others.length === 0 ? '' : ' and other configuration files';
+  throw new BackupError('notABackup', `${path} contains ${what} (${named})${beside}. Choose the one you want to use.`);
 }
 
 function nothingIn(look: FolderLook): BackupError {
   const what = isEmptyFolder(look)
-    ? 'it is empty.'
-    : 'neither a stream_*.json file nor a backup of a stream is in it or below it.';
+    ? 'the folder is empty.'
+    : 'the folder and its subfolders contain no stream_*.json files or stream backups.';
   return new BackupError(
     'notABackup',
-    `${look.path} holds no configuration of a stream: ${what} Choose another folder.`,
+    `No stream configuration was found in ${look.path}: ${what} Choose another folder.`,
   );
 }

@@ -52,7 +52,7 @@ function quantity(value: bigint, unit: FieldUnit): string | undefined {
     case 'bytes':
       return value >= 1024n ? `${formatBytes(Number(value))} (${grouped} bytes)` : undefined;
     case 'bits per second':
-      return `${grouped} bits a second, ${formatBytes(Number(value) / 8)} a second`;
+      return `${grouped} bits per second, ${formatBytes(Number(value) / 8)} per second`;
     case 'sequence':
       return value > 999n ? `sequence ${grouped}` : undefined;
     default:
@@ -71,7 +71,7 @@ function inWords(value: bigint, { unit, special }: Meaning): string {
     case 'bytes':
       return formatBytes(Number(value));
     case 'bits per second':
-      return `${formatBytes(Number(value) / 8)} a second`;
+      return `${formatBytes(Number(value) / 8)} per second`;
     case 'sequence':
       return `sequence ${grouped}`;
     default:

@@ -8,8 +8,8 @@ import { isObject } from '../../util/isObject';
 export interface Misspelling {
   path: (string | number)[];
   /**
-   * Message text that follows the location: `has "MAX_MSGS", which a server takes for "max_msgs". Write it so, and only
-   * once.`
+   * Message text that follows the location: `has "MAX_MSGS", which the server reads as "max_msgs". Use that
+   * spelling, and specify the field only once.`
    */
   what: string;
 }
@@ -30,7 +30,10 @@ function misspeltMember(object: JsonObject, fields: Readonly<Record<string, unkn
     const meant = Object.hasOwn(fields, folded) ? folded : (seen.get(folded) ?? name);
     if (meant !== name) {
       const [written, right] = [JSON.stringify(name), JSON.stringify(meant)];
-      return { path: [name], what: `has ${written}, which a server takes for ${right}. Write it so, and only once.` };
+      return {
+        path: [name],
+        what: `has ${written}, which the server reads as ${right}. Use that spelling, and specify the field only once.`,
+      };
     }
     seen.set(folded, name);
     const below = misspeltBelow(name, value);

@@ -79,22 +79,22 @@ export function wrongType(type: FieldType, value: JsonValue | undefined, version
   if (value === undefined || value === null) return undefined;
   if (typeof type === 'object') return value === type.alias ? undefined : wrongChoice(type.choice, value, version);
   const expected = isOfType[type](value) ? undefined : typeNames[type];
-  return expected === undefined ? undefined : `The server cannot read this value (10025): it must be ${expected}.`;
+  return expected === undefined ? undefined : `The server cannot parse this value (10025): it must be ${expected}.`;
 }
 
 const typeNames: Record<Exclude<FieldType, object>, string> = {
-  text: 'a text',
-  texts: 'a list of texts',
+  text: 'a string',
+  texts: 'an array of strings',
   flag: 'true or false',
-  integer: 'an integer of 64 bits',
-  shortInteger: 'an integer of 32 bits',
-  count: 'an integer of 64 bits that is not negative',
-  duration: 'an integer of nanoseconds',
-  durations: 'a list of integers of nanoseconds',
-  time: 'a time as RFC 3339 has it, such as "2030-01-31T12:00:00Z"',
-  labels: 'an object whose members are texts',
+  integer: 'a 64-bit integer',
+  shortInteger: 'a 32-bit integer',
+  count: 'an unsigned 64-bit integer',
+  duration: 'an integer number of nanoseconds',
+  durations: 'an array of integers in nanoseconds',
+  time: 'an RFC 3339 timestamp, such as "2030-01-31T12:00:00Z"',
+  labels: 'an object with string values',
   object: 'an object',
-  objects: 'a list of objects',
+  objects: 'an array of objects',
 };
 
 const isOfType: Record<Exclude<FieldType, object>, (value: JsonValue) => boolean> = {
@@ -129,6 +129,6 @@ function wrongChoice(choice: Readonly<Record<string, number>>, value: JsonValue,
   if (typeof value === 'string' && known.includes(value)) return undefined;
   const since = typeof value === 'string' && Object.hasOwn(choice, value) ? choice[value] : undefined;
   const words = known.map((word) => `"${word}"`).join(', ');
-  if (since !== undefined) return `Only servers from 2.${since} on know this value (10025). Use one of ${words}.`;
-  return `The server does not know this value (10025). Use one of ${words}.`;
+  if (since !== undefined) return `This value requires nats-server 2.${since} or later (10025). Use one of ${words}.`;
+  return `The server does not support this value (10025). Use one of ${words}.`;
 }

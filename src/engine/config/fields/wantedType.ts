@@ -8,13 +8,13 @@ import { isObject } from '../../util/isObject';
 type JsonType = 'text' | 'number' | 'flag' | 'texts' | 'numbers' | 'object' | 'objects';
 
 const names: Readonly<Record<JsonType, string>> = {
-  text: 'a text in quotes',
-  number: 'a whole number',
+  text: 'a string',
+  number: 'an integer',
   flag: 'true or false',
-  texts: 'a list of texts',
-  numbers: 'a list of whole numbers',
+  texts: 'an array of strings',
+  numbers: 'an array of integers',
   object: 'an object',
-  objects: 'a list of objects',
+  objects: 'an array of objects',
 };
 
 /**

@@ -2,7 +2,7 @@ import { heldNameProblem } from '../../util/heldName';
 
 /** Patterns that a name in a configuration must not contain, in addition to those that no server has ever allowed. */
 const refused: readonly [RegExp, string][] = [
-  [/\.\./, 'two dots'],
+  [/\.\./, 'two consecutive dots'],
   [/\//, 'a slash'],
   [/\\/, 'a backslash'],
   [/\0/, 'a NUL byte'],
@@ -14,5 +14,5 @@ const refused: readonly [RegExp, string][] = [
  */
 export function entityNameProblem(name: string): string | undefined {
   const found = refused.find(([pattern]) => pattern.test(name));
-  return found === undefined ? heldNameProblem(name) : `holds ${found[1]}`;
+  return found === undefined ? heldNameProblem(name) : `contains ${found[1]}`;
 }

@@ -24,26 +24,28 @@ function defaultOf({ type, default: missing, special = {}, usual }: Field): stri
   if (typeof missing !== 'number') return 'none';
   const words = special[missing];
   const others = Object.entries(special).filter(([value]) => value !== String(missing));
-  const same = others.filter(([, meaning]) => meaning === words).map(([value]) => ` (${value} means the same)`);
-  const rest = others.filter(([, meaning]) => meaning !== words).map(([value, meaning]) => `; ${value} is ${meaning}`);
+  const same = others.filter(([, meaning]) => meaning === words).map(([value]) => `; ${value} is equivalent`);
+  const rest = others
+    .filter(([, meaning]) => meaning !== words)
+    .map(([value, meaning]) => `; ${value} means ${meaning}`);
   // For a server-chosen default, use only its description and format field names as Markdown code.
   const first =
     usual === undefined
-      ? [missing, words].join(', ')
+      ? `${missing}${words === undefined ? '' : ` (${words})`}`
       : String(words?.replace(/^the server's default: /, '').replace(/[a-z]+_[a-z]+/, '`$&`'));
   return [first, ...same, ...rest].join('');
 }
 
 function versionsOf({ since, until }: Field): string {
-  if (until !== undefined) return `Servers up to 2.${minors[minors.indexOf(until) - 1]}.`;
-  return since === 0 ? `Every server from 2.${minors[0]} on.` : sinceServer(since);
+  if (until !== undefined) return `Supported up to server 2.${minors[minors.indexOf(until) - 1]}.`;
+  return since === 0 ? `Supported by server 2.${minors[0]} and later.` : sinceServer(since);
 }
 
 export function sinceServer(minor: number): string {
-  return `Server 2.${minor} and later.`;
+  return `Requires server 2.${minor} or later.`;
 }
 
 /** Warning for a field that is not in the field table. */
 export const unknownField =
-  `No nats-server up to 2.${newest} knows this field. Servers from 2.12 on refuse a configuration with a field that ` +
-  `they do not know; older ones drop it in silence. A server newer than 2.${newest} may know it.`;
+  `This field is unknown to nats-server 2.${newest} and earlier. Servers 2.12 and later reject unknown fields, ` +
+  `and older servers silently ignore them. A server newer than 2.${newest} may support this field.`;

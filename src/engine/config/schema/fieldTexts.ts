@@ -30,7 +30,7 @@ type TextOf<Field> = Field extends { type: { choice: infer Choice } }
   : string | FieldText;
 
 const metadata =
-  "Texts of your own, by key; at most 128 KiB altogether. Keys that begin with `_nats.` are the server's: it works them out anew each time.";
+  'Custom key-value pairs of strings, up to 128 KiB in total. Keys that start with `_nats.` are reserved for the server, which recomputes them each time.';
 
 /** Documentation for every field. A missing entry is a compile error. */
 export const fieldTexts: {
@@ -38,263 +38,284 @@ export const fieldTexts: {
 } = {
   StreamConfig: {
     name: {
-      text: "The stream's name. It cannot be changed; another name is another stream. Newer servers refuse `/` and `\\` in it too.",
+      text: 'Name of the stream. It cannot be changed: a different name refers to a different stream. Newer servers also reject `/` and `\\` in the name.',
       required: true,
       check: checks.nameOf('stream'),
     },
-    description: { text: 'What the stream is for. At most 4 KiB.', check: checks.description },
+    description: { text: 'Description of the stream, up to 4 KiB.', check: checks.description },
     subjects: {
-      text: 'The subjects that the stream stores; wildcards are allowed. No two streams of an account may share one. A mirror has none.',
-      default: "the stream's name; none where there is a mirror or are sources",
+      text: 'Subjects that the stream stores. Wildcards are allowed. They must not overlap the subjects of another stream in the account. A mirror cannot have subjects.',
+      default: "the stream's name, or none if the stream has a mirror or sources",
       check: checks.subjects,
     },
     retention: {
-      text: 'When a message may go. A change to or from `workqueue` is refused; servers before 2.10 refuse any change.',
+      text: 'Retention policy, which determines when messages are removed. It cannot be changed to or from `workqueue`. Servers before 2.10 reject any change.',
       words: {
-        limits: 'Messages stay until a limit removes them.',
-        interest: 'Messages go when every consumer that wants them has acknowledged them.',
-        workqueue: 'Messages go when one consumer has acknowledged them; each subject may have one consumer only.',
+        limits: 'Messages are kept until a limit removes them.',
+        interest: 'Messages are removed once all interested consumers have acknowledged them.',
+        workqueue:
+          'Messages are removed once a consumer has acknowledged them. Each subject can have only one consumer.',
       },
     },
-    max_consumers: 'How many consumers the stream may have. Servers before 2.12.5 refuse a change.',
-    max_msgs: 'How many messages the stream may hold. Lowering it deletes at once what is too much.',
+    max_consumers: 'Maximum number of consumers. Servers before 2.12.5 reject changes to this field.',
+    max_msgs: 'Maximum number of messages in the stream. Lowering it immediately deletes messages over the limit.',
     max_bytes:
-      'How large the stream may be, with subjects, headers and what the store adds to each message. Lowering it deletes at once what is too much.',
+      'Maximum size of the stream, including subjects, headers and per-message storage overhead. Lowering it immediately deletes messages over the limit.',
     max_age: {
-      text: 'How old a message may become: 0, or at least 100 ms. Lowering it deletes at once what is too old.',
+      text: 'Maximum age of a message. Must be 0 or at least 100 ms. Lowering it immediately deletes older messages.',
       least: 100_000_000,
     },
     max_msgs_per_subject:
-      'How many messages of one subject the stream may hold (the history of a key-value bucket). Lowering it deletes at once what is too much.',
-    max_msg_size: 'How large one message may be: headers and body.',
+      'Maximum number of messages per subject (the history of a key-value bucket). Lowering it immediately deletes messages over the limit.',
+    max_msg_size: 'Maximum size of a message, including headers and body.',
     discard: {
-      text: 'What gives way when the stream is full.',
-      words: { old: 'The oldest messages are removed.', new: 'New messages are refused.' },
+      text: 'Determines which messages are discarded when the stream is full.',
+      words: { old: 'The oldest messages are removed.', new: 'New messages are rejected.' },
     },
     storage: {
-      text: 'Where messages are kept. It cannot be changed.',
-      words: { file: 'On disk.', memory: 'In memory: gone when its last server stops.' },
+      text: 'Storage type for messages. It cannot be changed.',
+      words: {
+        file: 'Messages are stored on disk.',
+        memory: 'Messages are stored in memory and are lost when the last server that hosts the stream stops.',
+      },
     },
     num_replicas: {
-      text: 'On how many servers of a cluster the stream is kept. Odd numbers are sensible: a majority of them has to be alive.',
-      default: '1 (0 means the same)',
+      text: 'Number of servers in the cluster that store the stream. An odd number is recommended, because a quorum (a majority of the replicas) must be online.',
+      default: '1; 0 is equivalent',
       most: 5,
     },
-    no_ack: 'Publishers get no acknowledgement.',
+    no_ack: 'Disables acknowledgments to publishers.',
     template_owner: {
-      text: 'The stream template that the stream was made from. Templates are gone; nothing may be set here.',
+      text: 'Stream template that created the stream. Templates are no longer supported, so do not set this field.',
       hidden: true,
     },
     duplicate_window: {
-      text: 'For how long a message id (`Nats-Msg-Id`) is remembered, so that a second message with it is dropped. At least 100 ms, and no longer than `max_age`.',
+      text: 'How long the server tracks message IDs (`Nats-Msg-Id`) to discard duplicates. Must be at least 100 ms and must not exceed `max_age`.',
       least: 100_000_000,
     },
-    placement: { text: 'On which servers of the cluster the stream may be. A change moves it.', default: 'any server' },
+    placement: {
+      text: 'Restricts which servers in the cluster can host the stream. Changing it moves the stream.',
+      default: 'any server',
+    },
     mirror:
-      'The stream is a copy of this one, with its sequences, and stores nothing of its own. It cannot be changed; servers from 2.12 on allow to remove it, which makes a stream of its own of it.',
-    sources: 'Streams whose messages are stored here too, each under a new sequence.',
+      'Stream to mirror. A mirror keeps the sequence numbers of its origin and stores no other messages. This field cannot be changed, but servers 2.12 and later allow removing it, which promotes the mirror to a regular stream.',
+    sources: 'Streams whose messages are copied into this stream. Each message gets a new sequence number.',
     compression: {
-      text: 'How blocks of a file stream are compressed on disk.',
-      words: { none: 'Not compressed.', s2: 'S2, a faster kind of Snappy.' },
+      text: 'Compression of message blocks on disk, for streams with file storage.',
+      words: { none: 'Not compressed.', s2: 'S2 compression, a faster variant of Snappy.' },
     },
     first_seq:
-      'Sequence of the first message of a new stream. For a stream that exists it means nothing. A mirror cannot have it.',
+      'Sequence number of the first message in a new stream. It has no effect on an existing stream and is not allowed on a mirror.',
     subject_transform: 'Changes the subject of a message before it is stored.',
-    republish: 'Publishes each message again once it is stored. Servers before 2.10 refuse a change.',
+    republish: 'Republishes each message after it is stored. Servers before 2.10 reject changes to this field.',
     allow_direct:
-      'Any replica may answer a request for a single message, not only the leader. Key-value buckets have it.',
+      'Allows any replica, not just the leader, to respond to requests for individual messages. Key-value buckets enable this.',
     mirror_direct: {
-      text: 'A mirror answers such requests for its origin too.',
+      text: 'Allows a mirror to respond to direct get requests for its origin stream.',
       default: "the origin's `allow_direct`",
     },
     discard_new_per_subject:
-      'With `discard: new`: a subject that has `max_msgs_per_subject` messages refuses more. It wants both of these set.',
-    sealed: 'Nothing can be stored or removed any more. It cannot be undone.',
-    deny_delete: 'Single messages cannot be deleted by request. It cannot be undone.',
-    deny_purge: 'The stream cannot be purged by request. It cannot be undone, and `allow_rollup_hdrs` must be false.',
+      'Rejects new messages on a subject that has reached `max_msgs_per_subject`. Requires `discard: new` and `max_msgs_per_subject`.',
+    sealed: 'Prevents messages from being added or removed. Sealing cannot be undone.',
+    deny_delete: 'Prevents individual messages from being deleted through the API. This cannot be undone.',
+    deny_purge:
+      'Prevents the stream from being purged through the API. This cannot be undone, and `allow_rollup_hdrs` must be false.',
     allow_rollup_hdrs:
-      'A message with the header `Nats-Rollup` replaces all earlier ones of its subject or of the stream.',
-    consumer_limits: 'Bounds and defaults of the consumers of the stream.',
-    allow_msg_ttl: 'A message with the header `Nats-TTL` goes after that time. It cannot be turned off again.',
+      'Allows a message with the `Nats-Rollup` header to replace all earlier messages on its subject or in the stream.',
+    consumer_limits: "Limits and defaults for the stream's consumers.",
+    allow_msg_ttl: 'Allows the `Nats-TTL` header to set when a message expires. Once enabled, it cannot be disabled.',
     subject_delete_marker_ttl: {
-      text: 'When the last message of a subject goes for its age, a marker takes its place for this long: at least 1 s. It turns `allow_msg_ttl` and `allow_rollup_hdrs` on.',
+      text: 'Lifetime of the delete marker that is added when the last message on a subject expires. Must be at least 1 s. Setting it enables `allow_msg_ttl` and `allow_rollup_hdrs`.',
       least: 1_000_000_000,
     },
-    allow_msg_counter: 'Each subject is a counter: messages add to it by the header `Nats-Incr`. It cannot be changed.',
-    allow_atomic: 'Publishers may store several messages as one: all or none.',
+    allow_msg_counter:
+      'Treats each subject as a counter that messages increment with the `Nats-Incr` header. It cannot be changed.',
+    allow_atomic: 'Allows atomic batch publishing: either all messages in a batch are stored or none are.',
     allow_msg_schedules:
-      'Messages may say when they are to be published (`Nats-Schedule`). It cannot be turned off again, and it turns `allow_rollup_hdrs` on.',
+      'Allows scheduling messages with the `Nats-Schedule` header. It also enables `allow_rollup_hdrs`. Once enabled, it cannot be disabled.',
     persist_mode: {
-      text: 'When a file stream of one replica has its writes flushed. It cannot be changed.',
+      text: 'Determines when writes are flushed for a stream with file storage and one replica. It cannot be changed.',
       words: {
-        default: 'Before the publisher gets its acknowledgement.',
-        async: 'Later: what was acknowledged may be lost when the server dies.',
+        default: 'Writes are flushed before the publisher receives an acknowledgment.',
+        async: 'Writes are flushed asynchronously. Acknowledged messages may be lost if the server crashes.',
       },
     },
-    allow_batched: 'Publishers may send batches of messages that are acknowledged now and then, not one by one.',
+    allow_batched:
+      'Allows publishers to send batches of messages that are acknowledged periodically instead of individually.',
     metadata,
   },
   Placement: {
-    cluster: { text: 'Name of the cluster.', default: 'the one that the request reaches' },
+    cluster: { text: 'Name of the cluster.', default: 'the cluster that receives the request' },
     tags: 'Servers must have all of these tags.',
     preferred: {
-      text: 'The server that is to lead. Only requests to step down may name one; in a configuration it is refused.',
+      text: 'Preferred leader. It is allowed only in step-down requests and is rejected in a configuration.',
       hidden: true,
     },
   },
   StreamSource: {
     name: { text: 'The stream to read from.', required: true, check: checks.nameOf('stream') },
-    opt_start_seq: 'The first message to read, by its sequence. Only one of this and `opt_start_time` may be set.',
-    opt_start_time: 'Reads what was stored at this time or later.',
+    opt_start_seq: 'Sequence number of the first message to read. Cannot be combined with `opt_start_time`.',
+    opt_start_time: 'Reads messages stored at or after this time.',
     filter_subject: {
-      text: 'Reads only messages of this subject; wildcards are allowed. Not together with `subject_transforms`.',
-      default: 'every subject',
+      text: 'Reads only messages that match this subject. Wildcards are allowed. Cannot be combined with `subject_transforms`.',
+      default: 'all subjects',
     },
-    subject_transforms: 'Reads only what one of these matches, and changes its subject.',
-    external: 'How to reach a stream of another account or another JetStream domain.',
+    subject_transforms: 'Reads only messages that match one of these transforms, and rewrites their subjects.',
+    external: 'Settings for accessing a stream in another account or JetStream domain.',
     consumer:
-      'A durable consumer of that stream, made beforehand, that is read instead of one that the server makes for itself. It decides where reading starts and what is read, so the other options are then not allowed.',
+      'Existing durable consumer on the origin stream to read from, instead of one that the server creates. The consumer determines the start position and filter, so those options cannot be set here.',
   },
   SubjectTransformConfig: {
-    src: { text: 'Which subjects are changed: a subject, wildcards allowed.', default: 'every subject' },
+    src: { text: 'Subject to transform. Wildcards are allowed.', default: 'all subjects' },
     dest: {
-      text: 'What they become. `{{wildcard(1)}}` and its kin stand for tokens of the first subject.',
+      text: 'Destination subject. Functions such as `{{wildcard(1)}}` insert tokens from the source subject.',
       required: true,
     },
   },
   ExternalStream: {
-    api: { text: 'Prefix of the JetStream API there, such as `$JS.hub.API`.', required: true },
-    deliver: 'Prefix of the subjects on which its messages arrive here.',
+    api: { text: 'JetStream API prefix of the other account or domain, such as `$JS.hub.API`.', required: true },
+    deliver: 'Prefix of the subjects on which messages from the external stream are delivered.',
   },
   StreamConsumerSource: {
     name: { text: "The consumer's name.", required: true, check: checks.nameOf('consumer') },
     deliver_subject: {
-      text: 'The subject that it delivers to: no wildcards.',
+      text: 'Subject that the consumer delivers to. Wildcards are not allowed.',
       required: true,
       check: checks.subject,
     },
   },
   RePublish: {
-    src: { text: 'Messages of these subjects; wildcards are allowed.', default: '`>`, all' },
+    src: { text: 'Subject of the messages to republish. Wildcards are allowed.', default: '`>` (all subjects)' },
     dest: {
-      text: 'The subject to publish to. `{{wildcard(1)}}` and its kin stand for tokens of the first subject.',
+      text: 'Subject to publish to. Functions such as `{{wildcard(1)}}` insert tokens from the source subject.',
       required: true,
     },
-    headers_only: 'Without the body; `Nats-Msg-Size` says how large it is.',
+    headers_only: 'Republishes only the headers. The `Nats-Msg-Size` header contains the size of the omitted body.',
   },
   StreamConsumerLimits: {
     inactive_threshold:
-      'The longest that a consumer may stay without being used before it is removed, and what a consumer gets that says nothing.',
+      'Maximum time that a consumer can be inactive before it is removed. Also the default for consumers that do not set a value.',
     max_ack_pending:
-      'The most messages that a consumer may have delivered and not acknowledged, and what a consumer gets that says nothing.',
+      'Maximum number of delivered but unacknowledged messages per consumer. Also the default for consumers that do not set a value.',
   },
   ConsumerConfig: {
     durable_name: {
-      text: "The consumer's name, which makes it durable: it stays when nobody uses it.",
+      text: 'Name of the consumer. Setting it makes the consumer durable, so it is kept while no client is using it.',
       check: checks.nameOf('consumer'),
     },
     name: {
-      text: "The consumer's name. With `durable_name` it must be the same.",
+      text: 'Name of the consumer. It must match `durable_name` if both are set.',
       default: '`durable_name`',
       check: checks.nameOf('consumer'),
     },
-    description: { text: 'What the consumer is for. At most 4 KiB.', check: checks.description },
+    description: { text: 'Description of the consumer, up to 4 KiB.', check: checks.description },
     deliver_policy: {
-      text: 'Where in the stream the consumer begins. It cannot be changed.',
+      text: 'Position in the stream at which the consumer starts. It cannot be changed.',
       words: {
-        all: 'With the first message.',
-        last: 'With the last message.',
-        new: 'With the first message stored after the consumer was made.',
-        by_start_sequence: 'With `opt_start_seq`.',
-        by_start_time: 'With the first message at or after `opt_start_time`.',
-        last_per_subject: 'With the last message of each subject; wants a filter.',
+        all: 'Starts with the first message.',
+        last: 'Starts with the last message.',
+        new: 'Starts with the first message stored after the consumer was created.',
+        by_start_sequence: 'Starts at `opt_start_seq`.',
+        by_start_time: 'Starts with the first message at or after `opt_start_time`.',
+        last_per_subject: 'Starts with the last message on each subject. Requires a filter.',
       },
     },
-    opt_start_seq: 'The first message, with `deliver_policy: by_start_sequence` only. It cannot be changed.',
-    opt_start_time: 'Time of the first message, with `deliver_policy: by_start_time` only. It cannot be changed.',
+    opt_start_seq:
+      'Sequence number of the first message to deliver. Requires `deliver_policy: by_start_sequence`. It cannot be changed.',
+    opt_start_time:
+      'Time from which messages are delivered. Requires `deliver_policy: by_start_time`. It cannot be changed.',
     ack_policy: {
       text: 'Whether and how messages are acknowledged. It cannot be changed.',
       words: {
-        none: 'Not at all: what was delivered is done.',
-        all: 'An acknowledgement counts for all messages before it too.',
-        explicit: 'Each message by itself.',
-        flow_control: 'By the answers to flow control, for consumers that feed other streams.',
+        none: 'No acknowledgments are required. A message is considered processed once it is delivered.',
+        all: 'Acknowledging a message also acknowledges all earlier messages.',
+        explicit: 'Each message must be acknowledged individually.',
+        flow_control: 'Flow control replies acknowledge messages. Used for consumers that feed other streams.',
       },
     },
     ack_wait:
-      'How long the server waits for an acknowledgement before it delivers the message again. With `backoff` it is the first of these.',
-    max_deliver: 'How often one message is delivered at most. At least as often as `backoff` has entries.',
+      'How long the server waits for an acknowledgment before it redelivers a message. If `backoff` is set, its first delay is used instead.',
+    max_deliver:
+      'Maximum number of delivery attempts per message. Must be at least the number of entries in `backoff`.',
     backoff:
-      'How long to wait before the second, the third, … delivery of a message; the last one repeats. Takes the place of `ack_wait`.',
+      'Delays before each redelivery of a message. The last delay applies to all remaining attempts. Overrides `ack_wait`.',
     filter_subject: {
-      text: 'Only messages of this subject; wildcards are allowed. Not together with `filter_subjects`.',
-      default: 'every subject',
+      text: 'Delivers only messages that match this subject. Wildcards are allowed. Cannot be combined with `filter_subjects`.',
+      default: 'all subjects',
     },
     filter_subjects: {
-      text: 'Only messages of these subjects, which may not overlap.',
-      default: 'every subject',
+      text: 'Delivers only messages that match these subjects. The subjects must not overlap.',
+      default: 'all subjects',
       check: checks.subjects,
     },
     replay_policy: {
-      text: 'How fast messages come. It cannot be changed.',
-      words: { instant: 'As fast as they are taken.', original: 'At the pace at which they were stored.' },
+      text: 'Rate at which stored messages are replayed. It cannot be changed.',
+      words: {
+        instant: 'As fast as the client can receive them.',
+        original: 'At the rate at which they were originally stored.',
+      },
     },
-    rate_limit_bps: 'How fast a push consumer may deliver.',
+    rate_limit_bps: 'Maximum delivery rate of a push consumer.',
     sample_freq: {
-      text: 'Of how many acknowledgements, in per cent, the server publishes how long they took.',
-      check: { pattern: '^(\\d+%?)?$', patternErrorMessage: 'A number of per cent, as a text: "30" or "30%".' },
+      text: 'Percentage of acknowledgments for which the server publishes latency metrics.',
+      check: {
+        pattern: '^(\\d+%?)?$',
+        patternErrorMessage: 'Expected a percentage as a string, such as "30" or "30%".',
+      },
     },
-    max_waiting: 'How many pull requests may wait at once. It cannot be changed, and a push consumer cannot have it.',
+    max_waiting: 'Maximum number of pending pull requests. It cannot be changed and is not allowed on a push consumer.',
     max_ack_pending:
-      'How many messages may be delivered and not acknowledged; then the consumer waits. The stream or the account may have a lower default.',
+      'Maximum number of delivered but unacknowledged messages. Delivery pauses at this limit. The stream or the account may set a lower default.',
     flow_control:
-      'A push consumer waits when its reader falls behind. It wants `idle_heartbeat` and cannot be changed.',
-    headers_only: 'Delivers headers without the body; `Nats-Msg-Size` says how large it is.',
-    max_batch: 'How many messages one pull request may ask for.',
-    max_expires: { text: 'How long one pull request may wait: 0, or at least 1 ms.', least: 1_000_000 },
-    max_bytes: 'How much one pull request may ask for.',
+      'Pauses a push consumer when its subscriber falls behind. Requires `idle_heartbeat`. It cannot be changed.',
+    headers_only: 'Delivers only the headers. The `Nats-Msg-Size` header contains the size of the omitted body.',
+    max_batch: 'Maximum number of messages per pull request.',
+    max_expires: { text: 'Maximum time that a pull request can wait. Must be 0 or at least 1 ms.', least: 1_000_000 },
+    max_bytes: 'Maximum amount of data per pull request.',
     deliver_subject: {
-      text: 'Where a push consumer delivers to: no wildcards. Without it the consumer is a pull consumer, and one cannot become the other.',
-      default: 'none, a pull consumer',
-      check: { pattern: '^[^\\s*>]*$', patternErrorMessage: 'A subject without spaces and wildcards.' },
+      text: 'Subject that a push consumer delivers to. Wildcards are not allowed. If it is omitted, the consumer is a pull consumer. A consumer cannot be switched between push and pull.',
+      default: 'none (pull consumer)',
+      check: { pattern: '^[^\\s*>]*$', patternErrorMessage: 'The subject must not contain whitespace or wildcards.' },
     },
-    deliver_group: 'The queue group that shares what a push consumer delivers.',
+    deliver_group: 'Queue group whose members share the messages that a push consumer delivers.',
     idle_heartbeat: {
-      text: 'How often a push consumer says that it is alive when there is nothing to deliver: at least 100 ms. It cannot be changed.',
+      text: 'Interval at which an idle push consumer sends heartbeats. Must be at least 100 ms. It cannot be changed.',
       least: 100_000_000,
     },
     inactive_threshold:
-      'The consumer is removed when nobody used it for this long; one that is not durable goes after 5 seconds where nothing is set.',
+      'How long the consumer can be inactive before it is removed. If it is not set, an ephemeral consumer is removed after 5 seconds.',
     num_replicas: {
-      text: 'On how many servers the state of the consumer is kept: no more than the stream has, and exactly as many where its retention is `interest` or `workqueue`.',
+      text: "Number of servers that store the consumer's state. It must not exceed the stream's replica count, and must equal it if the stream's retention is `interest` or `workqueue`.",
       most: 5,
     },
     mem_storage:
-      'Keeps the state of the consumer in memory, also where the stream is on disk. Servers from 2.14.4 on refuse a change.',
-    direct: { text: 'Used by servers for consumers of their own, which are never durable.', hidden: true },
-    sourcing: 'The consumer feeds a mirror or a source of another stream. Servers from 2.14.6 on refuse a change.',
+      "Stores the consumer's state in memory, even if the stream uses file storage. Servers 2.14.4 and later reject changes to this field.",
+    direct: { text: "Reserved for the server's internal consumers, which are never durable.", hidden: true },
+    sourcing:
+      'Marks a consumer that feeds a mirror or a source of another stream. Servers 2.14.6 and later reject changes to this field.',
     metadata,
-    pause_until: 'Nothing is delivered until this time.',
+    pause_until: 'Pauses delivery until this time.',
     priority_groups: {
-      text: 'Names of the groups that share a pull consumer: 1 to 16 letters, digits and `/_=-`. It wants a `priority_policy`.',
+      text: 'Names of the priority groups of a pull consumer. Each name has 1 to 16 characters: letters, digits or `/_=-`. Requires `priority_policy`.',
       check: {
         items: {
           type: 'string',
           pattern: '^[a-zA-Z0-9/_=-]{1,16}$',
-          patternErrorMessage: "1 to 16 letters, digits and '/', '_', '=', '-'.",
+          patternErrorMessage: "Expected 1 to 16 characters: letters, digits, '/', '_', '=' or '-'.",
         },
       },
     },
     priority_policy: {
-      text: 'How clients of a priority group share the messages.',
+      text: 'Determines how messages are distributed among the clients in a priority group.',
       words: {
-        none: 'There are no groups.',
-        overflow: 'A client gets messages only when so many are pending, or unacknowledged, as it says.',
-        pinned_client: 'One client gets all of them until it is silent for `priority_timeout`.',
-        prioritized: 'The clients with the most urgent priority first.',
+        none: 'Priority groups are not used.',
+        overflow:
+          'A client receives messages only when the number of pending or unacknowledged messages reaches the threshold that it specifies.',
+        pinned_client: 'One client receives all messages until it has been inactive for `priority_timeout`.',
+        prioritized: 'Clients with the highest priority receive messages first.',
       },
     },
     priority_timeout:
-      'With `priority_policy: pinned_client`: how long the one client may be silent before another takes its place.',
+      'How long the pinned client can be inactive before another client replaces it. Applies to `priority_policy: pinned_client`.',
   },
 };

@@ -22,8 +22,7 @@ export function openEnvelope({ value, lineOf }: JsonText, file: string): Opened 
   const bytes = Buffer.from(value['configuration'] as string, 'base64');
   const found = createHash('sha256').update(bytes).digest('hex');
   if (typeof checksum !== 'string' || checksum.toLowerCase() !== found) {
-    const what =
-      'does not hold the configuration that its checksum is of: it was changed or damaged. Use another backup.';
+    const what = 'does not match its checksum, so it was modified or is damaged. Use another backup.';
     throw new ConfigurationError('archiveDamaged', file, what, lineOf(['checksum']) ?? lineOf(['configuration']));
   }
   const inner = parseJsonText(bytes.toString(), `${file} (inside its envelope)`).value;
@@ -32,11 +31,11 @@ export function openEnvelope({ value, lineOf }: JsonText, file: string): Opened 
   if (type === 'stream_template') {
     const { name } = inner;
     const what =
-      `is the stream template ${JSON.stringify(name ?? '')}. No server of today knows templates; create the streams ` +
-      `that it made one by one.`;
+      `defines the stream template ${JSON.stringify(name ?? '')}, but current servers do not support templates. ` +
+      `Create its streams individually.`;
     throw new ConfigurationError('notSupported', file, what, lineOf(['type']));
   }
-  const what = `holds something of the type ${JSON.stringify(type)}, neither a stream nor a consumer.`;
+  const what = `has the type ${JSON.stringify(type)}, which is neither a stream nor a consumer.`;
   throw new ConfigurationError('notABackup', file, what, lineOf(['type']));
 }
 
@@ -47,15 +46,19 @@ function ownedByNone(config: JsonObject, file: string): JsonObject {
   const { name, template_owner: template } = config;
   if (typeof template !== 'string' || template === '') return config;
   const what =
-    `is stream ${JSON.stringify(name ?? '')} of the template ${JSON.stringify(template)}, which no server of today ` +
-    `knows. Create the stream without it.`;
+    `defines stream ${JSON.stringify(name ?? '')}, which belongs to the template ${JSON.stringify(template)}. ` +
+    `Current servers do not support templates. Create the stream without the template.`;
   throw new ConfigurationError('notSupported', file, what);
 }
 
 function consumerIn(inner: JsonObject, file: string): Opened {
   const { stream, config, name } = inner;
   if (typeof stream !== 'string' || !isObject(config)) {
-    throw new ConfigurationError('notABackup', file, 'holds a consumer without its stream or its configuration.');
+    throw new ConfigurationError(
+      'notABackup',
+      file,
+      'contains a consumer whose stream name or configuration is missing.',
+    );
   }
   const named = config['durable_name'] ?? config['name'] ?? name;
   return { kind: 'consumer', stream, config: { ...config, durable_name: named } };

@@ -23,21 +23,21 @@ export interface JsonText {
 const maxDepth = 64;
 
 const reasons: Readonly<Record<string, string>> = {
-  InvalidSymbol: 'a word that is no JSON',
-  InvalidNumberFormat: 'a number that is no JSON',
-  PropertyNameExpected: 'a name in double quotes is missing',
+  InvalidSymbol: 'invalid token',
+  InvalidNumberFormat: 'invalid number',
+  PropertyNameExpected: 'expected a property name in double quotes',
   ValueExpected: 'a value is missing',
   ColonExpected: 'a colon is missing',
   CommaExpected: 'a comma is missing',
   CloseBraceExpected: 'the closing brace is missing',
   CloseBracketExpected: 'the closing bracket is missing',
-  EndOfFileExpected: 'more text after the end of the object',
-  InvalidCommentToken: 'a comment, which JSON does not have',
-  UnexpectedEndOfString: 'a text without its closing quote',
-  UnexpectedEndOfNumber: 'a number that ends too early',
-  InvalidUnicode: 'an escape of Unicode that is no JSON',
-  InvalidEscapeCharacter: 'an escape that is no JSON',
-  InvalidCharacter: 'a control character inside a text',
+  EndOfFileExpected: 'unexpected text after the end of the object',
+  InvalidCommentToken: 'comments are not allowed',
+  UnexpectedEndOfString: 'unterminated string',
+  UnexpectedEndOfNumber: 'incomplete number',
+  InvalidUnicode: 'invalid Unicode escape sequence',
+  InvalidEscapeCharacter: 'invalid escape sequence',
+  InvalidCharacter: 'control character in a string',
 };
 
 /**
@@ -52,21 +52,32 @@ export function parseJsonText(text: string, file: string): JsonText {
   const lineAt = (offset: number) => text.slice(0, offset).split('\n').length;
   const nul = text.indexOf('\0');
   if (nul >= 0) {
-    throw new ConfigurationError('notABackup', file, 'holds a NUL byte; it is no text. Export it again.', lineAt(nul));
+    throw new ConfigurationError(
+      'notABackup',
+      file,
+      'contains a NUL byte, so it is not a text file. Export it again.',
+      lineAt(nul),
+    );
   }
   checkDepth(text, file, lineAt);
   const errors: ParseError[] = [];
   const root = parseTree(text, errors, { disallowComments: true, allowTrailingComma: false });
   const [first] = errors;
   if (first !== undefined || root === undefined) {
-    const reason = first === undefined ? 'no value' : (reasons[printParseErrorCode(first.error)] ?? 'a fault');
-    const what = `is not JSON: ${reason}. Mend it, or export it again.`;
+    const reason =
+      first === undefined ? 'a value is missing' : (reasons[printParseErrorCode(first.error)] ?? 'syntax error');
+    const what = `is not valid JSON: ${reason}. Fix it, or export it again.`;
     throw new ConfigurationError('notABackup', file, what, lineAt(first?.offset ?? 0));
   }
   checkNumbers(root, text, file, lineAt);
   const value = parseDistinct(text, file);
   if (!isObject(value)) {
-    throw new ConfigurationError('notABackup', file, 'holds no JSON object, and so no configuration.', 1);
+    throw new ConfigurationError(
+      'notABackup',
+      file,
+      'is not a configuration because it does not contain a JSON object.',
+      1,
+    );
   }
   return {
     value,
@@ -87,7 +98,7 @@ function checkDepth(text: string, file: string, lineAt: (offset: number) => numb
     else if (!inText && (character === '{' || character === '[')) depth += 1;
     else if (!inText && (character === '}' || character === ']')) depth -= 1;
     if (depth <= maxDepth) continue;
-    const what = `is nested more than ${maxDepth} levels deep; it is no configuration.`;
+    const what = `is not a configuration because it is nested more than ${maxDepth} levels deep.`;
     throw new ConfigurationError('notABackup', file, what, lineAt(at));
   }
 }
@@ -97,7 +108,7 @@ function parseDistinct(text: string, file: string): JsonValue {
     return parseJson(text);
   } catch (error) {
     if (!(error instanceof RepeatedNameError)) throw error;
-    const what = `has ${error.what}. Leave only the one that is meant.`;
+    const what = `has ${error.what}. Remove the duplicate.`;
     throw new ConfigurationError('notABackup', file, what, error.line);
   }
 }
@@ -115,6 +126,6 @@ function checkNumber(node: Node, text: string, file: string, lineAt: (offset: nu
     : Math.abs(Number(digits)) < 2 ** 63;
   if (fits) return;
   const shown = digits.length > 40 ? `${digits.slice(0, 40)}…` : digits;
-  const what = `has the number ${shown}, which is beyond the 64 bits of a server. Correct it.`;
+  const what = `contains the number ${shown}, which is outside the server's 64-bit range. Correct it.`;
   throw new ConfigurationError('limitExceeded', file, what, lineAt(node.offset));
 }

@@ -66,7 +66,7 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
     case 'consumer':
       return { ...checkedConsumer(value, file, lineOf), form: 'plain' };
     case undefined: {
-      const what = 'holds no field of a stream or consumer; another tool wrote it. Move it away, or rename it.';
+      const what = 'has no stream or consumer fields and may belong to another tool. Move or rename it.';
       throw new ConfigurationError('notABackup', file, what, 1);
     }
   }
@@ -121,7 +121,9 @@ function assertNoneBeside({ value, lineOf }: JsonText, file: string): void {
   const known = { ...streamConfigOrder, ...consumerConfigOrder };
   const beside = Object.keys(value).find((field) => Object.hasOwn(known, field));
   if (beside === undefined || typeof value['name'] === 'string') return;
-  const what = `has ${JSON.stringify(beside)} beside "config". Put all fields of the configuration into one object, without "config" around them.`;
+  const what =
+    `has ${JSON.stringify(beside)} at the same level as "config". ` +
+    `Put all configuration fields in one object, without the "config" wrapper.`;
   throw new ConfigurationError('notABackup', file, what, lineOf([beside]));
 }
 
@@ -130,7 +132,12 @@ function checkedStream(config: JsonObject, file: string, lineOf: LineOf = noLine
   const { name } = config;
   const line = lineOf(['name']);
   if (typeof name !== 'string') {
-    throw new ConfigurationError('notABackup', file, 'does not name its stream: give it a "name".', line ?? lineOf([]));
+    throw new ConfigurationError(
+      'notABackup',
+      file,
+      'does not specify a stream name. Add a "name" field.',
+      line ?? lineOf([]),
+    );
   }
   assertName('stream', name, file, line);
   checkTypes('stream', config, file, lineOf);
@@ -145,7 +152,7 @@ function checkedConsumer(config: JsonObject, file: string, lineOf: LineOf = noLi
   const name = isDurable ? durable : own;
   const line = lineOf([isDurable ? 'durable_name' : 'name']);
   if (typeof name !== 'string') {
-    const what = 'does not name its consumer: give it a "durable_name".';
+    const what = 'does not specify a consumer name. Add a "durable_name" field.';
     throw new ConfigurationError('notABackup', file, what, line ?? lineOf([]));
   }
   assertName('consumer', name, file, line);
@@ -161,7 +168,7 @@ function assertName(kind: 'stream' | 'consumer', name: string, file: string, lin
   const problem = entityNameProblem(name);
   if (problem === undefined) return;
   const shown = name.length > 300 ? `${name.slice(0, 300)}…` : name;
-  const what = `names the ${kind} ${JSON.stringify(shown)}, but no ${kind} can be called so: the name ${problem}. Correct it.`;
+  const what = `has the invalid ${kind} name ${JSON.stringify(shown)}: the name ${problem}. Correct it.`;
   throw new ConfigurationError('notABackup', file, what, line);
 }
 
@@ -174,7 +181,7 @@ function checkTypes(kind: 'stream' | 'consumer', config: JsonObject, file: strin
   for (const [field, value] of Object.entries(config)) {
     const wanted = wantedType(kind, field, value);
     if (wanted === undefined) continue;
-    const what = `has a ${JSON.stringify(field)} of the wrong type: it must be ${wanted}.`;
+    const what = `has the wrong type for ${JSON.stringify(field)}: it must be ${wanted}.`;
     throw new ConfigurationError('notABackup', file, what, lineOf([field]));
   }
 }

@@ -213,20 +213,20 @@ function noteOf(
 ): string | undefined {
   if (creates) return undefined;
   if (kind === 'stream' && field === 'first_seq')
-    return 'The stream keeps its sequences: first_seq counts only when a stream is made.';
-  if (isOneWay(kind, field) && to === true) return 'It cannot be switched off again.';
+    return 'Sequence numbers are unchanged, because first_seq applies only when a stream is created.';
+  if (isOneWay(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';
   if (kind === 'stream' && field === 'mirror')
-    return 'The mirror becomes a stream of its own and takes no more from its origin.';
+    return 'The mirror is promoted to a regular stream and stops receiving messages from its origin.';
   const ofTier = kind === 'stream' ? tierNote(field, to, server) : undefined;
   if (ofTier !== undefined) return ofTier;
   if (server.clustered && (isInside(field, 'placement') || field === 'num_replicas')) {
-    return 'The servers of the cluster decide whether there are enough of them with room and these tags.';
+    return 'The cluster will check whether enough servers have free space and the required tags.';
   }
   if (kind === 'consumer' && field === 'deliver_subject' && from !== '') {
-    return 'Only while nobody listens on the deliver_subject that it has (10013).';
+    return 'This change succeeds only if the current deliver_subject has no subscribers (10013).';
   }
   if (kind === 'consumer' && field === 'inactive_threshold' && Number(to) > 0) {
-    return 'Once nobody has used the consumer for so long, the server deletes it with its position.';
+    return 'If the consumer is inactive for this long, the server deletes it and its position is lost.';
   }
   return undefined;
 }
@@ -242,10 +242,10 @@ function unknownChange(
 ): FieldChange {
   const who =
     since !== undefined
-      ? `Only servers from 2.${since} on know it`
+      ? `This field requires server 2.${since} or later`
       : until !== undefined
-        ? `Servers from 2.${until} on no longer know it`
-        : `No server from 2.9 to 2.${minorOf(newestKnown)} knows it`;
+        ? `This field was removed in server 2.${until}`
+        : `This field is unknown to servers 2.9 through 2.${minorOf(newestKnown)}`;
   const refused = isAtLeast(server.version, 12);
   // Only a newer server can have accepted the field. During a rolling upgrade, the leader responds while older servers
   // still host streams.
@@ -254,10 +254,10 @@ function unknownChange(
   if (refused && server.answer !== undefined && !isMixed)
     return applies({ field, from: valueAt(before, field), to: value });
   const what = isMixed
-    ? `where nats-server ${server.version} has it, it would go offline. Leave it out until the whole cluster is upgraded`
+    ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
     : refused
-      ? `nats-server ${server.version} refuses it (10025). Leave it out`
-      : `nats-server ${server.version} drops it in silence`;
+      ? `nats-server ${server.version} rejects it (10025). Remove it`
+      : `nats-server ${server.version} silently ignores it`;
   return {
     field,
     from: plainValue(valueAt(before, field)),

@@ -9,7 +9,10 @@ import { valueAt } from '../fields/valueAt';
 export function leftOutNote(field: string, live: JsonValue | undefined, sent: JsonObject): string | undefined {
   const lost = [...new Set(leftOutLists(field, live, valueAt(sent, field)))];
   if (lost.length === 0) return undefined;
-  return `Drops ${lost.join(', ')}, which the new configuration does not have at all. A tool that does not know the field may have left it out.`;
+  return (
+    `This update removes ${lost.join(', ')}, which the new configuration omits. ` +
+    `A tool that does not support the field may have dropped it.`
+  );
 }
 
 function leftOutLists(field: string, live: JsonValue | undefined, sent: JsonValue | undefined): string[] {

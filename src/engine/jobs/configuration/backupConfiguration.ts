@@ -84,7 +84,7 @@ async function run(
     const consumers = consumersOf(live);
     const renamed = await renameFiles(directory, files.names, consumers);
     await inParallel(live, filesAtOnce, async (stream) => {
-      throwIfAborted(signal, 'The backup of the configuration');
+      throwIfAborted(signal, 'The configuration backup');
       await writeStream(directory, files, replaced, stream, result);
     });
     const moved = result.unchanged.filter((name) => renamed.has(name));
@@ -93,7 +93,7 @@ async function run(
     await tellGone(request, api, { streams: names, consumers }, replaced, result, signal);
     if (replaced.path !== undefined) {
       result.replaced = replaced.path;
-      const text = `What the files held that were written anew or removed is in ${replaced.path}`;
+      const text = `Previous versions of the overwritten or removed files are saved in ${replaced.path}`;
       emit({ kind: 'message', level: 'info', text });
     }
   } finally {
@@ -139,7 +139,7 @@ async function tellGone(
   let toRemove = typeof removeGone === 'object' ? removeGone : [];
   if (removeGone === true) {
     const { confirmed, existing, failed } = await confirmGone(api, gone);
-    throwIfAborted(signal, 'The backup of the configuration');
+    throwIfAborted(signal, 'The configuration backup');
     toRemove = confirmed;
     gone = gone.filter((file) => !existing.has(file));
     result.failed = result.failed.concat(failed);

@@ -12,7 +12,8 @@ export function backoffBefore10({ wanted, server }: Judged): Violation | undefin
     return undefined;
   return violation(
     'backoff max_deliver',
-    `Servers below 2.10 need a max_deliver above the ${delays} delays of the backoff (10116). Raise it.`,
+    `Servers before 2.10 require max_deliver to exceed the number of backoff delays, which is ${delays} (10116). ` +
+      `Increase max_deliver.`,
   );
 }
 
@@ -28,6 +29,7 @@ export function filterBefore10({ wanted, server: { version, stream, streams } }:
   if (isValidSubject(filter) && subjects.some(matches)) return undefined;
   return violation(
     'filter_subject',
-    `Filter ${filter} matches none of the stream's subjects, which servers below 2.10 refuse (10093). Correct it.`,
+    `Filter ${filter} does not match any of the stream's subjects, so servers before 2.10 reject it (10093). ` +
+      `Correct the filter.`,
   );
 }

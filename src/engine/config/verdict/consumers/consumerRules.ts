@@ -28,7 +28,7 @@ export const consumerRules: readonly Rule[] = [
   ({ wanted }) =>
     /^(\+?\d+%?)?$/.test(text(wanted, 'sample_freq'))
       ? undefined
-      : violation('sample_freq', 'sample_freq is a percentage such as "100" or "30%" (10095). Correct it.'),
+      : violation('sample_freq', 'sample_freq must be a percentage such as "100" or "30%" (10095). Correct it.'),
 ];
 
 /** Rules that apply only when a consumer is created. */
@@ -48,7 +48,7 @@ export const consumerUpdateRules: readonly Rule[] = [sameNames, ...tabledUpdateR
  */
 function sameNames({ wanted }: Judged): Violation | undefined {
   if (['', text(wanted, 'name')].includes(text(wanted, 'durable_name'))) return undefined;
-  return violation('name durable_name', 'name and durable_name must be the same (10132). Leave name out.');
+  return violation('name durable_name', 'name and durable_name must be the same (10132). Remove name.');
 }
 
 /** Checks the rules for push consumers. */
@@ -57,37 +57,38 @@ function push({ wanted, server: { stream } }: Judged): Violation[] {
   const heartbeat = integer(wanted, 'idle_heartbeat');
   const cycle = stream === undefined ? undefined : effectiveSubjects(stream).find((each) => isSubset(deliver, each));
   return brokenOf([
-    [!isLiteral(deliver), 'deliver_subject', 'deliver_subject has no wildcards (10079). Correct it.'],
-    [!isValidSubject(deliver), 'deliver_subject', 'deliver_subject is no valid subject (10112). Correct it.'],
+    [!isLiteral(deliver), 'deliver_subject', 'deliver_subject must not contain wildcards (10079). Correct it.'],
+    [!isValidSubject(deliver), 'deliver_subject', 'deliver_subject is not a valid subject (10112). Correct it.'],
     [
       cycle !== undefined,
       'deliver_subject',
-      `Messages delivered to ${deliver} would come back into the stream by its subject ${cycle} (10081). Choose another subject.`,
+      `Delivering to ${deliver} would create a cycle, because the stream listens on ${cycle} (10081). ` +
+        `Choose another subject.`,
     ],
     [
       integer(wanted, 'max_waiting') !== 0n,
       'max_waiting deliver_subject',
-      'max_waiting is for pull consumers only (10080). Leave it out.',
+      'max_waiting is for pull consumers only (10080). Remove it.',
     ],
     [
       integer(wanted, 'max_ack_pending') > 0n && wanted['ack_policy'] === 'none',
       'max_ack_pending ack_policy',
-      'max_ack_pending needs an ack_policy other than "none" (10082). Leave it out.',
+      'max_ack_pending requires an ack_policy other than "none" (10082). Remove max_ack_pending.',
     ],
     [
       heartbeat > 0n && heartbeat < 100_000_000n,
       'idle_heartbeat',
-      'idle_heartbeat is at least 100 ms (10083). Set 100000000 or more.',
+      'idle_heartbeat must be at least 100 ms (10083). Set it to 100000000 or more.',
     ],
     [
       wanted['flow_control'] === true && heartbeat === 0n,
       'flow_control idle_heartbeat',
-      'flow_control needs idle_heartbeat (10108). Set it, such as 5000000000.',
+      'flow_control requires idle_heartbeat (10108). Set idle_heartbeat, for example to 5000000000.',
     ],
     [
       wanted['direct'] === true && text(wanted, 'durable_name') !== '',
       'direct',
-      'direct is for consumers that servers make for themselves (10091). Leave it out.',
+      "direct is reserved for the server's internal consumers (10091). Remove it.",
     ],
   ]);
 }
@@ -98,31 +99,27 @@ function pull({ wanted, server: { stream } }: Judged): Violation[] {
   const pushOnly = (field: string, code: number, isSet: boolean): [boolean, string, string] => [
     isSet,
     field,
-    `${field} is for push consumers only (${code}). Leave it out.`,
+    `${field} is for push consumers only (${code}). Remove it.`,
   ];
   return brokenOf([
     [
       wanted['ack_policy'] === 'none' && stream?.['retention'] === 'workqueue',
       'ack_policy',
-      'A pull consumer of a work queue acknowledges (10084). Set ack_policy to "explicit".',
+      'A pull consumer on a work queue stream must acknowledge messages (10084). Set ack_policy to "explicit".',
     ],
     pushOnly('rate_limit_bps', 10086, integer(wanted, 'rate_limit_bps') > 0n),
     [
       integer(wanted, 'max_waiting') < 0n,
       'max_waiting',
-      'max_waiting must not be negative (10087). Leave it out for the default.',
+      'max_waiting must not be negative (10087). Remove it to use the default.',
     ],
     pushOnly('idle_heartbeat', 10088, integer(wanted, 'idle_heartbeat') > 0n),
     pushOnly('flow_control', 10089, wanted['flow_control'] === true),
-    [
-      integer(wanted, 'max_batch') < 0n,
-      'max_batch',
-      'max_batch must not be negative (10114). Leave it out for no limit.',
-    ],
+    [integer(wanted, 'max_batch') < 0n, 'max_batch', 'max_batch must not be negative (10114). Remove it for no limit.'],
     [
       expires !== 0n && expires < 1_000_000n,
       'max_expires',
-      'max_expires is at least 1 ms (10115). Set 1000000 or more, or 0 for no limit.',
+      'max_expires must be at least 1 ms (10115). Set it to 1000000 or more, or to 0 for no limit.',
     ],
     pushOnly('direct', 10090, wanted['direct'] === true),
   ]);
@@ -140,7 +137,8 @@ function start({ wanted }: Judged): Violation[] {
     rows.map(([field, isSet, needed]) => [
       needed !== undefined && isSet !== needed,
       `${field} deliver_policy`,
-      `deliver_policy "${policy}" ${needed ? 'needs' : 'excludes'} ${field} (10094). ${needed ? 'Set it' : 'Leave it out'}.`,
+      `deliver_policy "${policy}" ${needed ? 'requires' : 'does not allow'} ${field} (10094). ` +
+        `${needed ? 'Set' : 'Remove'} ${field}.`,
     ]),
   );
 }

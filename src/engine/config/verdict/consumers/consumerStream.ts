@@ -8,16 +8,22 @@ import { countOf } from '../../../util/countOf';
 export function replicas({ wanted, server }: Judged): Violation | undefined {
   const wantedReplicas = integer(wanted, 'num_replicas');
   if (wantedReplicas < 0n)
-    return violation('num_replicas', 'num_replicas must not be negative (10133). Set 0: as many as the stream has.');
+    return violation(
+      'num_replicas',
+      "num_replicas must not be negative (10133). Set it to 0 to use the stream's replica count.",
+    );
   if (wantedReplicas > 1n && !server.clustered) {
-    return violation('num_replicas', 'A server without a cluster has no replicas (10074). Set num_replicas to 0 or 1.');
+    return violation(
+      'num_replicas',
+      'A standalone server does not support multiple replicas (10074). Set num_replicas to 0 or 1.',
+    );
   }
   if (server.stream === undefined || wantedReplicas === 0n) return undefined;
   const own = integer(server.stream, 'num_replicas') || 1n;
   if (wantedReplicas <= own) return undefined;
   return violation(
     'num_replicas',
-    `A consumer has no more replicas than its stream, which has ${own} (10126). Set ${own} or less.`,
+    `A consumer cannot have more replicas than its stream (10126). Set num_replicas to ${own} or less.`,
   );
 }
 
@@ -30,7 +36,9 @@ export function sameReplicas({ wanted, server: { stream, version } }: Judged): V
   if (stream.retention !== 'interest' && stream.retention !== 'workqueue') return undefined;
   const [own, needed] = [integer(wanted, 'num_replicas'), integer(stream, 'num_replicas') || 1n];
   if (own === 0n || own === needed) return undefined;
-  const reason = `A consumer of a stream with retention "${stream.retention}" has as many replicas as that, ${needed} (10134). Set 0.`;
+  const reason =
+    `With retention "${stream.retention}", a consumer must match the stream's replica count of ${needed} (10134). ` +
+    `Set num_replicas to 0.`;
   return violation('num_replicas', reason);
 }
 
@@ -41,7 +49,7 @@ export function limitsOfStream({ wanted, server: { stream, version } }: Judged):
   return ['max_ack_pending', 'inactive_threshold'].flatMap((field) => {
     const most = integer(limits, field);
     if (most <= 0n || integer(wanted, field) <= most) return [];
-    return violation(field, `By its consumer_limits the stream allows a ${field} of at most ${most}. Lower it.`);
+    return violation(field, `The stream's consumer_limits restrict ${field} to at most ${most}. Lower it.`);
   });
 }
 
@@ -49,7 +57,7 @@ export function limitsOfStream({ wanted, server: { stream, version } }: Judged):
 export function accountPending({ wanted, server }: Judged): Violation | undefined {
   const most = BigInt(limitsOfConsumer(server, wanted)?.maxAckPending ?? 0);
   if (most <= 0n || integer(wanted, 'max_ack_pending') <= most) return undefined;
-  return violation('max_ack_pending', `In this account max_ack_pending is at most ${most} (10121). Lower it.`);
+  return violation('max_ack_pending', `The account limits max_ack_pending to ${most} (10121). Lower it.`);
 }
 
 /** Checks the stream's consumer count against both the stream's limit and the account's limit. */
@@ -66,7 +74,8 @@ export function consumerCount({ wanted, server }: Judged): Violation | undefined
   if (reached === undefined) return undefined;
   return violation(
     'durable_name',
-    `The stream may have ${countOf(reached, 'consumer')}, and has no room for another (10026). Raise max_consumers, or the account's limit.`,
+    `The stream has reached its limit of ${countOf(reached, 'consumer')} (10026). ` +
+      `Increase max_consumers or the account's limit.`,
   );
 }
 
@@ -86,5 +95,8 @@ export function usualConsumersReached(server: JudgedServer, present: number, bef
     return undefined;
   if (integer(stream, 'max_consumers') > 0n || BigInt(limitsOfConsumer(server, {})?.maxConsumers ?? 0) > 0n)
     return undefined;
-  return `From 2.15 on servers take 1,000 consumers a stream unless they are told otherwise, and refuse this one (10026). Set max_consumers of stream ${stream.name} first.`;
+  return (
+    `Servers 2.15 and later allow 1,000 consumers per stream by default and would reject this consumer (10026). ` +
+    `Set max_consumers on stream ${stream.name} first.`
+  );
 }

@@ -13,13 +13,13 @@ export function workQueue({ wanted, server }: Judged): Violation | undefined {
   if (policy !== 'explicit' && policy !== 'flow_control') {
     return violation(
       'ack_policy',
-      'A consumer of a work queue acknowledges every message (10098). Set ack_policy to "explicit".',
+      'A consumer on a work queue stream must acknowledge every message (10098). Set ack_policy to "explicit".',
     );
   }
   if (wanted['deliver_policy'] !== 'all') {
     return violation(
       'deliver_policy',
-      'A consumer of a work queue starts with the first message (10101). Set deliver_policy to "all".',
+      'A consumer on a work queue stream must start with the first message (10101). Set deliver_policy to "all".',
     );
   }
   return sharedSubjects(wanted, server);
@@ -45,7 +45,8 @@ function sharedSubjects(wanted: Judged['wanted'], { consumers = [] }: Judged['se
     const name = text(other, 'durable_name') || text(other, 'name');
     return violation(
       texts(wanted, 'filter_subjects').length > 0 ? 'filter_subjects' : 'filter_subject',
-      `Consumers of a work queue must not overlap, and consumer ${name} takes the same messages (${own.length === 0 ? 10099 : 10100}). Change one of their filters.`,
+      `This consumer overlaps consumer ${name}, which is not allowed on a work queue stream ` +
+        `(${own.length === 0 ? 10099 : 10100}). Change one of their filters.`,
     );
   }
   return undefined;

@@ -60,7 +60,7 @@ function nameOfDurable(config: JsonObject, version: string): Override[] {
   const durable = text(config, 'durable_name');
   if (durable === '' || text(config, 'name') === durable || !isAtLeast(version, 12)) return [];
   config['name'] = durable;
-  return [{ field: 'name', reason: 'The server takes durable_name for the name.' }];
+  return [{ field: 'name', reason: 'The server sets name to the value of durable_name.' }];
 }
 
 function backoffFirst(config: JsonObject): Override[] {
@@ -69,7 +69,7 @@ function backoffFirst(config: JsonObject): Override[] {
   if ((typeof first !== 'number' && typeof first !== 'bigint') || integer(config, 'ack_wait') === BigInt(first))
     return [];
   config['ack_wait'] = first;
-  return [{ field: 'ack_wait', reason: 'With a backoff the server takes its first element for ack_wait.' }];
+  return [{ field: 'ack_wait', reason: 'The server sets ack_wait to the first backoff delay.' }];
 }
 
 /**
@@ -80,7 +80,7 @@ function keepPause(config: JsonObject, live: ConsumerConfig | undefined, version
   const paused = normalForm('consumer', live)['pause_until'] ?? null;
   if (config['pause_until'] === paused) return [];
   config['pause_until'] = paused;
-  const reason = 'A server does not pause or resume a consumer by an update. Use "nats consumer pause" or "resume".';
+  const reason = 'An update cannot pause or resume a consumer. Use "nats consumer pause" or "nats consumer resume".';
   return [{ field: 'pause_until', reason }];
 }
 
@@ -90,7 +90,7 @@ function flowControl(config: JsonObject): Override[] {
   return Object.entries(fixed).flatMap(([field, value]) => {
     if (config[field] === value) return [];
     config[field] = value;
-    return [{ field, reason: `With ack_policy flow_control the server sets ${field} to ${value}.` }];
+    return [{ field, reason: `The server sets ${field} to ${value} because ack_policy is "flow_control".` }];
   });
 }
 

@@ -51,7 +51,7 @@ function tierOf(replicas: bigint): string {
 export function tierNote(field: string, replicas: unknown, { account }: JudgedServer): string | undefined {
   if (account?.tiers === undefined || field !== 'num_replicas' || tierOf(BigInt(Number(replicas))) in account.tiers)
     return undefined;
-  return 'The account has no limits for this number of replicas: the server decides whether it takes the change.';
+  return 'The account has no limits defined for this replica count, so the server may reject the change.';
 }
 
 function replicasWithLimits({ wanted, server }: Judged): Violation | undefined {
@@ -63,7 +63,7 @@ function replicasWithLimits({ wanted, server }: Judged): Violation | undefined {
   const names = held.map(([name]) => name.slice(1)).sort();
   return violation(
     'num_replicas',
-    `In this account a stream has ${names.join(' or ')} replicas, and not ${replicas} (10120). Change num_replicas.`,
+    `The account allows a replica count of ${names.join(' or ')}, not ${replicas} (10120). Change num_replicas.`,
   );
 }
 
@@ -71,10 +71,11 @@ function streamCount({ wanted, server }: Judged): Violation | undefined {
   const { replicas } = reservationOf(wanted);
   const most = Number(limitsOf(server, replicas)?.maxStreams ?? 0);
   if (most <= 0 || othersOf(wanted, server).reduce((sum, other) => sum + other.streams, 0) < most) return undefined;
-  const which = server.account?.tiers === undefined ? '' : ` of ${tierOf(replicas)}`;
+  const which = server.account?.tiers === undefined ? '' : ` in tier ${tierOf(replicas)}`;
   return violation(
     'name',
-    `The account may have ${countOf(most, 'stream')}${which}, and has no room for another (10027). Raise the limit, or delete a stream.`,
+    `The account has reached its limit of ${countOf(most, 'stream')}${which} (10027). ` +
+      `Raise the limit, or delete a stream.`,
   );
 }
 
@@ -91,10 +92,10 @@ function largestStream({ wanted, server }: Judged): Violation | undefined {
   if (limits === undefined) return undefined;
   const bytes = integer(wanted, 'max_bytes');
   if (limits.maxBytesRequired && bytes <= 0n)
-    return violation('max_bytes', 'In this account every stream has a limit of its size (10113). Set max_bytes.');
+    return violation('max_bytes', 'The account requires a size limit on every stream (10113). Set max_bytes.');
   const most = BigInt(inMemory ? limits.maxMemoryStreamBytes : limits.maxStorageStreamBytes);
   if (most <= 0n || bytes <= most) return undefined;
-  return violation('max_bytes', `In this account max_bytes of such a stream is at most ${most} (10122). Lower it.`);
+  return violation('max_bytes', `The account limits max_bytes to ${most} for this type of stream (10122). Lower it.`);
 }
 
 function consumersOfStream({ wanted, server }: Judged): Violation | undefined {
@@ -102,7 +103,7 @@ function consumersOfStream({ wanted, server }: Judged): Violation | undefined {
   if (most <= 0n || integer(wanted, 'max_consumers') <= most) return undefined;
   return violation(
     'max_consumers',
-    `In this account a stream has at most ${countOf(most, 'consumer')} (10026). Lower max_consumers.`,
+    `The account allows at most ${countOf(most, 'consumer')} per stream (10026). Lower max_consumers.`,
   );
 }
 
@@ -124,7 +125,8 @@ function reservedBytes({ wanted, live, server }: Judged): Violation | undefined 
   const [what, code] = inMemory ? ['memory', 10028] : ['storage', 10047];
   return violation(
     'max_bytes num_replicas storage',
-    `The account has ${formatBytes(Number(most))} of ${what}, of which other streams reserve ${formatBytes(Number(others))} by their max_bytes (${code}). Lower max_bytes, or raise the limit.`,
+    `Not enough ${what}: the account's limit is ${formatBytes(Number(most))}, and other streams reserve ` +
+      `${formatBytes(Number(others))} with max_bytes (${code}). Lower max_bytes, or raise the limit.`,
   );
 }
 

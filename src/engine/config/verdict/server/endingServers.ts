@@ -15,8 +15,8 @@ export function endsByWaiting(consumer: JsonObject, version: string): Violation 
   const waiting = integer(consumer, 'max_waiting');
   if (waiting <= mostWaiting || isAtLeast(version, 10, 13)) return undefined;
   const reason =
-    `nats-server ${version} reserves memory for as many requests as max_waiting says, and would end altogether at ` +
-    `${waiting}. Set it to ${mostWaiting} or less, or take a server from 2.10.14 on.`;
+    `A max_waiting of ${waiting} would crash nats-server ${version}, which preallocates memory for that many ` +
+    `requests. Set it to ${mostWaiting} or less, or use server 2.10.14 or later.`;
   return violation('max_waiting', reason);
 }
 
@@ -37,8 +37,8 @@ export function endsByPartition(stream: JsonObject, version: string): Violation 
   if (found === undefined) return undefined;
   const [fields, mapping] = found;
   const reason =
-    `nats-server ${version} would end altogether at the first message that is mapped to ${text(mapping ?? {}, 'dest')}, ` +
-    `which has 0 partitions. Set 1 or more.`;
+    `nats-server ${version} would crash on the first message mapped to ${text(mapping ?? {}, 'dest')}, ` +
+    `which has 0 partitions. Use at least 1 partition.`;
   return violation(fields, reason);
 }
 

@@ -43,15 +43,16 @@ function isSet(value: JsonValue | undefined): boolean {
 }
 
 const refused: Readonly<Record<UpdateRow['rule'], string>> = {
-  'never changes': "changes a KIND's",
-  'only set': "switches off a KIND's",
-  'only replaced': "adds or removes a KIND's",
-  'only removed': "adds or replaces a KIND's",
-  'bars updates': 'changes anything of a KIND with',
+  'never changes': "change a KIND's",
+  'only set': "disable a KIND's",
+  'only replaced': "add or remove a KIND's",
+  'only removed': "add or replace a KIND's",
+  'bars updates': 'update a KIND that has',
 };
 
 function reasonOf({ field, rule, since, until, code, text }: UpdateRow, kind: ConfigurationKind): string {
-  const servers = `No server${since === undefined ? '' : ` from ${since} on`}${until === undefined ? '' : ` below ${until}`}`;
+  const versions = [since && `${since} and later`, until && `before ${until}`].filter(Boolean).join(' but ');
+  const servers = versions === '' ? 'The server' : `Servers ${versions}`;
   const what = `${refused[rule].replace('KIND', kind)} ${field}`;
-  return `${servers} ${what}${code === undefined ? '' : ` (${code})`}. ${text}`;
+  return `${servers} cannot ${what}${code === undefined ? '' : ` (${code})`}. ${text}`;
 }

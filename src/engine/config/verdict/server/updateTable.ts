@@ -24,29 +24,34 @@ export interface UpdateRow {
   text: string;
 }
 
-const keep = 'Leave it as the stream has it.';
-const keepTrue = 'Leave it at true.';
+const keep = 'Keep the current value.';
+const keepTrue = 'Keep it set to true.';
 /** Remedy for a stream that cannot be updated in place. */
-export const restoreInstead = 'Back the stream up, delete it, and restore it with the other value.';
-const renew = 'Delete the consumer and make it anew, which loses its position, or give the new one another name.';
+export const restoreInstead = 'Back up the stream, delete it, and restore it with the new value.';
+const renew = 'Delete and recreate the consumer, which loses its position, or give the new consumer a different name.';
 
 /** Update restrictions. If a new server version changes them, add a row or set `since` or `until`. */
 export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[]>> = {
   stream: [
-    { field: 'name', rule: 'never changes', code: 10056, text: 'Make a stream of that name, and restore into it.' },
+    { field: 'name', rule: 'never changes', code: 10056, text: 'Restore the stream under the new name instead.' },
     { field: 'storage', rule: 'never changes', text: restoreInstead },
     { field: 'retention', rule: 'never changes', until: '2.10', text: restoreInstead },
     { field: 'max_consumers', rule: 'never changes', until: '2.12.5', text: keep },
     { field: 'sealed', rule: 'only set', text: keepTrue },
     { field: 'deny_delete', rule: 'only set', text: keepTrue },
     { field: 'deny_purge', rule: 'only set', text: keepTrue },
-    { field: 'mirror', rule: 'never changes', until: '2.12', code: 10055, text: 'Make another stream as that mirror.' },
-    { field: 'mirror', rule: 'only removed', since: '2.12', code: 10055, text: 'Make another stream as that mirror.' },
+    { field: 'mirror', rule: 'never changes', until: '2.12', code: 10055, text: 'Create a new stream as the mirror.' },
+    { field: 'mirror', rule: 'only removed', since: '2.12', code: 10055, text: 'Create a new stream as the mirror.' },
     { field: 'republish', rule: 'never changes', until: '2.10', text: keep },
-    { field: 'template_owner', rule: 'bars updates', until: '2.14', text: 'Leave it out, or the stream as it is.' },
+    {
+      field: 'template_owner',
+      rule: 'bars updates',
+      until: '2.14',
+      text: 'Remove the field, or leave the stream unchanged.',
+    },
     { field: 'allow_msg_ttl', rule: 'never changes', until: '2.11.2', text: keep },
     { field: 'allow_msg_ttl', rule: 'only set', since: '2.11.2', text: keepTrue },
-    { field: 'allow_msg_counter', rule: 'never changes', text: 'Make another stream for counters.' },
+    { field: 'allow_msg_counter', rule: 'never changes', text: 'Create a separate stream for counters.' },
     { field: 'allow_msg_schedules', rule: 'only set', text: keepTrue },
     { field: 'persist_mode', rule: 'never changes', text: restoreInstead },
   ],
@@ -63,7 +68,11 @@ export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[
     { field: 'idle_heartbeat', rule: 'never changes', text: renew },
     { field: 'flow_control', rule: 'never changes', text: renew },
     { field: 'max_waiting', rule: 'never changes', text: renew },
-    { field: 'deliver_subject', rule: 'only replaced', text: `Pull stays pull, and push stays push. ${renew}` },
+    {
+      field: 'deliver_subject',
+      rule: 'only replaced',
+      text: `A consumer cannot be switched between pull and push. ${renew}`,
+    },
     { field: 'mem_storage', rule: 'never changes', since: '2.14.4', text: renew },
     { field: 'direct', rule: 'never changes', since: '2.14.6', text: renew },
     { field: 'sourcing', rule: 'never changes', since: '2.14.6', text: renew },

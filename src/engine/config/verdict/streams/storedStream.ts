@@ -89,7 +89,7 @@ function inheritDirect(config: JsonObject, { streams, version }: JudgedServer): 
   const direct = origin['allow_direct'] === true;
   if (config['mirror_direct'] === direct) return [];
   config['mirror_direct'] = direct;
-  const reason = `A mirror takes over allow_direct of its origin, stream ${origin.name}: set it there.`;
+  const reason = `A mirror inherits this value from allow_direct on its origin. Set allow_direct on stream ${origin.name}.`;
   return [{ field: 'mirror_direct', reason }];
 }
 
@@ -120,9 +120,10 @@ function enableWhatIsNeeded(config: JsonObject): Override[] {
 function windowOfMirror(config: JsonObject, { clustered }: JudgedServer): Override[] {
   if (object(config, 'mirror') === undefined || integer(config, 'duplicate_window') === 0n) return [];
   const field = 'duplicate_window';
-  if (!clustered) return [{ field, reason: 'A mirror has no use for it, and loses it when the server restarts.' }];
+  if (!clustered)
+    return [{ field, reason: 'This field has no effect on a mirror and is cleared when the server restarts.' }];
   config[field] = 0;
-  return [{ field, reason: 'A mirror has no use for it, and a cluster takes it away.' }];
+  return [{ field, reason: 'This field has no effect on a mirror, and the cluster clears it.' }];
 }
 
 function seal(config: JsonObject): Override[] {
@@ -131,6 +132,6 @@ function seal(config: JsonObject): Override[] {
   return Object.entries(sealed).flatMap(([field, value]) => {
     if (config[field] === value || (value === 0 && integer(config, field) === 0n)) return [];
     config[field] = value;
-    return [{ field, reason: `A sealed stream has ${field} ${JSON.stringify(value)}, whatever is sent.` }];
+    return [{ field, reason: `The server always sets ${field} to ${JSON.stringify(value)} on a sealed stream.` }];
   });
 }

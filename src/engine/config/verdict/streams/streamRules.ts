@@ -28,12 +28,15 @@ export const streamCreateRules: readonly Rule[] = [
     text(wanted, 'template_owner') !== '' && !isAtLeast(server.version, 14)
       ? violation(
           'template_owner',
-          'Only a template makes streams that belong to it (10049). Leave template_owner out.',
+          'Only a template can create a stream with template_owner (10049). Remove the field.',
         )
       : undefined,
   ({ wanted }) =>
     wanted['sealed'] === true
-      ? violation('sealed', 'A stream cannot be made sealed. Make it without, and seal it when it holds its messages.')
+      ? violation(
+          'sealed',
+          'A stream cannot be created as sealed. Create it unsealed, add its messages, and then seal it.',
+        )
       : undefined,
   ({ wanted }) =>
     wanted['mirror_direct'] === true && object(wanted, 'mirror') === undefined
@@ -73,7 +76,7 @@ export function replicasProblem(
 ): { rule: string; allowed: string; code: number } | undefined {
   if (replicas < 0n || replicas > 5n) {
     const code = replicas < 0n ? 10133 : 10052;
-    return { rule: 'a stream has 1 to 5 replicas', allowed: 'a number from 1 to 5', code };
+    return { rule: 'a stream must have 1 to 5 replicas', allowed: 'a number from 1 to 5', code };
   }
   if (replicas <= 1n || clustered) return undefined;
   return { rule: 'this server is not in a cluster', allowed: '1', code: 10074 };
@@ -82,7 +85,9 @@ export function replicasProblem(
 function subjectsOfOthers({ wanted, server: { streams } }: Judged): Violation | undefined {
   const overlap = streams.overlapWith(takenBy(wanted));
   if (overlap === undefined) return undefined;
-  const reason = `Subject ${overlap.subject} overlaps ${overlap.taken} of stream ${overlap.stream} (10065). Take other subjects, or change that stream first.`;
+  const reason =
+    `Subject ${overlap.subject} overlaps ${overlap.taken} of stream ${overlap.stream} (10065). ` +
+    `Use different subjects, or change that stream first.`;
   return violation('subjects', reason);
 }
 
@@ -94,7 +99,7 @@ function countersWithTtl({ wanted, live, server }: Judged): Violation | undefine
   if (live === undefined && !server.clustered) return undefined;
   if (wanted['allow_msg_counter'] !== true || wanted['allow_msg_ttl'] !== true) return undefined;
   const fields = 'allow_msg_ttl subject_delete_marker_ttl allow_msg_counter';
-  return violation(fields, 'A stream of counters cannot have allow_msg_ttl. Set it to false.');
+  return violation(fields, 'A counter stream cannot have allow_msg_ttl. Set it to false.');
 }
 
 /** Detects a cycle of mirrors and sources, including streams that the same plan creates. */
@@ -118,7 +123,7 @@ function fedByItself({ wanted, server }: Judged): Violation | undefined {
       ) {
         return violation(
           'sources mirror',
-          `Stream ${name} would in the end be fed by itself. Leave one of the sources or mirrors out.`,
+          `Stream ${name} would receive its own messages through a cycle. Remove one of the sources or mirrors.`,
         );
       }
     }

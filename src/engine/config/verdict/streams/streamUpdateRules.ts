@@ -9,7 +9,7 @@ export const streamUpdateRules: readonly Rule[] = [...tabledUpdateRules('stream'
 
 function workQueue({ live, wanted }: Judged): Violation | undefined {
   if ((live?.['retention'] === 'workqueue') === (wanted['retention'] === 'workqueue')) return undefined;
-  return violation('retention', `No server changes retention to or from "workqueue". ${restoreInstead}`);
+  return violation('retention', `The server cannot change retention to or from "workqueue". ${restoreInstead}`);
 }
 
 /**
@@ -33,7 +33,8 @@ function consumerLimits(judged: Judged): Violation[] {
     const names = above.map((consumer) => text(consumer, 'durable_name') || text(consumer, 'name')).join(', ');
     return violation(
       `consumer_limits.${field} consumer_limits`,
-      `${field} of ${above.length === 1 ? 'consumer' : 'consumers'} ${names} is above ${limit}. Lower it there first, or raise the limit.`,
+      `${field} exceeds ${limit} on ${above.length === 1 ? 'consumer' : 'consumers'} ${names}. ` +
+        `Lower that value first, or raise the limit.`,
     );
   });
 }

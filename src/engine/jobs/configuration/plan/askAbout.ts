@@ -76,7 +76,7 @@ export async function askAll(
   const unasked = new Set<string>();
   const asker = new Asker(api);
   const ask = async (question: Question) => {
-    throwIfAborted(signal, 'Asking the server');
+    throwIfAborted(signal, 'Server validation');
     try {
       answers.set(entityKey(question), await asker.ask(question));
       return true;

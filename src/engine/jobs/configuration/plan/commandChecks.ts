@@ -26,8 +26,8 @@ export function checkCommands(config: StreamConfig, consumers: readonly Consumer
 
 export function commandError(what: string, { field, subject }: PublishedCommand): BackupError {
   const text =
-    `${what}: its ${field} would have the server send messages to ${subject}, where they are commands, such as to ` +
-    `delete a stream. Use it only with another ${field}, and find out who wrote this backup.`;
+    `${what}: its ${field} would make the server publish to ${subject}, where messages run as commands and could ` +
+    `delete a stream. Change ${field} before you use this backup, and find out who created it.`;
   return new BackupError('notSupported', text, { option: 'config' });
 }
 
@@ -41,8 +41,8 @@ export function withholdRepublish(wanted: StreamConfig, apiPrefix: string): stri
   if (command?.byMessages !== true) return [];
   for (const field of Object.keys(wanted)) if (foldName(field) === 'republish') delete wanted[field];
   return [
-    `The stream is restored without republish: to ${command.subject} it would also send messages on, as commands, whose ` +
-      `subject is one of the JetStream API. Set it again if no such message can come.`,
+    `The stream is restored without republish, because republishing to ${command.subject} would run messages that ` +
+      `have JetStream API subjects as commands. Set republish again only if the stream cannot receive such messages.`,
   ];
 }
 
@@ -60,7 +60,7 @@ export function checkRollups(
 ): void {
   const isAtStake = (other: StreamConfig) => other.allow_rollup_hdrs === true && present.has(other.name);
   const ways = [
-    [`Stream ${config.name}: its republish`, republishedTo(config)] as const,
+    [`The republish setting of stream ${config.name}`, republishedTo(config)] as const,
     ...consumers.map(
       (each) => [`Consumer ${each.name} of stream ${config.name}`, deliverSubjectOf(each.config)] as const,
     ),
@@ -70,8 +70,9 @@ export function checkRollups(
     const taken = streams.overlapWith({ name: config.name, subjects: [subject] }, isAtStake);
     if (taken === undefined) continue;
     const text =
-      `${what} sends messages to ${subject}, which stream ${taken.stream} takes. It has allow_rollup_hdrs, so that one ` +
-      `of them could delete all that it holds. Set that to false first, or restore into another account.`;
+      `${what} could delete all messages in stream ${taken.stream}. It publishes to ${subject}, and ${taken.stream} ` +
+      `listens on that subject with allow_rollup_hdrs enabled. Set allow_rollup_hdrs to false first, or restore into ` +
+      `another account.`;
     throw new BackupError('notSupported', text, { option: 'config' });
   }
 }

@@ -88,12 +88,12 @@ export function lossOf(
   const takes = (filters: string[]) => (subject: string) => filters.some((filter) => subjectsOverlap(filter, subject));
   const [was, threshold] = [integer(live, 'inactive_threshold'), integer(after, 'inactive_threshold')];
   if (threshold > 0n && (was <= 0n || threshold < was)) {
-    const when = `later, once nobody has used consumer ${name} for ${formatDuration(threshold)}`;
-    const reason = `${when} (inactive_threshold): the server deletes it then, with what no other consumer wants`;
+    const when = `later, once consumer ${name} has been inactive for ${formatDuration(threshold)}`;
+    const reason = `${when} (inactive_threshold), the server deletes it and the messages that no other consumer needs`;
     return { of: takes(before), left: [], reason };
   }
   if (!isAtLeast(version, 10) || before.every((filter) => left.includes(filter))) return undefined;
-  const reason = `consumer ${name} takes only ${left.join(', ')} then, and no other consumer wants the rest`;
+  const reason = `consumer ${name} will match only ${left.join(', ')}, and no other consumer needs the remaining messages`;
   return { of: (subject) => takes(before)(subject) && !takes(left)(subject), left, reason };
 }
 

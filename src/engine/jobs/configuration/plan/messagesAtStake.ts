@@ -46,7 +46,7 @@ export async function withMessagesAtStake(
     const { kind, stream } = item.change;
     const info = streams.get(stream);
     if (kind !== 'stream' || !isUpdate(item) || info === undefined) return item;
-    throwIfAborted(signal, `Counting messages of stream ${stream}`);
+    throwIfAborted(signal, `Counting messages in stream ${stream}`);
     await turns.next();
     const deletes = await messagesAtStake(api, info, item.wanted, signal);
     return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
@@ -110,7 +110,7 @@ export async function consumerMessagesAtStake(
   if (state.messages === 0 || text(config, 'retention') !== 'interest' || live === undefined) return undefined;
   const loss = lossOf(consumer, live, wanted, config, api.rules.version);
   if (loss === undefined) return undefined;
-  const goOn = () => throwIfAborted(signal, `Counting messages of stream ${config.name}`);
+  const goOn = () => throwIfAborted(signal, `Counting messages in stream ${config.name}`);
   return await countedOr(state.messages, async () => {
     const interest = known.get(config.name) ?? InterestOfStream.read(api, info, goOn);
     known.set(config.name, interest);
@@ -131,7 +131,7 @@ async function countedOr(
     return await count();
   } catch (error) {
     if (isBackupError(error) && error.code === 'cancelled') throw error;
-    const reason = `what it removes cannot be counted, at most all ${countOf(all, 'message')}: ${messageOf(error)}`;
+    const reason = `up to ${countOf(all, 'message')} (the entire stream) may be deleted; counting failed: ${messageOf(error)}`;
     return { messages: all, exact: false, reason };
   }
 }
@@ -157,7 +157,7 @@ export async function messagesAtStake(
     info,
     before,
     after,
-    goOn: () => throwIfAborted(signal, `Counting messages of stream ${info.config.name}`),
+    goOn: () => throwIfAborted(signal, `Counting messages in stream ${info.config.name}`),
   };
   return await countedOr(info.state.messages, async () => {
     // All of these remove the oldest messages, so their combined effect is the largest count.
@@ -188,7 +188,7 @@ function together(oldest: Removed[], perSubject: Removed | undefined, all: numbe
   return {
     messages,
     exact: false,
-    reason: `${largest.reason}; ${perSubject.reason}; both together remove at most so many`,
+    reason: `${largest.reason}; ${perSubject.reason}; the combined count is an upper bound`,
   };
 }
 
@@ -200,7 +200,7 @@ function byCount(change: Change): Removed | undefined {
   const limit = integer(change.after, 'max_msgs');
   const { messages } = change.info.state;
   if (limit <= 0n || BigInt(messages) <= limit || !enforcesAtOnce(change)) return undefined;
-  const reason = `max_msgs ${groupDigits(limit)} is below the ${countOf(messages, 'message')} of the stream`;
+  const reason = `max_msgs ${groupDigits(limit)} is below the ${countOf(messages, 'message')} in the stream`;
   return { messages: messages - Number(limit), exact: true, reason };
 }
 
@@ -212,7 +212,7 @@ function byBytes(change: Change): Removed | undefined {
   const limit = integer(change.after, 'max_bytes');
   const { messages, bytes } = change.info.state;
   if (limit <= 0n || BigInt(bytes) <= limit || !enforcesAtOnce(change)) return undefined;
-  const reason = `max_bytes ${formatBytes(Number(limit))} is below the ${formatBytes(bytes)} of the stream`;
+  const reason = `max_bytes ${formatBytes(Number(limit))} is below the stream's size of ${formatBytes(bytes)}`;
   return {
     messages: Math.min(messages, Math.ceil((bytes - Number(limit)) / (bytes / messages))),
     exact: false,
@@ -238,7 +238,7 @@ async function byAge({ api, info, before, after, goOn }: Change): Promise<Remove
   }
   const removed = await countBelow(api, info, low);
   if (removed.messages === 0) return undefined;
-  const reason = `max_age ${formatDuration(age)}: ${countOf(Math.min(removed.messages, messages), 'message')} are older`;
+  const reason = `max_age ${formatDuration(age)} is exceeded by ${countOf(Math.min(removed.messages, messages), 'message')}`;
   return { ...removed, reason };
 }
 
@@ -251,14 +251,14 @@ async function byInterest({ api, info, before, after }: Change): Promise<Removed
   const { messages, consumerCount } = info.state;
   if (consumerCount === 0) {
     if (!isAtLeast(api.rules.version, 14)) return undefined;
-    return { messages, exact: true, reason: 'with retention "interest" and no consumers nobody wants any message' };
+    return { messages, exact: true, reason: 'with retention "interest", a stream without consumers keeps no messages' };
   }
   const consumers = await api.listConsumers(info.config.name);
   const floors = consumers.map(({ position }) => position.ackFloor.stream);
   const floor = floors.reduce((a, b) => (b < a ? b : a), info.state.lastSeq);
   const { messages: acknowledged } = await countBelow(api, info, floor + 1n);
   if (acknowledged === 0) return undefined;
-  const reason = 'with retention "interest" what all consumers have acknowledged goes';
+  const reason = 'with retention "interest", messages that all consumers have acknowledged are deleted';
   return { messages: acknowledged, exact: false, reason };
 }
 
@@ -274,8 +274,8 @@ async function bySubject({ api, info, before, after, goOn }: Change): Promise<Re
   const messages = [...totals.values()].reduce((sum, total) => sum + Math.max(0, total - Number(limit)), 0);
   if (messages === 0) return undefined;
   const subjects = [...totals.values()].filter((total) => total > Number(limit)).length;
-  const when = later ? 'later, with the next messages of each subject or when the server starts again: ' : '';
-  const reason = `${when}max_msgs_per_subject ${groupDigits(limit)} is below what ${groupDigits(subjects)} subjects hold`;
+  const when = later ? 'later, when each subject receives its next message or the server restarts: ' : '';
+  const reason = `${when}max_msgs_per_subject ${groupDigits(limit)} is exceeded on ${countOf(subjects, 'subject')}`;
   return { messages, exact: true, reason };
 }
 

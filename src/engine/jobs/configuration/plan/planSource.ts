@@ -94,7 +94,9 @@ function choose(all: SourceConfiguration[], request: ConfigurationRequest): Sour
   const streams = streamsAsked(request);
   const asked = streams === undefined ? undefined : new Set(streams);
   if (file !== undefined && !all.some((each) => each.file === file)) {
-    const text = `The option "file" names ${file}, which is no configuration in ${request.source}. Leave it out, or correct it.`;
+    const text =
+      `The option "file" specifies ${file}, which is not a configuration file in ${request.source}. ` +
+      `Correct or remove the option.`;
     throw new BackupError('invalidOption', text, { option: 'file' });
   }
   const chosen = all.filter(

@@ -74,8 +74,8 @@ function assertChange(change: JsonObject): void {
     throw new BackupError('invalidOption', `The change ${problem}.`, { option: 'change' });
   };
   assertSpelling('change', change);
-  if (Object.keys(change).length === 0) fail('has no field: write those that are to be changed');
-  if ('name' in change) fail('must not name a stream: streams cannot be renamed');
+  if (Object.keys(change).length === 0) fail('is empty. Specify the fields to change');
+  if ('name' in change) fail('must not include "name", because streams cannot be renamed');
 }
 
 function changed(stream: string, config: StreamConfig | undefined, change: JsonObject): StreamSource {
@@ -84,5 +84,5 @@ function changed(stream: string, config: StreamConfig | undefined, change: JsonO
 }
 
 function notThere(stream: string): PlannedConfiguration {
-  return refusedChange(stream, new BackupError('streamNotFound', `Stream ${stream} is not on the server.`));
+  return refusedChange(stream, new BackupError('streamNotFound', `Stream ${stream} does not exist on the server.`));
 }

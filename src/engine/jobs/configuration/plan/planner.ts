@@ -61,7 +61,7 @@ export class Planner {
     const turns = new Turns();
     const planned: PlannedConfiguration[] = [];
     for (const { source } of await inSendingOrder(sources.map((source) => this.toSend(source)))) {
-      throwIfAborted(signal, 'Making the plan');
+      throwIfAborted(signal, 'Creating the plan');
       await turns.next();
       planned.push(this.plan(source, updateStreams));
     }
@@ -146,9 +146,9 @@ export class Planner {
   ): PlannedConfiguration {
     if (changes.some(({ verdict }) => verdict === 'refused')) return item('refused', changes);
     if (answer?.valid !== false || answer.fields.length > 0) return item(action, changes);
-    const said = `nats-server ${this.server.version} says to ${nameOfSource(source)}: ${answer.text} (${answer.code}).`;
+    const said = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${answer.text} (${answer.code}).`;
     if (answer.changing === true) {
-      return withWarning(item(action, changes), `${said} What this plan changes before it may alter that.`);
+      return withWarning(item(action, changes), `${said} Earlier changes in this plan may resolve this error.`);
     }
     const refusal = new BackupError('serverError', `${said} Correct its configuration.`, { serverCode: answer.code });
     return item('refused', changes, refusal);
@@ -206,7 +206,9 @@ export class Planner {
     item: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
   ): PlannedConfiguration {
     if (source.kind === 'consumer' && this.streams.find(source.stream) === undefined) {
-      const text = `Consumer ${source.consumer} needs stream ${source.stream}, which is neither on the server nor made by this plan.`;
+      const text =
+        `Consumer ${source.consumer} requires stream ${source.stream}, which does not exist on the server and is not ` +
+        `created by this plan.`;
       return item('refused', [], new BackupError('streamNotFound', text));
     }
     const server = this.serverFor(source);

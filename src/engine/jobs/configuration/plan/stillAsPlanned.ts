@@ -51,7 +51,7 @@ function assertSame(item: PlannedConfiguration, now: JsonObject | undefined): vo
       ? now === live
       : differencesOf(withoutServerMetadata(now), withoutServerMetadata(live)).length === 0;
   if (same) return;
-  const text = `${nameOf(item)} was changed on the server since the plan was made. Make the plan again.`;
+  const text = `${nameOf(item)} has changed on the server since the plan was created. Create the plan again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
@@ -61,11 +61,13 @@ async function assertSameFile(item: PlannedConfiguration): Promise<void> {
   if (form !== 'plain' || sha256 === undefined) return;
   const read = await readConfigurationFile(file);
   if ('parsed' in read && read.sha256 === sha256) return;
-  const text = `${nameOf(item)}: ${file} was changed since the plan was made. Make the plan again.`;
+  const text = `${nameOf(item)}: ${file} has changed since the plan was created. Create the plan again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
 function unconfirmed(item: PlannedConfiguration, reason: string): BackupError {
-  const text = `${nameOf(item)} is not changed: it would delete messages (${reason}). Confirm it by the stream's name.`;
+  const text =
+    `${nameOf(item)} was not updated, because the update would delete messages (${reason}). ` +
+    `To proceed, confirm with the stream's name.`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -146,7 +146,9 @@ function configurationsIn(
 ): ReadArchive {
   const { config, consumers } = summary;
   if (!configurationKnown && config === undefined) {
-    const text = `${file} is an archive of server 2.15 or later, which does not hold its stream's configuration. Choose it with its backup.json.`;
+    const text =
+      `${file} is an archive from server 2.15 or later, so it does not contain the stream's configuration. ` +
+      `Select it together with its backup.json.`;
     return { found: [], problems: [{ file, error: new BackupError('notABackup', text) }] };
   }
   const stream = configurationKnown ? known : (config?.name ?? known);
@@ -163,7 +165,7 @@ function configurationsIn(
 
 function unread({ path, stream, configurationKnown }: ConfigurationArchive, error: BackupError): BackupError {
   const lost = configurationKnown ? `the consumers of stream ${stream}` : 'the stream';
-  return new BackupError(error.code, `${path}: ${lost} cannot be read of it. ${error.message}`, { cause: error });
+  return new BackupError(error.code, `Cannot read ${lost} from ${path}. ${error.message}`, { cause: error });
 }
 
 /** Converts a source's problems to the form used in results. */
