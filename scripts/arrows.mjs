@@ -18,7 +18,8 @@ const files = readdirSync(join(root, 'src'), { recursive: true, encoding: 'utf8'
 function readDrawing() {
   const text = readFileSync(join(root, 'ARCHITECTURE.md'), 'utf8');
   const drawing = /```arrows\n([\s\S]*?)```/.exec(text)?.[1];
-  if (drawing === undefined) throw new Error('ARCHITECTURE.md has no drawing: a block that begins with ```arrows');
+  if (drawing === undefined)
+    throw new Error('ARCHITECTURE.md has no dependency diagram (a block that starts with ```arrows)');
   /** @type {Map<string, Set<string>>} */
   const arrows = new Map();
   let half = '';
@@ -39,7 +40,7 @@ function readDrawing() {
 function placeOf(name, half) {
   const place = name.startsWith('src/') ? name : `${half}/${name}`;
   if (!files.some((file) => file === `${place}.ts` || dirname(file) === place)) {
-    throw new Error(`ARCHITECTURE.md draws ${place}, which is no file and no folder with files`);
+    throw new Error(`the diagram in ARCHITECTURE.md lists ${place}, which is neither a file nor a folder with files`);
   }
   return place;
 }
@@ -71,9 +72,9 @@ const { output, exitCode } = await cruise(['src'], {
   validate: true,
   ruleSet: {
     forbidden: [
-      { name: 'a circle', severity: 'error', from: {}, to: { circular: true } },
+      { name: 'circular import', severity: 'error', from: {}, to: { circular: true } },
       ...[...arrows.keys()].map((room) => ({
-        name: 'against the arrows',
+        name: 'import not allowed by the diagram',
         severity: /** @type {const} */ ('error'),
         from: { path: filesIn(new Set([room])) },
         to: { path: '^src/', pathNot: filesIn(reachedFrom(room)) },
@@ -84,6 +85,6 @@ const { output, exitCode } = await cruise(['src'], {
   doNotFollow: { path: 'node_modules' },
   outputType: 'err',
 });
-for (const room of notDrawn) console.log(`  error ${room} is not drawn in ARCHITECTURE.md`);
+for (const room of notDrawn) console.log(`  error ${room} is missing from the diagram in ARCHITECTURE.md`);
 console.log(String(output).trim());
 process.exitCode = exitCode > 0 || notDrawn.size > 0 ? 1 : 0;

@@ -39,8 +39,9 @@ function problemsOf(vsix) {
   const expected = new Set([...files, ...filesOf('dist'), ...filesOf('media')]);
   const found = new Set(namesInZip(vsix));
   const problems = [];
-  if (vsix.length >= maximumBytes) problems.push(`${vsix.length} bytes; less than ${maximumBytes} are allowed`);
-  for (const name of found) if (!expected.has(name)) problems.push(`${name} does not belong in it`);
+  if (vsix.length >= maximumBytes)
+    problems.push(`the size is ${vsix.length} bytes, but must be less than ${maximumBytes}`);
+  for (const name of found) if (!expected.has(name)) problems.push(`unexpected file ${name}`);
   for (const name of expected) if (!found.has(name)) problems.push(`${name} is missing`);
   return problems;
 }

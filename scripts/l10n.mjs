@@ -5,5 +5,5 @@ import { bundleOfSource, bundlePath } from './l10n/bundle.mjs';
 const { bundle, problems } = bundleOfSource();
 writeFileSync(bundlePath, `${JSON.stringify(bundle, undefined, 2)}\n`);
 for (const problem of problems) console.error(problem);
-console.log(`${bundlePath}: ${Object.keys(bundle).length} texts`);
+console.log(`${bundlePath}: ${Object.keys(bundle).length} strings`);
 process.exitCode = problems.length === 0 ? 0 : 1;

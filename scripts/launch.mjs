@@ -40,7 +40,7 @@ function installPackages() {
   if (existsSync(modules) && isInstalled(modules) && existsSync(node24)) return;
   if (existsSync(modules) && lstatSync(modules).isSymbolicLink()) {
     console.log(
-      'packages: node_modules is a link to another folder; it differs from package-lock.json and stays as it is',
+      'packages: node_modules differs from package-lock.json, but is left unchanged because it is a symbolic link',
     );
     return;
   }
@@ -53,7 +53,9 @@ function installPackages() {
   });
   if (result.status === 0) return;
   const why = result.error?.message ?? `exit code ${result.status}`;
-  throw new Error(`"npm ci" failed (${why}): look above; it needs npm and its registry (or a mirror set in .npmrc).`);
+  throw new Error(
+    `"npm ci" failed (${why}). See the output above. It needs npm and its registry (or a mirror set in .npmrc).`,
+  );
 }
 
 /**

@@ -16,7 +16,7 @@ async function passes(...args) {
   process.stdout.write(output);
   // The second pattern is the warning format of GitHub Actions.
   const warned = / WARNING |^::warning::/m.test(output);
-  if (warned) console.error(`${vsix} is not fit to be published: mend what the warning above says.`);
+  if (warned) console.error(`${vsix} is not ready to publish. Fix the warning above.`);
   return code === 0 && !warned;
 }
 

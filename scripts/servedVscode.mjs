@@ -85,7 +85,7 @@ function relay(type, args) {
 
 try {
   process.exitCode = await runTestsInPage();
-  if (process.exitCode !== 0) console.error(`The log of VS Code is in ${logFile}`);
+  if (process.exitCode !== 0) console.error(`The VS Code log is in ${logFile}`);
 } catch (error) {
   console.error(messageOf(error));
   process.exitCode = 1;

@@ -42,7 +42,7 @@ export async function benchInVscode(version, { streams, big }) {
   );
   const result = join(folder, 'result.json');
   try {
-    await timed(`in VS Code, nats-server ${version}`, `making ${streams} streams`, () => make(account?.url, streams));
+    await timed(`in VS Code, nats-server ${version}`, `creating ${streams} streams`, () => make(account?.url, streams));
     const nc = await connect({ servers: other?.url ?? '' });
     await makeStreams(nc, big).finally(() => nc.close());
     const env = {
@@ -84,7 +84,7 @@ function print(version, streams, measured) {
   console.log(`\n${streams} streams in VS Code, nats-server ${version}`);
   const line = (/** @type {string} */ what, /** @type {string[]} */ cells) =>
     console.log(`${what.padEnd(26)}${cells.map((cell) => cell.padStart(18)).join('')}`);
-  line('', ['s', 'longest block ms', 'most MB', 'of these young', 'MB kept', 'slowness']);
+  line('', ['s', 'longest stall ms', 'peak MB', 'young gen MB', 'retained MB', 'slowness']);
   for (const { what, seconds, longestBlock, memory, young, kept, slowness } of measured) {
     const megabytes = [memory, young, kept].map((bytes) => (bytes / 1e6).toFixed(0));
     line(what, [seconds.toFixed(2), longestBlock.toFixed(0), ...megabytes, slowness.toFixed(1)]);

@@ -56,9 +56,9 @@ async function benchWorkload(workload, version, { runs, parallel }) {
   const validates = workload.streams === 1 && Number(version.split('.')[1]) >= 15;
   const contestants = [ourselves(parallel, workload.streams === 1), commandLine(cli, validates)];
   try {
-    const bytes = await timed(topic, `making ${workload.title}`, () => makeStreams(nc, workload));
+    const bytes = await timed(topic, `creating ${workload.title}`, () => makeStreams(nc, workload));
     for (let run = 1; run <= runs; run++) {
-      say(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} processors`);
+      say(topic, `run ${run} of ${runs}, load ${loadavg()[0]?.toFixed(1)} on ${availableParallelism()} CPUs`);
       // Alternate the order, because the second contestant benefits from warm caches.
       for (const contestant of run % 2 === 1 ? contestants : contestants.toReversed()) {
         const own = join(folder, `${contestant.name} ${run}`);
@@ -97,7 +97,7 @@ async function measure(nc, { name, backup, verify, restore }, url, folder, serve
   if (verify !== undefined) costs.set('verify', await costOf(() => verify(folder)));
   await removeStreams(nc);
   costs.set('restore', await costOf(() => restore(url, folder)));
-  if ((await countMessages(nc)) !== before) throw new Error(`${name} has not restored every message`);
+  if ((await countMessages(nc)) !== before) throw new Error(`${name} did not restore every message`);
   rmSync(folder, { recursive: true });
   return costs;
 }

@@ -50,7 +50,7 @@ export function benchOptions(args) {
 function workloadOf(wanted) {
   const found = workloads.find(({ id }) => id === wanted);
   if (found !== undefined) return found;
-  throw new Error(`--only ${wanted}: there are ${[...workloads.map(({ id }) => id), vscodeId].join(', ')}`);
+  throw new Error(`--only ${wanted}: expected one of ${[...workloads.map(({ id }) => id), vscodeId].join(', ')}`);
 }
 
 /**
@@ -59,6 +59,6 @@ function workloadOf(wanted) {
  */
 function wholeNumber(name, text) {
   const number = Number(text);
-  if (!Number.isSafeInteger(number) || number < 1) throw new Error(`${name} ${text}: a whole number from 1 is needed`);
+  if (!Number.isSafeInteger(number) || number < 1) throw new Error(`${name} ${text}: expected a positive integer`);
   return number;
 }

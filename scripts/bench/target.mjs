@@ -33,7 +33,7 @@ export async function startTarget(program, folder, cluster) {
   const url = servers[0]?.url ?? '';
   if (await hasElected(url)) return { url, pids: servers.map(({ pid }) => pid), stop };
   await stop();
-  throw new Error(`the cluster has elected no leader in ${electionMs / 1000} s`);
+  throw new Error(`the cluster did not elect a leader within ${electionMs / 1000} s`);
 }
 
 /**

@@ -12,14 +12,14 @@ const figure = new Intl.NumberFormat('en');
 export function backupLine({ name, outcome, error, ...stream }) {
   if (error !== undefined) return `${name}: ${outcome}: ${error.message}`;
   const size = `${count(stream.messages, 'message')}, ${count(stream.bytes, 'byte')}`;
-  const archive = `${count(stream.archiveBytes, 'byte')} of archive ${stream.format}`;
+  const archive = `a ${stream.format} archive of ${count(stream.archiveBytes, 'byte')}`;
   return `${name}: ${size} in ${archive}, ${stream.verified ? 'verified' : 'NOT verified'}`;
 }
 
 /** @param {VerifiedArchive} archive */
 export function archiveLine({ stream, messages, firstSeq, lastSeq, consumers, problems }) {
   const holds = `${count(messages, 'message')}, sequences ${firstSeq} to ${lastSeq}, ${count(consumers, 'consumer')}`;
-  return `${stream}: ${holds}: ${problems.map((problem) => problem.message).join('; ') || 'whole'}`;
+  return `${stream}: ${holds}: ${problems.map((problem) => problem.message).join('; ') || 'intact'}`;
 }
 
 /** @param {StreamRestoreResult} stream */
@@ -27,7 +27,7 @@ export function restoreLine({ name, outcome, expected, actual, differences, erro
   if (error !== undefined) return `${name}: ${outcome}: ${error.message}`;
   const messages = `${figure.format(actual?.messages ?? 0)} of ${count(expected.messages, 'message')}`;
   const different = differences.map(({ what, expected: was, actual: is }) => `${what} is ${is}, not ${was}`);
-  return `${name}: ${outcome}, ${messages}, ${different.join('; ') || 'no difference'}`;
+  return `${name}: ${outcome}, ${messages}, ${different.join('; ') || 'no differences'}`;
 }
 
 /** @param {import('./fingerprint.mjs').Fingerprint} stream */

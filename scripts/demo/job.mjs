@@ -21,14 +21,14 @@ export async function doMainJob(vscode, nc, context) {
   step(1, `Back up the account of the context "${context}" with its data (jetstream.backupAccount)`);
   const backup = /** @type {BackupResult} */ (await vscode.run('jetstream.backupAccount', { context, data: true }));
   backup.streams.forEach((stream) => print(backupLine(stream)));
-  print(`${backup.streams.length} streams in ${backup.seconds.toFixed(2)} s, in ${backup.directory}`);
+  print(`backed up ${backup.streams.length} streams in ${backup.seconds.toFixed(2)} s to ${backup.directory}`);
   const source = backup.directory;
   if (source === undefined || !backup.streams.every(({ outcome }) => outcome === 'backedUp')) return false;
 
   step(2, 'Verify the backup without the server (jetstream.verifyBackup)');
   const verified = /** @type {VerifyResult} */ (await vscode.run('jetstream.verifyBackup', { source }));
   verified.archives.forEach((archive) => print(archiveLine(archive)));
-  print(verified.whole ? 'the backup is whole' : 'the backup is DAMAGED');
+  print(verified.whole ? 'the backup is intact' : 'the backup is DAMAGED');
   if (!verified.whole) return false;
 
   step(3, 'Delete the stream ORDERS');
@@ -40,10 +40,10 @@ export async function doMainJob(vscode, nc, context) {
   const options = { context, source, streams: ['ORDERS'] };
   const restore = /** @type {RestoreResult} */ (await vscode.run('jetstream.restoreStream', options));
   restore.streams.forEach((stream) => print(restoreLine(stream)));
-  print(`in ${restore.seconds.toFixed(2)} s`);
+  print(`finished in ${restore.seconds.toFixed(2)} s`);
   if (!restore.streams.every(({ outcome }) => outcome === 'restored')) return false;
 
-  step(5, 'Compare ORDERS with what it was, every message read back');
+  step(5, 'Read every message of ORDERS and compare it with the original');
   return compare(before, await fingerprintOf(nc, 'ORDERS'));
 }
 

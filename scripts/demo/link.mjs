@@ -54,7 +54,7 @@ function talk(socket, lines) {
     else caller?.reject(new Error(error.code ? `${error.message} (${error.code})` : error.message));
   });
   socket.on('close', () => {
-    for (const caller of waiting.values()) caller.reject(new Error('VS Code ended in the middle of a command'));
+    for (const caller of waiting.values()) caller.reject(new Error('VS Code exited in the middle of a command'));
   });
   return {
     run(command, options) {

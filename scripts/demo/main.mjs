@@ -60,15 +60,15 @@ async function runDemo() {
     throw new Error('VS Code was closed');
   });
   closed.catch(() => {});
-  const job = within(jobWithin, doMainJob(vscode, nc, context), 'the job did not end');
+  const job = within(jobWithin, doMainJob(vscode, nc, context), 'the demo did not finish');
   whole = await Promise.race([job, closed]);
-  console.log(whole ? '\nEverything came back.' : '\nNot everything came back, see above.');
+  console.log(whole ? '\nAll data was restored.' : '\nNot all data was restored. See the output above.');
   if (!stays) return;
   await opened.jobDone();
   console.log(
     opened.address === undefined
       ? 'VS Code stays open until you close it or press Ctrl-C here.'
-      : `VS Code is at ${opened.address}\nIt stays there until you press Ctrl-C here.`,
+      : `VS Code is running at ${opened.address}\nPress Ctrl-C here to stop it.`,
   );
   await opened.ended;
 }
@@ -80,7 +80,9 @@ async function startServer(folder) {
   ends.push(server.stop);
   const nc = await connect({ servers: server.url });
   ends.push(() => nc.close());
-  await timed(`nats-server ${version}`, `at ${server.url}, making sample streams`, () => makeSampleData(nc));
+  await timed(`nats-server ${version}`, `listening at ${server.url}, creating sample streams`, () =>
+    makeSampleData(nc),
+  );
   return { nc, url: server.url };
 }
 
@@ -112,7 +114,7 @@ function makeContext(folder, url) {
   const configHome = join(folder, 'config');
   mkdirSync(join(configHome, 'nats', 'context'), { recursive: true, mode: 0o700 });
   const file = join(configHome, 'nats', 'context', `${context}.json`);
-  writeFileSync(file, JSON.stringify({ description: 'The server of npm run demo', url }, null, 2), { mode: 0o600 });
+  writeFileSync(file, JSON.stringify({ description: 'Server started by npm run demo', url }, null, 2), { mode: 0o600 });
   writeFileSync(join(configHome, 'nats', 'context.txt'), context);
   return configHome;
 }
@@ -125,7 +127,7 @@ function makeWorkspace(folder) {
     '# JetStream Backup demo',
     '',
     `The context **${context}** in the JetStream view is a nats-server on this machine, with the streams ORDERS and AUDIT`,
-    'and the key-value bucket `settings`. Backups go to `jetstream-backups/` in this folder. All of it is removed when',
+    'and the key-value bucket `settings`. Backups go to `jetstream-backups/` in this folder. Everything is removed when',
     'the demo ends.',
     '',
   ];

@@ -34,7 +34,7 @@ export async function openVscode(opening) {
   linkExtension(extensionsDir, join(import.meta.dirname, 'driver'), 'jetstream-backup.demo-driver-0.0.0');
   const desktop = await getDesktopVscode();
   if (desktop.path !== undefined) return openWindow(desktop.path, { ...opening, userDataDir, extensionsDir });
-  say('VS Code', `the served one, because ${desktop.why}`);
+  say('VS Code', `using VS Code Server, because ${desktop.why}`);
   return await openServed({ ...opening, userDataDir, extensionsDir });
 }
 
@@ -109,7 +109,7 @@ async function openPage(address) {
     return browser;
   } catch (error) {
     if (!process.stdout.isTTY) throw error;
-    say('VS Code', `${messageOf(error)}. Open ${address} in your browser, then the job begins.`);
+    say('VS Code', `${messageOf(error)}. Open ${address} in your browser to start the demo.`);
     return undefined;
   }
 }

@@ -50,7 +50,9 @@ function mergeField(name, declared) {
   for (const { minor, field } of known) {
     if (isDeepStrictEqual(withoutWords(field), withoutWords(newest.field))) continue;
     const [then, now] = [field, newest.field].map((each) => JSON.stringify(each));
-    throw new Error(`the table has one type for all versions, but 2.${minor} has ${then} and 2.${newest.minor} ${now}`);
+    throw new Error(
+      `a field must have the same type in all versions, but 2.${minor} has ${then} and 2.${newest.minor} has ${now}`,
+    );
   }
   /** @param {string} word */
   const sinceOf = (word) => {

@@ -31,7 +31,7 @@ export function readTexts(path, source) {
       texts.messages.push(message.text);
       if (!hasPlacesFor(message.text, values)) report(message, 'placeholders and values differ');
     } else if (path !== counting) {
-      report(message, 'the message of t is not written out');
+      report(message, 'the message passed to t is not a string literal');
     }
   };
 
@@ -39,7 +39,7 @@ export function readTexts(path, source) {
   const readNoun = (noun) => {
     if (ts.isConditionalExpression(noun)) [noun.whenTrue, noun.whenFalse].forEach(readNoun);
     else if (ts.isStringLiteralLike(noun)) texts.messages.push(`{0} ${noun.text}`, `{0} ${pluralOf(noun.text)}`);
-    else report(noun, 'the noun of countOf is not written out');
+    else report(noun, 'the noun passed to countOf is not a string literal');
   };
 
   /** @type {(node: ts.Node) => void} */

@@ -78,7 +78,7 @@ function removeStaleTests() {
  */
 async function runInVscode({ vsix, grep }, programs, served) {
   if (!served && (await getDesktopVscode()).path === undefined) {
-    tally.leaveOut('tests in VS Code', 'neither the desktop nor the served one could be had, see above');
+    tally.leaveOut('tests in VS Code', 'neither desktop VS Code nor VS Code Server is available, see above');
     return;
   }
   const args = [join(root, 'scripts', 'testRun', 'hostTests.mjs'), ...(vsix === undefined ? [] : [vsix])];
@@ -94,7 +94,7 @@ async function getServedVscode() {
     await Promise.all([getVscodeServer(), getChromium()]);
     return true;
   } catch (error) {
-    tally.leaveOut('tests that click', messageOf(error));
+    tally.leaveOut('click tests', messageOf(error));
     return false;
   }
 }

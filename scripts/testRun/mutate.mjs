@@ -33,7 +33,7 @@ try {
     for (const fault of result.faults) console.log(fault);
     const { archives, whole, longest, faults } = result;
     const took = `the longest verification took ${Math.round(longest)} ms`;
-    console.log(`${version}: ${archives} archives, ${whole} whole, ${faults.length} faults; ${took}`);
+    console.log(`${version}: ${archives} archives, ${whole} intact, ${faults.length} faults; ${took}`);
     if (faults.length > 0) process.exitCode = 1;
   }
 } catch (error) {

@@ -22,11 +22,11 @@ export async function getPrograms(tally) {
   });
   const cli = getNatsCli().then(
     (path) => (env['NATS_CLI'] = path),
-    (error) => tally.leaveOut(`tests that use nats ${versions.natsCli}; they fail`, messageOf(error)),
+    (error) => tally.leaveOut(`tests that use nats ${versions.natsCli}, which will fail`, messageOf(error)),
   );
   const oldCli = getOldNatsCli().then(
     (path) => (env['NATS_CLI_OLD'] = path),
-    (error) => tally.leaveOut(`tests that use nats ${versions.natsCliOld}; they fail`, messageOf(error)),
+    (error) => tally.leaveOut(`tests that use nats ${versions.natsCliOld}, which will fail`, messageOf(error)),
   );
   await Promise.all([...servers, cli, oldCli]);
   return { ...env, JETSTREAM_TEST_MISSING_SERVERS: missing.join(',') };

@@ -72,7 +72,7 @@ export class Tally {
    */
   leaveOut(what, why) {
     this.notRun.push(`${what} (${why})`);
-    if (process.env['CI'] === 'true') this.fail(what, 'CI runs everything');
+    if (process.env['CI'] === 'true') this.fail(what, 'all tests must run in CI');
   }
 
   /**

@@ -36,6 +36,7 @@ export async function runTestProcess({ title, args, env }) {
     say(title, `${(took / 1000).toFixed(1)} s`);
   }
   if (readdirSync(tally).some((file) => file.endsWith('.json'))) return [];
-  const why = took >= hangsAfter ? `hung and was ended after ${hangsAfter / 60_000} min` : `ended early with ${code}`;
+  const why =
+    took >= hangsAfter ? `hung and was killed after ${hangsAfter / 60_000} min` : `exited early with code ${code}`;
   return [`${title} ${why}. Its last lines:\n${output.trimEnd().split('\n').slice(-30).join('\n')}`];
 }

@@ -54,8 +54,8 @@ export async function getBinary(binary) {
   });
   if (existsSync(cached)) return cached;
   throw new UnavailableError(
-    `${binary.name} ${binary.version} could not be had, see above: put it on the path or at ${cached}, or name it in ` +
-      `${binary.variable}; with Go: go install ${binary.goPackage}@v${binary.version}`,
+    `Could not install ${binary.name} ${binary.version} (see above). Put it on the PATH or at ${cached}, or set ` +
+      `${binary.variable} to its path. To build it with Go: go install ${binary.goPackage}@v${binary.version}`,
   );
 }
 
@@ -80,7 +80,7 @@ async function install(binary, folder) {
       );
       return;
     } catch (error) {
-      say(topic(binary), `no: ${messageOf(error)}`);
+      say(topic(binary), `failed: ${messageOf(error)}`);
     }
   }
 }
@@ -117,7 +117,7 @@ async function fromDebian(binary, folder) {
   const name = binary.debianPackage ?? binary.name;
   if (!(await debianVersion(name)) && process.getuid?.() === 0) await runProgram('apt-get', ['update']);
   const version = await debianVersion(name);
-  if (version === undefined) throw new Error('there is no such package here');
+  if (version === undefined) throw new Error('the package is not available');
   if (!version.startsWith(`${binary.version}-`)) throw new Error(`the package has version ${version}`);
   const temporary = mkdtempSync(join(tmpdir(), 'debian-'));
   try {
@@ -128,7 +128,7 @@ async function fromDebian(binary, folder) {
     await runProgramOk('dpkg', ['-x', join(temporary, file), join(temporary, 'files')]);
     const places = ['usr/bin', 'usr/sbin'].map((each) => join(temporary, 'files', each, binary.name));
     const program = places.find((each) => existsSync(each));
-    if (program === undefined) throw new Error(`${file} holds no ${binary.name}`);
+    if (program === undefined) throw new Error(`${file} does not contain ${binary.name}`);
     copyFileSync(program, join(folder, fileName(binary)));
   } finally {
     rmSync(temporary, { recursive: true, force: true });

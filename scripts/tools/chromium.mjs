@@ -39,7 +39,8 @@ async function chooseChromium() {
   const installed = await findChromium();
   if (installed !== undefined) return installed;
   throw new Error(
-    'no Chromium: install Chromium or Google Chrome (Debian: apt-get install chromium), or name its path in CHROMIUM',
+    'Chromium was not found. Install Chromium or Google Chrome (Debian: apt-get install chromium), ' +
+      'or set CHROMIUM to its path',
   );
 }
 
@@ -59,7 +60,7 @@ async function findChromium() {
 /** Downloads Playwright's Chromium build if its CDN is reachable. */
 async function fromPlaywright() {
   if (!(await answers('https://cdn.playwright.dev'))) return;
-  await timed('Chromium', 'getting it from cdn.playwright.dev', () =>
+  await timed('Chromium', 'downloading from cdn.playwright.dev', () =>
     runProgram('npx', ['playwright-core', 'install', '--no-shell', 'chromium'], { show: true }),
   );
 }

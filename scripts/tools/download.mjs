@@ -22,7 +22,7 @@ const bodyWithin = 300_000;
 export async function download(url) {
   const abort = new AbortController();
   const giveUp = (/** @type {string} */ why) => () => abort.abort(new Error(why));
-  let timer = setTimeout(giveUp(`no answer within ${answerWithin / 1000} s`), answerWithin);
+  let timer = setTimeout(giveUp(`no response within ${answerWithin / 1000} s`), answerWithin);
   try {
     const response = await fetch(url, { signal: abort.signal });
     clearTimeout(timer);
@@ -30,7 +30,7 @@ export async function download(url) {
     if (!response.ok) throw new Error(`status ${response.status}`);
     return Buffer.from(await response.arrayBuffer());
   } catch (error) {
-    throw new Error(`${url} cannot be had: ${reasonOf(error)}`, { cause: error });
+    throw new Error(`could not download ${url}: ${reasonOf(error)}`, { cause: error });
   } finally {
     clearTimeout(timer);
   }
@@ -58,10 +58,10 @@ async function downloadChecked(url, sumsUrl) {
   const sums = (await download(sumsUrl)).toString();
   const line = sums.split('\n').find((each) => each.trim().endsWith(name));
   const wanted = line?.trim().split(/\s+/)[0]?.toLowerCase();
-  if (wanted === undefined) throw new Error(`${sumsUrl} does not name ${name}`);
+  if (wanted === undefined) throw new Error(`${sumsUrl} does not list ${name}`);
   const bytes = await download(url);
   const found = createHash('sha256').update(bytes).digest('hex');
-  if (found !== wanted) throw new Error(`${url} has the SHA-256 ${found}, not ${wanted} as ${sumsUrl} says`);
+  if (found !== wanted) throw new Error(`the SHA-256 of ${url} is ${found}, but ${sumsUrl} lists ${wanted}`);
   return bytes;
 }
 

@@ -50,7 +50,7 @@ export function runProgram(program, args, options = {}) {
     child.on('error', (error) => finish('code' in error && error.code === 'ENOENT' ? 127 : 1, error.message));
     // Kill leftover descendants, which would keep the output pipes open.
     child.on('exit', () => killGroup(child.pid, 'SIGKILL'));
-    child.on('close', (code, signal) => finish(code ?? 1, signal === null ? '' : `ended by ${signal}`));
+    child.on('close', (code, signal) => finish(code ?? 1, signal === null ? '' : `terminated by ${signal}`));
   });
 }
 
@@ -63,7 +63,7 @@ export function runProgram(program, args, options = {}) {
 export async function runProgramOk(program, args, options = {}) {
   const result = await runProgram(program, args, options);
   if (result.code === 0) return result.output;
-  if (result.code === 127) throw new Error(`${program} is not on this machine`);
+  if (result.code === 127) throw new Error(`${program} is not installed`);
   const lines = result.output.trim().split('\n').slice(-12).join('\n');
   throw new Error(
     `"${[program, ...args].join(' ')}" failed with exit code ${result.code}${lines ? `:\n${lines}` : ''}`,

@@ -48,7 +48,8 @@ function contentAt(zip, entry, name) {
   const header = zip.readUInt32LE(entry + 42);
   const start = header + 30 + zip.readUInt16LE(header + 26) + zip.readUInt16LE(header + 28);
   const packed = zip.subarray(start, start + packedSize);
-  if (method !== 0 && method !== 8) throw new Error(`${name} in the zip archive is packed by method ${method}`);
+  if (method !== 0 && method !== 8)
+    throw new Error(`${name} in the zip archive uses unsupported compression method ${method}`);
   const content = method === 0 ? packed : inflateRawSync(packed);
   if (crc32(content) !== checksum) throw new Error(`${name} in the zip archive is damaged`);
   return content;

@@ -19,12 +19,12 @@ const cachePath = join(cacheFolder(), 'vscode');
  */
 export async function getDesktopVscode() {
   const given = process.env['JETSTREAM_VSCODE'];
-  if (given === 'served') return { why: 'JETSTREAM_VSCODE asks for the served one' };
+  if (given === 'served') return { why: 'JETSTREAM_VSCODE is set to "served"' };
   if (given === 'oldest') return { path: await download(oldestVersion()) };
-  if (!hasDisplay()) return { why: 'there is no display (on Linux without one: xvfb-run npm test)' };
+  if (!hasDisplay()) return { why: 'there is no display (on headless Linux, run: xvfb-run npm test)' };
   if (given) return { path: given };
   if (!isDownloaded() && !(await answers('https://update.code.visualstudio.com/api/releases/stable'))) {
-    return { why: 'update.code.visualstudio.com does not answer' };
+    return { why: 'update.code.visualstudio.com is unreachable' };
   }
   try {
     return { path: await download(versions.vscode) };
@@ -37,7 +37,7 @@ export async function getDesktopVscode() {
 /** @param {string} version */
 function download(version) {
   const get = () => downloadAndUnzipVSCode({ version, cachePath, extensionDevelopmentPath: root });
-  return timed(`VS Code ${version}`, 'getting the desktop VS Code', get);
+  return timed(`VS Code ${version}`, 'downloading desktop VS Code', get);
 }
 
 /** @returns {string} */

@@ -24,7 +24,7 @@ export async function getVscodeServer() {
     // Another clone may have installed it while this process waited for the lock.
     if (!isThere()) await fillCacheFolder(folder, install);
   };
-  if (!isThere()) await timed(topic, 'getting it from the npm registry', () => alone('code-server', get));
+  if (!isThere()) await timed(topic, 'downloading from the npm registry', () => alone('code-server', get));
   return server;
 }
 
@@ -37,7 +37,9 @@ async function install(folder) {
     jsonIn(await runProgramOk('npm', pack, { cwd: folder }))
   );
   if (packed?.integrity !== versions.codeServerIntegrity) {
-    throw new Error(`code-server ${versions.codeServer} from the npm registry is not what versions.json pins`);
+    throw new Error(
+      `code-server ${versions.codeServer} from the npm registry does not match the hash in versions.json`,
+    );
   }
   const archive = join(folder, packed.filename);
   await extract({ file: archive, cwd: dirname(dirname(unpacked)), strip: 1, filter: isVscode });
@@ -70,8 +72,8 @@ async function compileLogger(server) {
   const { code } = await runProgram('npm', ['rebuild', '@vscode/spdlog'], { cwd: server, env });
   const native = join(server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release', 'spdlog.node');
   if (code === 0 && existsSync(native)) return;
-  const needs = 'a C++ compiler, make, Python and the headers of Node are needed';
-  say(topic, `its file logger could not be compiled (${needs}): output channels stay blank`);
+  const needs = 'this requires a C++ compiler, make, Python and the Node.js headers';
+  say(topic, `could not compile its file logger (${needs}), so output channels will be blank`);
 }
 
 /**

@@ -29,7 +29,7 @@ export async function runInside(entry, { vsix, env = {}, inactive = false } = {}
     writeUserSettings(userDataDir);
     mkdirSync(extensionsDir);
     const desktop = await getDesktopVscode();
-    if (desktop.path === undefined) say('VS Code', `the served one, because ${desktop.why}`);
+    if (desktop.path === undefined) say('VS Code', `using VS Code Server, because ${desktop.why}`);
     else say('VS Code', desktop.path);
     if (vsix !== undefined) await install(vsix, desktop.path, { userDataDir, extensionsDir });
     rmSync(logFile, { force: true });
