@@ -11,12 +11,21 @@ import type { StreamHistory } from './streamHistory';
 
 const minSafetyAgeMs = 30 * 24 * 60 * 60 * 1000;
 
-type Reason = SlotReason | 'beforeReset' | 'afterReset' | 'unverified' | 'onlyCopy' | 'recentSafety' | 'neededSafety';
+type Reason =
+  | 'newestPartial'
+  | SlotReason
+  | 'beforeReset'
+  | 'afterReset'
+  | 'unverified'
+  | 'onlyCopy'
+  | 'recentSafety'
+  | 'neededSafety';
 
 /** The explanation for keeping a set. If several apply, the first is reported. */
 const explanations: Readonly<Record<Reason, (streams: string, rule: RetentionRule) => string>> = {
   beforeReset: (streams) => `The last good backup of ${streams} before a reset that is still open.`,
   newest: (streams) => `The newest verified backup of ${streams}.`,
+  newestPartial: (streams) => `The newest backup of ${streams} that lacks messages or consumers.`,
   onlyCopy: (streams) => `A safety backup that is the only copy of ${streams}.`,
   unverified: (streams) => `The newest backup of ${streams}. It is damaged or unverified, so it replaces no other.`,
   keepLast: (streams, rule) => `One of the last ${rule.keepLast} backups of ${streams}.`,
@@ -54,7 +63,9 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
     for (const group of groupsOf(history)) {
       const slots = new RetentionSlots(rule);
       for (const point of group.toReversed()) {
-        keep(point, catalog.isGood(point) ? slots.take(point) : slots.isCovered(point) ? undefined : 'unverified');
+        const reason = catalog.isGood(point) ? slots.take(point) : slots.isCovered(point) ? undefined : 'unverified';
+        const isPartial = point.sample === undefined || point.consumers === undefined || !point.isComplete;
+        keep(point, reason === 'newest' && isPartial ? 'newestPartial' : reason);
       }
     }
     for (const point of history.points)
