@@ -123,7 +123,7 @@ export function createServices(context: ExtensionContext): Services {
   // Windows without a folder share one storage location.
   const { fsPath: memory } = context.storageUri ?? context.globalStorageUri;
   const drafts = new Drafts(
-    new KeptText(join(memory, 'drafts.json'), (error) => log.error(t('Drafts are not kept'), error)),
+    new KeptText(join(memory, 'drafts.json'), (error) => log.error(t('Could not save drafts'), error)),
   );
   const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments, workerFile);
   const fileContexts = new FileContexts(contexts, backupSets);

@@ -58,10 +58,10 @@ async function lensesOf(document: TextDocument, contexts: FileContexts): Promise
 }
 
 function compareTitle({ context }: ContextOfFile): string {
-  return context === undefined ? t('Compare with Live…') : t('Compare with Live');
+  return context === undefined ? t('Compare with Server…') : t('Compare with Server');
 }
 
 function applyTitle({ context, missing }: ContextOfFile): string {
   if (context !== undefined) return t('Apply to {0}', context);
-  return missing === undefined ? t('Apply to…') : t('Apply to… (there is no context {0})', missing);
+  return missing === undefined ? t('Apply to…') : t('Apply to… (context {0} does not exist)', missing);
 }

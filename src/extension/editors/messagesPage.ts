@@ -28,7 +28,7 @@ export function registerMessagePages(pages: MessagePages): Disposable {
         provideTextDocumentContent: (uri) => {
           const page = pages.find(uri);
           return page === undefined
-            ? t('These messages are no longer kept. Run JetStream: Show Messages to read them again.')
+            ? t('These messages are no longer cached. Run JetStream: Show Messages to load them again.')
             : messagesText(page);
         },
       },
@@ -62,10 +62,10 @@ function lensesOf(page: ShownMessages | undefined, lines: number): CodeLens[] {
   return [
     ...older(0),
     ...(found.hasNewer ? [lens(0, t('Newer'), 'showNewerMessages')] : []),
-    lens(0, found.hasNewer ? t('Newest') : t('Read Again'), 'showNewestMessages'),
+    lens(0, found.hasNewer ? t('Latest') : t('Reload'), 'showNewestMessages'),
     lens(0, query.subject === undefined ? t('Subject: All') : t('Subject: {0}', query.subject), 'filterMessages'),
     lens(0, t('Go to Sequence or Time'), 'goToMessage'),
-    lens(0, form === 'bytes' ? t('Show Text') : t('Show Bytes'), 'toggleMessageBytes'),
+    lens(0, form === 'bytes' ? t('Show Text') : t('Show Hex'), 'toggleMessageBytes'),
     ...older(lines - 1),
   ];
 }

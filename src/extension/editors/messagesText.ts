@@ -24,11 +24,11 @@ export async function messagesText({
       : t('Messages of Stream {0} in the backup {1}', of.stream, basename(of.source));
   return [
     visible(title),
-    ...(query.subject === undefined ? [] : [visible(t('Of subject {0}', query.subject))]),
+    ...(query.subject === undefined ? [] : [visible(t('Subject filter: {0}', query.subject))]),
     ...(mayHaveRemoved === true
-      ? [t('The server saved no current index in this backup. Messages that it had removed may be shown too.')]
+      ? [t('This backup has no up-to-date index, so messages that the server had already deleted may also be shown.')]
       : []),
-    ...(messages.length === 0 ? ['', t('There are none here.')] : []),
+    ...(messages.length === 0 ? ['', t('No messages found.')] : []),
     ...(await inTurns(messages.toReversed(), (message) => ['', ...messageLines(message, form)].join('\n'))),
     '',
   ].join('\n');

@@ -43,7 +43,7 @@ export function entryLines(entries: readonly PlanEntry[]): string[] {
 
 function groupTitle(group: readonly PlanEntry[], saysMore: boolean): string {
   const count = countOf(group.length, group[0]?.change.kind === 'consumer' ? 'consumer' : 'stream');
-  return saysMore ? t('The same in {0}:', count) : `${count}:`;
+  return saysMore ? t('Identical for {0}:', count) : `${count}:`;
 }
 
 /** Renders the names of a group, several per line. */
@@ -83,7 +83,11 @@ function deletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake):
   return part === 'updated' ? t('Deleted {0}: {1}', what, reason) : t('Would delete {0}: {1}', what, reason);
 }
 
-const verdictWords = { refused: t('refused'), probablyRefused: t('probably refused'), ignored: t('ignored') } as const;
+const verdictWords = {
+  refused: t('rejected'),
+  probablyRefused: t('probably rejected'),
+  ignored: t('ignored'),
+} as const;
 
 /** Renders field changes in aligned columns, so that the fields of one stream are easy to compare. */
 function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]): string[] {

@@ -23,7 +23,7 @@ export function registerPlanPages(pages: PlanPages): Disposable {
       onDidChange: pages.onDidChange,
       provideTextDocumentContent: (uri) => {
         const page = pages.find(uri);
-        if (page === undefined) return t('This plan is of an earlier window and is gone.');
+        if (page === undefined) return t('This plan is from a previous window and is no longer available.');
         return plannedText(page, uri) ?? planText(page, (path) => workspace.asRelativePath(path));
       },
     }),
@@ -61,11 +61,11 @@ function lensesOf(page: PlanPage | undefined): CodeLens[] {
   const apply = count(page.plan, 'create') + updates;
   const creates = count(withUpdates(page.plan, false), 'create');
   const updating = updateStreams
-    ? t('Update Streams That Exist: On (Switch Off)')
-    : t('Update Streams That Exist: Off (Switch On)');
+    ? t('Update Existing Streams: On (Turn Off)')
+    : t('Update Existing Streams: Off (Turn On)');
   return [
     ...(apply > 0 ? [lens(0, t('Apply ({0})', apply), 'applyPlan')] : []),
-    ...(creates && updates ? [lens(0, t('Apply Creations Only ({0})', creates), 'applyPlanCreations')] : []),
+    ...(creates && updates ? [lens(0, t('Create Only ({0})', creates), 'applyPlanCreations')] : []),
     lens(0, t('Cancel'), 'cancelPlan'),
     ...(differs || updates ? [lens(summaryLine, updating, 'togglePlanUpdates')] : []),
     ...differences,

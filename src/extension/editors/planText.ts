@@ -22,15 +22,15 @@ interface Words {
 /** Labels of the plan's sections, in display order. */
 const words: Readonly<Record<PlanPart, Words>> = {
   failed: { title: t('Failed'), counted: t('failed') },
-  refused: { title: t('Refused by the server: not sent'), counted: t('refused') },
+  refused: { title: t('Rejected by the server: not sent'), counted: t('rejected') },
   update: { title: t('Update'), counted: t('to update') },
   updated: { title: t('Updated'), counted: t('updated') },
   create: { title: t('Create'), counted: t('to create') },
   created: { title: t('Created'), counted: t('created') },
   notSent: { title: t('Not sent'), counted: t('not sent') },
   differs: {
-    title: t('Exists and differs: left as it is, because update-streams is off'),
-    counted: t('different, left as they are'),
+    title: t('Exists and differs: skipped because update-streams is off'),
+    counted: t('different but skipped'),
   },
   unchanged: { title: t('Unchanged'), counted: t('unchanged') },
 };
@@ -63,14 +63,12 @@ export function planText(shown: PlanPage, relative: (path: string) => string): s
     ),
     plan.changed === undefined
       ? t('From {0}', describeSources(plan.sources, relative))
-      : t('From a change of {0}', plan.changed.join(', ')),
+      : t('From an edit of {0}', plan.changed.join(', ')),
     '',
     stateLine(page, entries),
     ...deletionLines(page, entries),
     ...checkLines(page),
-    ...(result?.saved === undefined
-      ? []
-      : [t('The configuration as it was before is in {0}.', relative(result.saved))]),
+    ...(result?.saved === undefined ? [] : [t('The previous configuration is saved in {0}.', relative(result.saved))]),
     '',
     ...problemLines(page, relative),
     ...parts.flatMap((part) => section(part, entries)),
@@ -115,14 +113,14 @@ function keyOf({ stream, consumer }: { stream: string; consumer?: string }): str
 function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): string {
   switch (state) {
     case 'open':
-      if (result !== undefined) return t('Nothing was changed: {0}. Apply tries it again.', summary(entries));
+      if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', summary(entries));
       return t('{0}. Nothing has been sent.', capital(summary(entries)));
     case 'decided':
-      return t('{0}. Waiting for a confirmation; nothing has been sent.', capital(summary(entries)));
+      return t('{0}. Waiting for confirmation. Nothing has been sent.', capital(summary(entries)));
     case 'applying':
       return t('Applying: {0} …', summary(entries));
     case 'cancelled':
-      return result === undefined ? t('Cancelled. Nothing was sent.') : t('Cancelled. Nothing was changed.');
+      return result === undefined ? t('Canceled. Nothing was sent.') : t('Canceled. Nothing was changed.');
     case 'applied':
       return t('Applied: {0}.', summary(entries));
   }
@@ -150,10 +148,10 @@ function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): stri
   if (lost.length === 0) return [];
   const first = lost.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
-      ? t('{0} of {1}', countOf(messages, 'message'), stream)
-      : t('about {0} of {1}', countOf(messages, 'message'), stream);
+      ? t('{0} from {1}', countOf(messages, 'message'), stream)
+      : t('about {0} from {1}', countOf(messages, 'message'), stream);
   });
-  const more = lost.length > 5 ? [t('and of {0}', countOf(lost.length - 5, 'more stream'))] : [];
+  const more = lost.length > 5 ? [t('and messages from {0}', countOf(lost.length - 5, 'more stream'))] : [];
   return [t('⚠ DELETES {0}.', [...first, ...more].join(', '))];
 }
 
@@ -164,7 +162,7 @@ function checkLines({ state, plan }: PlanPage): string[] {
   const sent = plan.items.filter(({ change }) => change.action === 'create' || change.action === 'update');
   const unknown = sent.filter(({ change }) => change.judgedBy === 'unknown').length;
   const checked = t(
-    'The server has checked what changes; its figures count that as {0}.',
+    'The server has validated the changes. This adds {0} to its statistics.',
     countOf(questions, 'API error'),
   );
   return [
@@ -173,8 +171,8 @@ function checkLines({ state, plan }: PlanPage): string[] {
       ? []
       : [
           unknown === 1
-            ? t('The server checks {0} only when it is sent.', countOf(unknown, 'change'))
-            : t('The server checks {0} only when they are sent.', countOf(unknown, 'change')),
+            ? t('The server can validate {0} only when it is sent.', countOf(unknown, 'change'))
+            : t('The server can validate {0} only when they are sent.', countOf(unknown, 'change')),
         ]),
     ...unasked.map((reason) => `  ${reason}`),
   ];

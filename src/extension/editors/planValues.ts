@@ -47,9 +47,9 @@ function shownLists(from: PlainValue[], to: PlainValue[]): string {
   const removed = [...before].filter((text) => !after.has(text));
   const parts = [
     `${groupDigits(from.length)} → ${countOf(to.length, 'value')}`,
-    ...(removed.length === 0 ? [] : [t('without {0}', shownList(removed))]),
-    ...(added.length === 0 ? [] : [t('with {0}', shownList(added))]),
-    ...(added.length + removed.length === 0 ? [t('in another order')] : []),
+    ...(removed.length === 0 ? [] : [t('removing {0}', shownList(removed))]),
+    ...(added.length === 0 ? [] : [t('adding {0}', shownList(added))]),
+    ...(added.length + removed.length === 0 ? [t('reordered')] : []),
   ];
   return parts.join(', ');
 }

@@ -10,7 +10,9 @@ export function registerResultPages(pages: ResultPages): Disposable {
   return provideDocuments(uriSchemes.result, {
     provideTextDocumentContent: (uri) => {
       const page = pages.find(uri);
-      return page === undefined ? t('This result is of an earlier window and is gone.') : resultPageText(page);
+      return page === undefined
+        ? t('This result is from a previous window and is no longer available.')
+        : resultPageText(page);
     },
   });
 }

@@ -11,7 +11,7 @@ import { t } from '../ui/l10n';
  */
 export async function resultPageText(page: ResultPage): Promise<string> {
   const restored = t(
-    'Restored into context {0}, {1}, from {2}.',
+    'Restored to context {0} at {1} from {2}.',
     page.context,
     describeTime(page.at.getTime()),
     page.from,
@@ -30,13 +30,13 @@ async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
   const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
   const others = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
   const lacks = await inTurns(lacking, ({ restoredAs, outcome, error }) =>
-    visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('cancelled') : (error?.message ?? '')}`),
+    visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : (error?.message ?? '')}`),
   );
   const equal = streamsOf(restored.length - others.length, all);
   return [
     others.length + lacking.length === 0
-      ? t('Equal to the backup: {0}.', equal)
-      : t('Only {0} restored and equal to the backup.', equal),
+      ? t('Matches the backup: {0}.', equal)
+      : t('Only {0} restored and verified against the backup.', equal),
     ...(others.length === 0 ? [] : [visible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
     ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...lacks].join('\n')]),
   ];
@@ -47,9 +47,11 @@ function streamText({ result, live }: RestoredStream): string {
   const title =
     restoredAs === name
       ? t('Information for Stream {0}', restoredAs)
-      : t('Information for Stream {0}, in the backup {1}', restoredAs, name);
+      : t('Information for Stream {0}, named {1} in the backup', restoredAs, name);
   const told =
-    live === undefined ? [t('The server did not tell its configuration and state.')] : streamInformation(live);
+    live === undefined
+      ? [t('The server did not report the configuration and state of this stream.')]
+      : streamInformation(live);
   return [title, '', ...comparison(result), '', ...told, ''].map(visible).join('\n');
 }
 
@@ -58,19 +60,22 @@ function comparison(result: StreamRestoreResult): string[] {
     what,
     t('backup {0}, server {1}: {2}', expected, actual, because),
   ]);
-  return [...compared(result), ...(explained.length === 0 ? [] : ['', t('Explained:'), '', ...labelled(explained)])];
+  return [
+    ...compared(result),
+    ...(explained.length === 0 ? [] : ['', t('Expected differences:'), '', ...labelled(explained)]),
+  ];
 }
 
 function compared({ compared: outcome, notComparedBecause, differences, explained, expected }: StreamRestoreResult) {
   if (outcome === 'notCompared')
-    return [t('Restored, and not compared with the backup. {0}', notComparedBecause ?? '')];
+    return [t('Restored, but not compared with the backup. {0}', notComparedBecause ?? '')];
   if (differences.length === 0) {
-    if (explained.length > 0) return [t('Equal to the backup, but for what is explained.')];
+    if (explained.length > 0) return [t('Matches the backup, except for the expected differences below.')];
     if (expected.consumers === 0)
-      return [t('Equal to the backup: messages, bytes and sequences. It has no consumers.')];
+      return [t('Matches the backup: messages, bytes and sequences. The stream has no consumers.')];
     return [
       t(
-        'Equal to the backup: messages, bytes, sequences, {0} and where they stand.',
+        'Matches the backup: messages, bytes, sequences and {0}, including consumer positions.',
         countOf(expected.consumers, 'consumer'),
       ),
     ];

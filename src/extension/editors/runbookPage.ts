@@ -30,7 +30,7 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
       onDidChange: runbooks.onDidChange,
       provideTextDocumentContent: (uri) => {
         const page = runbooks.find(uri);
-        if (page === undefined) return t('This runbook is of an earlier window.');
+        if (page === undefined) return t('This runbook is from a previous window.');
         return runbookText(page).lines.join('\n');
       },
     }),

@@ -34,20 +34,20 @@ export function runbookText(page: RunbookPage): RunbookText {
   const text: RunbookText = { lines: [t('Runbook for context {0}', context)], lenses: [] };
   const add = (...lines: string[]) => void text.lines.push(...lines.map(visible));
   if (runbook === undefined && offline === undefined) {
-    add('', t('Looking at its servers and backups …'));
+    add('', t('Checking servers and backups…'));
     return text;
   }
   if (offline !== undefined) {
-    add(t('No answer since {0}. {1}', describeTime(offline.since.getTime()), offline.error.message));
-    add(t('This page goes by the backups on disk, and asks again every few seconds while it is visible.'));
+    add(t('No response since {0}. {1}', describeTime(offline.since.getTime()), offline.error.message));
+    add(t('This runbook is based on the backups on disk. While it is visible, it retries every few seconds.'));
   }
   if (runbook !== undefined) {
     const { at, serverVersion } = runbook.report;
     const seen =
       offline === undefined
-        ? t('Seen {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion)
-        : t('Seen last {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion);
-    add(offline === undefined ? t('{0} This page follows the cluster while it is visible.', seen) : seen);
+        ? t('Checked at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion)
+        : t('Last successful check at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion);
+    add(offline === undefined ? t('{0} This runbook updates automatically while it is visible.', seen) : seen);
     add('', ...pictureLines(runbook.report));
     if (offline === undefined) add(...runbook.report.notKnown.map((text) => `  ${text}`));
     if (runbook.report.clustered && !runbook.report.allServers && offline === undefined) {
@@ -55,7 +55,7 @@ export function runbookText(page: RunbookPage): RunbookText {
     }
   }
   const steps = offline?.steps ?? runbook?.steps ?? [];
-  if (steps.length === 0) add('', t('Nothing has to be done.'));
+  if (steps.length === 0) add('', t('No action is needed.'));
   for (const phase of phases) {
     const ofPhase = steps.flatMap((step, index) => (step.phase === phase ? [{ step, number: index + 1 }] : []));
     if (ofPhase.length > 0) add('', titleOf(phase, steps));
@@ -72,12 +72,10 @@ export function runbookText(page: RunbookPage): RunbookText {
 }
 
 function titleOf(phase: RunbookPhase, steps: readonly RunbookStep[]): string {
-  if (phase !== 'ifGone') return phase === 'first' ? t('First') : t('Afterwards');
+  if (phase !== 'ifGone') return phase === 'first' ? t('First') : t('Afterward');
   const servers = steps.find(({ kind }) => kind === 'startServers')?.open ?? [];
-  if (servers.length === 0) return t('For what does not come back');
-  return servers.length === 1
-    ? t('If {0} does not come back', listed(servers))
-    : t('If {0} do not come back', listed(servers));
+  if (servers.length === 0) return t('If the servers or their data cannot be recovered');
+  return t('If {0} cannot be restarted', listed(servers));
 }
 
 function pictureLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): string[] {
@@ -91,16 +89,16 @@ function pictureLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport):
   const away = servers.filter(({ online }) => !online);
   const silent = (name: string, since: string | undefined) =>
     since === undefined
-      ? t('{0} does not answer', name)
-      : t('{0} does not answer since {1}', name, describeTime(Date.parse(since)));
+      ? t('{0} is not responding', name)
+      : t('{0} has not responded since {1}', name, describeTime(Date.parse(since)));
   return [
-    ...group(t('Lost, or out of reach'), lost),
-    ...group(t('Goes on'), goesOn),
+    ...group(t('Lost or unreachable'), lost),
+    ...group(t('Other streams'), goesOn),
     t('Servers'),
     ...away.map(({ name, offlineSince }) => `  ${silent(name, offlineSince)}`),
-    ...(away.length === 0 ? [`  ${t('all that are known answer')}`] : []),
+    ...(away.length === 0 ? [`  ${t('all known servers are responding')}`] : []),
     ...(meta?.held === false
-      ? [`  ${t('the cluster has no majority: no stream can be made, moved or restored')}`]
+      ? [`  ${t('the cluster has no quorum: streams cannot be created, moved or restored')}`]
       : []),
   ];
 }
@@ -113,14 +111,14 @@ function stepLines(step: RunbookStep, number: number): string[] {
   const under = (line: string) => `     ${line}`;
   const isNamed = open.length <= mostNamed || open.every((name) => text.includes(name));
   const steps = listed(after.map(String));
-  const notBefore = after.length === 1 ? t('Not before step {0}.', steps) : t('Not before steps {0}.', steps);
+  const notBefore = after.length === 1 ? t('Complete step {0} first.', steps) : t('Complete steps {0} first.', steps);
   return [
     head,
     ...(state === 'waits' ? [under(notBefore)] : []),
     ...(why === undefined ? [] : [under(why)]),
     ...(isNamed ? [] : [under(listed(open))]),
     ...(done.length === 0 ? [] : [under(t('Done: {0}', listed(done)))]),
-    ...(underWay.length === 0 ? [] : [under(t('Under way: {0}', listed(underWay)))]),
+    ...(underWay.length === 0 ? [] : [under(t('In progress: {0}', listed(underWay)))]),
     ...typed.map((line) => under(`    ${line}`)),
   ];
 }
@@ -142,11 +140,11 @@ export function lensTitle({ id, targets }: RunbookCommand): string {
     case 'backupStream':
       return t('Back Up {0}', what);
     case 'promoteMirror':
-      return t('Work On with a Mirror of {0}…', what);
+      return t('Promote Mirror of {0}…', what);
     case 'extractToStore':
       return t('Extract {0}…', what);
     case 'removePeer':
-      return streams.length === 0 ? t('Remove {0} from the Cluster…', server) : t('Take {0} Out of {1}…', server, what);
+      return streams.length === 0 ? t('Remove {0} from the Cluster…', server) : t('Remove {0} from {1}…', server, what);
     case 'acceptReset':
       return t('Accept Reset of {0}…', what);
     case 'addContext':
@@ -156,7 +154,7 @@ export function lensTitle({ id, targets }: RunbookCommand): string {
     case 'cleanUpRestore':
       return t('Clean Up {0}…', what);
     case 'compareWithLive':
-      return t('Compare with Live…');
+      return t('Compare with Server…');
     case 'openBackupFolder':
       return t('Open Backup Folder…');
   }

@@ -28,7 +28,7 @@ export const streamKindNames: Readonly<Record<StreamKind, string>> = {
   objects: t('object bucket'),
   mirror: t('mirror'),
   sourced: t('sourced stream'),
-  memory: t('stream in memory'),
+  memory: t('in-memory stream'),
   plain: t('stream'),
 };
 

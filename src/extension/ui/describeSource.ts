@@ -34,6 +34,6 @@ export function describeSource({ path, set }: KnownSource, shorten: (path: strin
   if (set === undefined) return shorten(path);
   const part = relative(set.path, path);
   const folder = set.renamed === undefined ? '' : ` ${t('(folder {0})', set.renamed)}`;
-  const name = t('the backup of {0} of {1}', set.context, describeTime(Date.parse(set.started))) + folder;
+  const name = t('the backup of {0} taken at {1}', set.context, describeTime(Date.parse(set.started))) + folder;
   return part === '' ? name : `${name}, ${part}`;
 }

@@ -130,7 +130,7 @@ function told(label: string, value: unknown): LabelledLine[] {
 
 function originOf({ name, external }: JsonObject): string {
   const origin = textOr(name, t('a stream'));
-  return typeof external === 'object' && external !== null ? t('{0} of another account or domain', origin) : origin;
+  return typeof external === 'object' && external !== null ? t('{0} in another account or domain', origin) : origin;
 }
 
 function filtersOf({ filter_subject: one, filter_subjects: several }: JsonObject): string[] {

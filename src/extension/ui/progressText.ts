@@ -15,12 +15,12 @@ const bytesPerStream = 256 * 1024;
 const withoutNews: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
 
 const phaseTexts: Record<Phase, (streams: string) => string> = {
-  wait: (streams) => t('Another run has its turn before {0}', streams),
+  wait: (streams) => t('Waiting for another operation before processing {0}', streams),
   backup: (streams) => t('Backing up {0}', streams),
-  flush: () => t('Writing to the disk'),
+  flush: () => t('Writing to disk'),
   verify: (streams) => t('Verifying {0}', streams),
   upload: (streams) => t('Uploading {0}', streams),
-  recover: (streams) => t('The server recovers {0}', streams),
+  recover: (streams) => t('Waiting for the server to recover {0}', streams),
   extract: (streams) => t('Extracting {0}', streams),
   copy: (streams) => t('Copying {0}', streams),
   compare: (streams) => t('Comparing {0}', streams),
@@ -68,7 +68,7 @@ function describePhase(phase: Phase, streams: string, quiet: number): string {
   if (quiet < quietAfter) return doing;
   return withoutNews.has(phase)
     ? t('{0} for {1}', doing, describeSeconds(quiet))
-    : t('{0}, nothing new for {1}', doing, describeSeconds(quiet));
+    : t('{0}, no progress for {1}', doing, describeSeconds(quiet));
 }
 
 function describeSeconds(seconds: number): string {

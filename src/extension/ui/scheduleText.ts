@@ -75,9 +75,13 @@ export function scheduleNote(state: ScheduleState | undefined): { text: string }
 export function scheduleLines(state: ScheduleState | undefined): [string, string][] {
   if (state === undefined) return [];
   const { hours, data, directory, phase, due, timeOfDay, retention } = state;
-  const next = { waiting: describeTime(due), asking: t('due, and waits for you'), running: t('under way') };
+  const next = {
+    waiting: describeTime(due),
+    asking: t('due, waiting for your confirmation'),
+    running: t('in progress'),
+  };
   return [
-    [data ? t('Backups with data') : t('Backups of the configuration'), describeHours(hours)],
+    [data ? t('Backups with data') : t('Configuration backups'), describeHours(hours)],
     [t('Time of day'), timeOfDay ?? ''],
     [t('Retention'), retention === undefined ? t('all backups are kept') : describeRetention(retention)],
     [t('Backup folder'), directory],

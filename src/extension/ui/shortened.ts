@@ -17,5 +17,5 @@ export function shortened(message: string): string {
   const ends = [...message.slice(0, longest - 100).matchAll(/[.!?](?= )/g)].map(({ index }) => index + 1);
   const end = ends.findLast((each) => each <= keptOfLonger) ?? ends[0];
   const kept = end === undefined ? `${message.slice(0, keptOfLonger)}…` : message.slice(0, end);
-  return t('{0} The rest is in the log.', kept);
+  return t('{0} See the log for the full message.', kept);
 }

@@ -27,7 +27,7 @@ export class TaskTerminal implements Pseudoterminal {
 
   handleInput(typed: string): void {
     if (!typed.includes(controlC) || this.cancellation.token.isCancellationRequested) return;
-    this.print(t('Cancelling…'));
+    this.print(t('Canceling…'));
     this.cancellation.cancel();
   }
 

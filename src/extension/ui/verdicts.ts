@@ -3,15 +3,15 @@ import { t } from './l10n';
 
 /** Display text of each recovery status, most severe first. */
 export const verdictText: Readonly<Record<RecoveryVerdict, string>> = {
-  noWayBack: t('no way back'),
-  behindBackup: t('has lost messages'),
-  leftByRestore: t('perhaps left by a failed restore'),
+  noWayBack: t('unrecoverable'),
+  behindBackup: t('messages lost'),
+  leftByRestore: t('possibly left by a failed restore'),
   restoreFromBackup: t('restore from backup'),
   restoreFromMirror: t('restore from a mirror'),
-  noFreeServer: t('no free server to heal on'),
-  waitsForPeerRemoval: t('waits for a dead peer to be removed'),
+  noFreeServer: t('no spare server'),
+  waitsForPeerRemoval: t('waiting for peer removal'),
   needsNewerServer: t('needs a newer server'),
-  healsByItself: t('heals by itself'),
+  healsByItself: t('recovering'),
   healthy: t('healthy'),
 };
 

@@ -10,14 +10,14 @@ import { Row } from './row';
 const titles: Partial<Record<ErrorCode, string>> = {
   connectionRefused: t('Connection refused'),
   connectionLost: t('Connection lost'),
-  unauthorized: t('Not authorised'),
+  unauthorized: t('Not authorized'),
   permissionDenied: t('Permission denied'),
   tlsFailed: t('TLS failed'),
   jetStreamNotEnabled: t('JetStream is not enabled'),
   serverError: t('Server error'),
-  timeout: t('No answer in time'),
+  timeout: t('Timed out'),
   invalidContext: t('Invalid context'),
-  contextNotFound: t('The context is gone'),
+  contextNotFound: t('Context not found'),
   notSupported: t('Not supported'),
   archiveDamaged: t('Damaged'),
   fileAccess: t('Cannot be read'),
@@ -41,7 +41,7 @@ export class ErrorRow extends Row {
   }
 
   get title(): string {
-    return this.needsConsent ? t('Wants to run a program') : (titles[this.error.code] ?? t('Error'));
+    return this.needsConsent ? t('Program needs approval') : (titles[this.error.code] ?? t('Error'));
   }
 
   override item(): TreeItem {

@@ -16,7 +16,7 @@ import type { Condition, Verifications } from './verifications';
 
 const verifiedAtBackup: Condition = {
   state: 'verified',
-  reason: t('Verified to the last record while it was backed up.'),
+  reason: t('Fully verified during the backup.'),
 };
 
 const notVerified: Condition = { state: 'notVerified', reason: t('Not verified since this window opened.') };
@@ -94,7 +94,7 @@ export function placeOf({ archivePath, folder }: SourceStream): string {
  * @param time Verification time in milliseconds since the Unix epoch.
  */
 export function verifiedCondition(time: number): Condition {
-  return { state: 'verified', reason: t('Verified to the last record, {0}.', describeTime(time)) };
+  return { state: 'verified', reason: t('Fully verified at {0}.', describeTime(time)) };
 }
 
 function damaged(reasons: readonly string[]): Condition {

@@ -42,7 +42,7 @@ export class Extractions {
     token?: CancellationToken,
   ): Promise<ExtractToStoreResult> {
     const request = { ...asked, ...this.own() };
-    const title = t('Laying streams into {0}', asked.storeDirectory);
+    const title = t('Extracting streams to {0}', asked.storeDirectory);
     return await this.runner.run(title, (signal) => extractToStore(request, signal), token);
   }
 

@@ -78,7 +78,7 @@ export class LastBackups implements Disposable {
     followed.reads
       .run(() => this.read(context, followed))
       .catch((error: unknown) => {
-        if (!isCancelled(error)) this.log.error(t('looking for the backups of context {0}', context), error);
+        if (!isCancelled(error)) this.log.error(t('reading the backups of context {0}', context), error);
       });
   }
 

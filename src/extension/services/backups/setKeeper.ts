@@ -144,10 +144,7 @@ async function removeFolder(
     return 'trashed';
   } catch (cause) {
     if (!(await mayDelete())) {
-      const text = t(
-        'There is no trash that takes {0}. It is left as it is: it can only be deleted for good.',
-        directory,
-      );
+      const text = t('Could not move {0} to the trash, so it was kept. It can only be deleted permanently.', directory);
       throw new BackupError('confirmationRequired', text, { option: 'forGood', cause });
     }
     await deleteSet(directory);

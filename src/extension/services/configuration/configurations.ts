@@ -89,7 +89,7 @@ export class Configurations {
     token?: CancellationToken,
   ): Promise<ConfigurationPlan> {
     const request = { ...rest, settings: await this.resolve(context), askServer: this.settings.askServer() };
-    const title = t('Planning a change of streams of {0}', context);
+    const title = t('Planning stream changes in {0}', context);
     return await this.runner.run(title, (signal) => planStreamChange(request, signal), token);
   }
 

@@ -94,7 +94,7 @@ export class Connections implements Disposable {
     const { kind } = this.stateOf(context);
     if ((kind !== 'closed' && kind !== 'failed') || this.guard.mayConnectUnasked(context)) return;
     const text = t(
-      'Context "{0}": it is protected, and connects only when you ask. Choose Connect in the Contexts view.',
+      'Context "{0}": protected contexts do not connect automatically. Choose Connect in the Contexts view.',
       context,
     );
     throw new BackupError('protectedContext', text);

@@ -58,7 +58,7 @@ export class ContextGuard implements Disposable {
     if (protection === 'readOnly') throw readOnlyContext(context);
     if (protection === 'protected' && confirmed !== context) {
       const message = t(
-        'Context "{0}" is protected: writing to it needs the option "confirmContext" with its name.',
+        'Context "{0}" is protected. To write to it, set the option "confirmContext" to its name.',
         context,
       );
       throw new BackupError('confirmationRequired', message, { option: 'confirmContext' });

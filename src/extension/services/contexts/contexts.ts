@@ -61,7 +61,7 @@ export class Contexts implements Disposable {
     this.owned.add(
       this.watch.onDidChange((paths) => {
         if (!mayConcern(paths, store.root)) return;
-        this.reload().catch((error: unknown) => log.warn(t('Reading the contexts: {0}', messageOf(error))));
+        this.reload().catch((error: unknown) => log.warn(t('Could not read the contexts: {0}', messageOf(error))));
       }),
     );
   }

@@ -71,7 +71,7 @@ export class LiveUpdates implements Disposable {
       intervalMs: () => (this.visible && !this.away ? this.settings.liveRefreshSeconds() * 1000 : 0),
       mayConnect: (state) => this.mayConnect(context, state),
       missed,
-      onError: (error) => this.log.debug(t('reading context {0} again: {1}', context, messageOf(error))),
+      onError: (error) => this.log.debug(t('refreshing context {0}: {1}', context, messageOf(error))),
     });
     this.followed.add(followed);
     followed.schedule();

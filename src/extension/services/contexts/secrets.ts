@@ -72,11 +72,13 @@ export class ContextSecrets {
     if (missing.length === 0) return file;
     if (kept.of !== identityOf(file)) {
       const message = t(
-        'The file of context "{0}" was changed after its {1} was typed into VS Code.',
+        'The file for context "{0}" has changed since you entered its {1} in VS Code.',
         name,
         missing.join(', '),
       );
-      throw new BackupError('invalidContext', t('{0} Edit the context and type it again.', message), { context: name });
+      throw new BackupError('invalidContext', t('{0} Edit the context and enter the credentials again.', message), {
+        context: name,
+      });
     }
     return { ...file, ...Object.fromEntries(missing.map((field) => [field, kept.secrets[field]])) };
   }

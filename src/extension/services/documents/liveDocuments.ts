@@ -98,11 +98,11 @@ export class LiveDocuments implements Disposable {
     const known = this.open.get(uri.toString());
     if (known !== undefined && this.announced.delete(uri.toString())) return known.text;
     const of = readLiveUri(uri);
-    if (of === undefined) return t('This is not the address of a configuration.');
+    if (of === undefined) return t('This URI does not identify a configuration.');
     const document = known ?? {
       uri,
       of,
-      answer: { problem: t('It was not read yet.') },
+      answer: { problem: t('It has not been loaded yet.') },
       text: '',
       form: '',
       askedAt: 0,

@@ -59,7 +59,7 @@ export class MessagePages implements Disposable {
   shown(uri = window.activeTextEditor?.document.uri.toString()): ShownMessages {
     const shown = uri === undefined ? undefined : this.find(uri);
     if (shown !== undefined) return shown;
-    throw new BackupError('invalidOption', t('Open the messages of a stream first, by JetStream: Show Messages.'));
+    throw new BackupError('invalidOption', t('No messages are open. Run JetStream: Show Messages first.'));
   }
 
   /** Reads messages and shows them, reusing the stream's editor if one is open. */

@@ -57,7 +57,7 @@ export class Peers {
     token?: CancellationToken,
   ): Promise<RemovePeerResult> {
     const request = { ...removal, settings: await this.resolve(context) };
-    const title = t('Taking {0} out of streams of {1}', removal.peer, context);
+    const title = t('Removing {0} from streams in {1}', removal.peer, context);
     const result = await this.runner.run(title, (signal) => removePeer(request, signal), token);
     this.requests.request({ context });
     return result;
@@ -103,7 +103,7 @@ export class Peers {
     const missing = othersAtStake(context, plan).find((name) => others.every((permit) => permit.context !== name));
     if (missing !== undefined) {
       const text = t(
-        'Streams of context "{0}" lose messages by the removal of {1}, and nobody let it be written to.',
+        'Removing {1} can lose messages from streams in context "{0}", and writing to that context was not confirmed.',
         missing,
         plan.peer,
       );
@@ -153,7 +153,7 @@ export class Peers {
     const system = chosen ?? this.settings.systemContextOf(context);
     if (system !== undefined) return system;
     const text = t(
-      'This needs a user of the system account. Name a context of it in the option "systemContext", or for {0} in the setting "jetstream.systemContexts".',
+      'This operation requires a system account user. Specify a system account context in the option "systemContext", or map {0} to one in the setting "jetstream.systemContexts".',
       context,
     );
     throw new BackupError('invalidOption', text, { option: 'systemContext' });

@@ -28,7 +28,7 @@ export class RestoreCleanUps {
     streams: readonly string[] | undefined,
     token?: CancellationToken,
   ): Promise<CleanUpRestoreResult> {
-    const title = t('Looking for what failed restores left in {0}', context);
+    const title = t('Checking {0} for leftovers of failed restores', context);
     return await this.run(title, context, { streams, confirmed: [] }, token);
   }
 
@@ -44,7 +44,7 @@ export class RestoreCleanUps {
     confirmed: readonly string[],
     token?: CancellationToken,
   ): Promise<CleanUpRestoreResult> {
-    const title = t('Deleting what failed restores left in {0}', context);
+    const title = t('Deleting leftovers of failed restores in {0}', context);
     const result = await this.run(title, context, { streams, confirmed }, token);
     this.requests.request({ context });
     return result;

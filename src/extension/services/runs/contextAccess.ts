@@ -78,7 +78,7 @@ export class ContextAccess {
     await this.ask(context, async (api) => {
       if (consumer === undefined) return void (await api.streamInfo(stream));
       if ((await api.findConsumer(stream, consumer)) !== undefined) return;
-      const text = t('Stream {0} of {1} has no consumer {2}.', stream, context, consumer);
+      const text = t('Stream {0} in {1} has no consumer {2}.', stream, context, consumer);
       throw new BackupError('invalidOption', text, { option: 'consumer' });
     });
   }

@@ -78,7 +78,7 @@ export class Copies {
         ...{ context, streams, backupFolder: this.places.safetyFolder() },
         ...{ data: true, consumers: true, checkMessages: false, keepPartial: false, safety: 'copy' },
       },
-      t('Reading {0} of {1}', what, context),
+      t('Reading {0} from {1}', what, context),
       token,
     );
     const { directory } = saved;

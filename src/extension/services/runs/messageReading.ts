@@ -25,7 +25,7 @@ export class MessageReading implements Disposable {
    * @throws BackupError if the messages cannot be read.
    */
   async read(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<MessagePage> {
-    const title = t('Reading messages of {0}', of.stream);
+    const title = t('Reading messages from {0}', of.stream);
     if ('context' in of) return await withWaiting(title, this.access.readMessages(of.context, of.stream, query));
     return (await this.runner.run(title, (signal) => this.backups.read(of, query, signal), token)).page;
   }

@@ -39,10 +39,10 @@ function failed(name: string, error: PlainError): StreamRestoreResult {
 }
 
 function withoutMessages(name: string, from: string): PlainError {
-  const message = t('Stream {0} of {1} cannot be backed up with its messages, and is not copied.', name, from);
+  const message = t('Stream {0} in {1} was not copied because its messages cannot be backed up.', name, from);
   return toPlainError(new BackupError('notSupported', message));
 }
 
 function cancelled(name: string): PlainError {
-  return toPlainError(new BackupError('cancelled', t('The copy of stream {0} was cancelled.', name)));
+  return toPlainError(new BackupError('cancelled', t('Copying stream {0} was canceled.', name)));
 }

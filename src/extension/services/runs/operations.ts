@@ -56,7 +56,7 @@ export class Operations implements Disposable {
    */
   async plan({ context, stream, folder }: UnfinishedOperation, resolution: Resolution): Promise<ResolutionPlan> {
     const request = { ...(await this.requestFor(context)), folder, resolution };
-    const title = t('Checking stream {0} of {1}', stream, context);
+    const title = t('Checking stream {0} in {1}', stream, context);
     return await this.runner.run(title, (signal) => planResolution(request, signal));
   }
 
@@ -67,7 +67,7 @@ export class Operations implements Disposable {
    */
   async resolve({ context }: WritePermit, plan: ResolutionPlan, confirmed: string[]): Promise<ResolutionResult> {
     const request = { ...(await this.requestFor(context)), confirmed };
-    const title = t('Resolving the operation on stream {0} of {1}', plan.operation.stream, context);
+    const title = t('Resolving the operation on stream {0} in {1}', plan.operation.stream, context);
     try {
       return await this.runner.run(title, (signal) => resolveOperation(request, plan, signal));
     } finally {

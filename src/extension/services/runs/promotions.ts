@@ -49,7 +49,7 @@ export class Promotions {
    */
   async look(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
     const settings = await this.resolve(context);
-    const title = t('Looking at mirror {0} of {1}', stream, context);
+    const title = t('Checking mirror {0} in {1}', stream, context);
     const seen = await this.runner.run(title, (signal) => lookAtMirror({ settings, stream }, signal), token);
     if (seen.subjectsAreKnown) return seen;
     const subjects = await this.subjectsInFile(context, seen.origin);
@@ -78,7 +78,7 @@ export class Promotions {
       return await this.copies.copy(permit, { from: context, streams: [stream], ...promotion.restore, check }, token);
     }
     const request = { settings: await this.resolve(context), stream, ...wanted, subjects: promotion.subjects };
-    const title = t('Making mirror {0} of {1} a stream of its own', stream, context);
+    const title = t('Promoting mirror {0} in {1}', stream, context);
     const result = await this.runner.run(
       title,
       (signal) => promoteInPlace({ ...request, ...(server && { server }) }, signal),

@@ -48,8 +48,8 @@ export class Removals {
     const names = nameOrCount(what.streams);
     const title =
       what.removal.kind === 'stream'
-        ? t('Deleting {0} of {1}', names, context)
-        : t('Deleting in {0} of {1}', names, context);
+        ? t('Deleting {0} from {1}', names, context)
+        : t('Deleting from {0} in {1}', names, context);
     const result = await this.runner.run(title, (signal) => removeFromStreams(request, signal), token);
     this.requests.request();
     return result;

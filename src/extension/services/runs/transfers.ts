@@ -135,7 +135,10 @@ export class Transfers {
     if (folder !== undefined) return join(folder.uri.fsPath, path);
     throw new BackupError(
       'invalidOption',
-      t('No folder is open, so "{0}" is nowhere. Open a folder, or name the directory by its whole path.', path),
+      t(
+        'Cannot resolve the relative path "{0}" because no folder is open. Open a folder or specify an absolute path.',
+        path,
+      ),
       { option: 'directory' },
     );
   }

@@ -28,5 +28,5 @@ const mostTyped = 3;
  */
 export function typedNames(names: readonly string[], promptOf: (name: string) => string, all: string): TextStep[] {
   if (names.length <= mostTyped) return names.map((name) => typedName(name, promptOf(name)));
-  return [typedName(String(names.length), t('{0} Type their number, {1}, to confirm.', all, names.length))];
+  return [typedName(String(names.length), t('{0} To confirm, type the count: {1}.', all, names.length))];
 }

@@ -25,7 +25,7 @@ const chains = new AsyncLocalStorage<Chain>();
 class WentBack extends Error {
   constructor(readonly chain: Chain) {
     // Not translated: this error is always caught and never shown.
-    super('The person went back to the question before.');
+    super('The user went back to the previous prompt.');
   }
 }
 
@@ -67,7 +67,7 @@ export function hasWayBack(): boolean {
  */
 export function goBack(): never {
   const chain = current();
-  if (chain === undefined) throw new Error('There is no question to go back to.');
+  if (chain === undefined) throw new Error('There is no previous prompt.');
   throw new WentBack(chain);
 }
 

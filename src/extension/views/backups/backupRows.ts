@@ -111,10 +111,10 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
     const lost = outcomes.failed + outcomes.cancelled;
     return [
       [t('Server'), t('nats-server {0}', serverVersion)],
-      [t('Begun'), describeTime(Date.parse(started))],
-      [t('Ended'), describeTime(Date.parse(finished))],
-      [t('Holds'), describeSet(this.backup.summary)],
-      [t('Backed up in part'), partial > 0 ? countOf(partial, 'stream') : ''],
+      [t('Started'), describeTime(Date.parse(started))],
+      [t('Finished'), describeTime(Date.parse(finished))],
+      [t('Contents'), describeSet(this.backup.summary)],
+      [t('Partially backed up'), partial > 0 ? countOf(partial, 'stream') : ''],
       [t('Not backed up'), lost > 0 ? countOf(lost, 'stream') : ''],
     ];
   }
@@ -123,9 +123,9 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
 type OtherKind = Exclude<WholeBackup['kind'], 'set'>;
 
 const writtenBy: Readonly<Record<OtherKind, string>> = {
-  accountFolder: t('the nats command line, as the backup of an account'),
-  flatFolder: t('the nats command line, as the backup of an account, or exported from a backup'),
-  streamFolder: t('the nats command line, as the backup of a stream'),
+  accountFolder: t('the NATS CLI (account backup)'),
+  flatFolder: t('the NATS CLI (account backup), or an export from a backup'),
+  streamFolder: t('the NATS CLI (stream backup)'),
   damaged: '',
 };
 
@@ -140,8 +140,8 @@ class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
   protected lines(): readonly Line[] {
     return [
       [t('Written by'), writtenBy[this.backup.kind]],
-      [t('Holds'), this.figures()],
-      [t('Last written to'), describeTime(this.backup.time)],
+      [t('Contents'), this.figures()],
+      [t('Last modified'), describeTime(this.backup.time)],
     ];
   }
 

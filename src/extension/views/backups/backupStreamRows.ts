@@ -89,13 +89,13 @@ class StreamWithDataRow extends Row {
     const damaged = this.state === 'damaged';
     const lines = [
       [t('State'), damaged ? '' : reason],
-      [t('Holds'), describeFigures(this.content)],
+      [t('Contents'), describeFigures(this.content)],
       [t('Incomplete'), manifestEntry?.error?.message],
-      [t('Beside the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
+      [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
       [t('Taken'), manifestEntry?.takenAt],
       [t('Sequences'), manifestEntry && t('{0} to {1}', manifestEntry.firstSeq, manifestEntry.lastSeq)],
       [t('Consumers'), manifestEntry && String(manifestEntry.consumers)],
-      [t('Kept in the manifest'), missingConsumers.map((consumer) => consumer.name).join(', ')],
+      [t('Consumers saved in the manifest'), missingConsumers.map((consumer) => consumer.name).join(', ')],
       [t('Archive'), formatBytes(archiveBytes)],
       [t('Folder'), folder],
     ] as const;
@@ -162,7 +162,7 @@ class StreamWithoutDataRow extends Row {
   override tooltip(): MarkdownString {
     const { name, outcome, error } = this.entry;
     const lines = [
-      [t('State'), t('{0}; the backup holds no data of it', outcomeNames[outcome])],
+      [t('State'), t('{0}; the backup contains no data for this stream', outcomeNames[outcome])],
       [t('Cause'), error?.message],
     ] as const;
     return linesOf(name, lines, ...this.problems.map(({ problem }) => ({ text: problem.message })));
@@ -186,7 +186,7 @@ const outcomeNames: Readonly<Record<ManifestStream['outcome'], string>> = {
   backedUp: t('backed up'),
   configurationOnly: t('configuration only'),
   failed: t('failed'),
-  cancelled: t('cancelled'),
+  cancelled: t('canceled'),
 };
 
 /** @param stream `place` tells it from another of the same name, which may have the same files */
@@ -263,6 +263,8 @@ class AddedRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(basename(this.path), [[t('File'), this.path]], { text: t('It came after the backup was made.') });
+    return linesOf(basename(this.path), [[t('File'), this.path]], {
+      text: t('This file was added after the backup was created.'),
+    });
   }
 }

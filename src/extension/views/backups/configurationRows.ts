@@ -46,8 +46,8 @@ export class ConfigurationFolderRow extends Row {
 
   override tooltip(): MarkdownString {
     return linesOf(nameOfConfigurationFolder(this.path), [
-      [t('Holds'), this.holds],
-      [t('Last written to'), describeTime(this.folder.time)],
+      [t('Contents'), this.holds],
+      [t('Last modified'), describeTime(this.folder.time)],
       [t('Saved before changes'), this.undo && countOf(this.undo.saved.length, 'time')],
       [t('Folder'), this.path],
     ]);
@@ -98,7 +98,7 @@ export class UndoRow extends Row {
 
   override tooltip(): MarkdownString {
     return linesOf(t('Before changes'), [
-      [t('Holds'), t('the configuration of what was changed, as it was before')],
+      [t('Contents'), t('the previous configuration of the streams and consumers that were changed')],
       [t('Folder'), this.path],
     ]);
   }
@@ -131,7 +131,7 @@ class SavedRow extends Row {
 
   override tooltip(): MarkdownString {
     return linesOf(this.label, [
-      [t('To undo the change'), t('Restore Configuration, with updates')],
+      [t('To undo the change'), t('Run Restore Configuration with updates enabled')],
       [t('Folder'), this.path],
     ]);
   }
@@ -145,7 +145,7 @@ class SavedRow extends Row {
   }
 
   private get label(): string {
-    return t('Before the change of {0}', describeTime(setTimeOf(this.path) ?? NaN));
+    return t('Before the change at {0}', describeTime(setTimeOf(this.path) ?? NaN));
   }
 }
 

@@ -34,7 +34,9 @@ export class PartialRow extends Row {
 
   override tooltip(): MarkdownString {
     const state = this.backup.abandoned
-      ? t('The process that wrote it is gone. It holds no complete backup and can be removed.')
+      ? t(
+          'The process that was writing this folder has exited. The folder contains no complete backup and can be removed.',
+        )
       : t('A backup is being written here.');
     return linesOf(describeTime(startOf(this.path)), [
       [t('State'), state],

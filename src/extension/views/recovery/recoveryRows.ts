@@ -69,7 +69,7 @@ class AccountRow extends Row {
     return linesOf(
       this.context,
       [
-        [t('Seen'), at],
+        [t('Checked'), at],
         ['nats-server', serverVersion],
       ],
       ...notes,
@@ -81,15 +81,15 @@ class AccountRow extends Row {
     const group =
       meta?.size === undefined
         ? t('The meta group')
-        : t('The meta group of {0} servers, {1} needed', meta.size, meta.needed ?? '?');
+        : t('The meta group ({0} servers, {1} required)', meta.size, meta.needed ?? '?');
     const quorum =
       meta?.held === true
-        ? t('{0} has its quorum', group)
-        : t('{0} has no quorum: no stream can be made, moved or restored', group);
+        ? t('{0} has quorum', group)
+        : t('{0} has no quorum: streams cannot be created, moved or restored', group);
     return Promise.resolve([
       clustered
         ? new InfoRow(this, quorum, meta?.held === true ? 'pass' : 'error')
-        : new InfoRow(this, t('One server, without a cluster')),
+        : new InfoRow(this, t('Standalone server')),
       ...servers.map((server) => new ServerRow(this, server)),
       ...notKnown.map((text) => new InfoRow(this, text)),
       ...(onlyInBackups.length === 0 ? [] : [new SavedStreamsRow(this, this.context, onlyInBackups)]),
@@ -165,10 +165,10 @@ class StreamRow extends Row {
     return linesOf(
       name,
       [
-        [t('Verdict'), verdictText[verdict]],
+        [t('Recovery status'), verdictText[verdict]],
         [t('Quorum needed'), String(quorumNeeded)],
         [t('Leader'), leader],
-        [t('Mirrors (no backup: deletes are not carried)'), mirrors.join(', ')],
+        [t('Mirrors (not backups: deletions are not replicated)'), mirrors.join(', ')],
         [t('Sourced by'), sourcedBy.join(', ')],
       ],
       { text: why, icon: 'info' },
@@ -188,8 +188,8 @@ class StreamRow extends Row {
 const conditionNames: readonly [keyof RecoveryConditions, string][] = [
   ['replicas', t('Three replicas or more')],
   ['quorum', t('Quorum')],
-  ['freeServer', t('A free server')],
-  ['peersRemoved', t('Dead servers removed')],
+  ['freeServer', t('Spare server')],
+  ['peersRemoved', t('Lost peers removed')],
 ];
 
 class ConditionRow extends Row {

@@ -65,12 +65,12 @@ class SavedStreamRow extends Row {
   override tooltip(): MarkdownString {
     const { messages, directory, reset } = this.saved.lastVerifiedBackup;
     const text = t(
-      '{0} does not have it. If it was deleted on purpose, there is nothing to do; else Restore Streams brings it back.',
+      'This stream does not exist in {0}. If it was deleted on purpose, no action is needed. Otherwise, run Restore Streams.',
       this.context,
     );
     const lines = [
-      [t('Holds'), countOf(messages, 'message')],
-      [t('In'), directory],
+      [t('Contents'), countOf(messages, 'message')],
+      [t('Folder'), directory],
     ] as const;
     if (reset === undefined) return linesOf(this.stream, lines, { text, icon: 'info' });
     return linesOf(this.stream, lines, {
