@@ -131,7 +131,7 @@ async function leftIn(
   } catch (error) {
     // A request may time out in a cluster that has just lost a server. The rest of the report is still valid.
     if (!isBackupError(error) || isCancelled(error)) throw error;
-    return { found: new Map(), notKnown: [`What failed restores left is not known. ${error.message}`] };
+    return { found: new Map(), notKnown: [`Could not check for leftovers of failed restores. ${error.message}`] };
   }
 }
 
@@ -149,12 +149,15 @@ function onlyInBackups(
 }
 
 function leftOut(listing: StreamListing | undefined, notAsked: readonly string[], isAnonymous: boolean): string[] {
-  const unsure = 'Streams came and went while they were listed: one may be left out.';
-  const many = `${countOf(notAsked.length, 'stream')} without an answer were not asked for one by one. A system account tells of all.`;
+  const unsure =
+    'A stream may be missing from this report, because streams were created or deleted during the listing.';
+  const many =
+    `Not queried individually: ${countOf(notAsked.length, 'unresponsive stream')}. ` +
+    'Use a system account context to get the state of all streams.';
   const others = isAnonymous
     ? 'Streams without a backup are omitted, because the account of this context could not be determined.'
-    : 'Those without a backup and without a replica on a server that answers are left out.';
-  const unlisted = `The meta group has no leader, so that nobody lists the streams. ${others}`;
+    : 'Streams that have neither a backup nor a replica on a responding server are omitted.';
+  const unlisted = `Streams cannot be listed because the meta group has no leader. ${others}`;
   return [
     ...(listing === undefined ? [unlisted] : []),
     ...(listing?.unsure ? [unsure] : []),

@@ -78,7 +78,7 @@ async function removeOne(
     throwIfAborted(signal, `Cleaning up stream ${stream}`);
     await assertUnchanged(api, stream, left);
     await remove(api, stream);
-    const text = `${describeLeftByRestore(stream, left)} It was deleted, as was confirmed.`;
+    const text = `${describeLeftByRestore(stream, left)} The stream was deleted, as confirmed.`;
     emit({ kind: 'message', level: 'info', text });
     return { outcome: 'removed' };
   } catch (thrown) {
@@ -92,7 +92,7 @@ async function removeOne(
 async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRestore): Promise<void> {
   const consumers = await api.consumerNames(stream);
   if (consumers.length === 0 && isAsFound(left, await api.findStream(stream))) return;
-  const text = `Stream ${stream} has changed since it was looked at, and was left as it is. Look at it before you try again.`;
+  const text = `Stream ${stream} was not deleted because it has changed since it was checked. Inspect it before you try again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 

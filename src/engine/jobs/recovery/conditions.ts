@@ -38,16 +38,16 @@ export function conditionsOf(stream: SeenStream, picture: RecoveryPicture): Reco
 
 function replicasOf({ replicas }: SeenStream): RecoveryCondition {
   if (replicas >= enoughReplicas) return { state: 'met', seen: `It has ${countOf(replicas, 'replica')}.` };
-  return { state: 'notMet', seen: `It has ${countOf(replicas, 'replica')}, 3 are needed.` };
+  return { state: 'notMet', seen: `It has ${countOf(replicas, 'replica')}, but 3 are needed.` };
 }
 
 function quorumCondition({ peers, replicas }: SeenStream): RecoveryCondition {
   if (peers.length === 0)
-    return { state: 'notKnown', seen: 'No server answers for it, or says where its replicas are.' };
+    return { state: 'notKnown', seen: 'No server responds for the stream or reports where its replicas are.' };
   const online = peers.filter((peer) => !isOffline(peer)).length;
   const size = Math.max(peers.length, replicas);
   const needed = quorumOf(peers.length);
-  const seen = `${online} of ${countOf(size, 'replica')} can be reached, ${needed === 1 ? '1 is' : `${needed} are`} needed.`;
+  const seen = `${online} of ${countOf(size, 'replica')} can be reached; ${needed === 1 ? '1 is' : `${needed} are`} needed.`;
   return { state: online >= needed ? 'met' : 'notMet', seen };
 }
 
@@ -57,14 +57,18 @@ function freeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondi
   const others = servers.filter(({ name, online }) => online && stream.peers.every(({ server }) => server !== name));
   const reasons = others.map((server) => ({ server, reason: whyNot(stream, server, picture) }));
   const free = reasons.find(({ reason }) => reason === undefined);
-  if (free !== undefined) return { state: 'met', seen: `${free.server.name} has no replica of it and can take one.` };
+  if (free !== undefined)
+    return { state: 'met', seen: `${free.server.name} has no replica of the stream and can host one.` };
   if (!allServers) {
-    return { state: 'notKnown', seen: 'Which other servers there are only a user of the system account can ask.' };
+    return { state: 'notKnown', seen: 'A system account context is required to list the other servers.' };
   }
   const refused = reasons.map(({ server, reason }) => `${server.name} ${reason}`).join(', ');
   return {
     state: 'notMet',
-    seen: refused === '' ? 'Every server that answers has a replica.' : `Of the others ${refused}.`,
+    seen:
+      refused === ''
+        ? 'Every responding server already has a replica.'
+        : `No other server can host a replica: ${refused}.`,
   };
 }
 
@@ -80,9 +84,9 @@ function whyNot(
   const wanted = placement.cluster || home;
   if (cluster !== undefined && wanted !== undefined && cluster !== wanted) return `is in cluster ${cluster}`;
   const lacking = storage && (placement.tags ?? []).find((tag) => !hasTag(tags, tag));
-  if (lacking !== undefined) return `does not meet the tag ${lacking}`;
+  if (lacking !== undefined) return `does not match the placement tag ${lacking}`;
   const room = storage && storage.limit - storage.used;
-  return room !== undefined && room < (holds?.bytes ?? 0) ? 'has no room for it' : undefined;
+  return room !== undefined && room < (holds?.bytes ?? 0) ? 'does not have enough free storage' : undefined;
 }
 
 /**
@@ -95,9 +99,11 @@ function hasTag(tags: readonly string[], wanted: string): boolean {
 
 function peersRemoved({ peers }: SeenStream, { quorumOfMeta }: RecoveryPicture): RecoveryCondition {
   const gone = peers.filter(isOffline);
-  if (gone.length > 0) return { state: 'notMet', seen: `Gone, and still counted on: ${namesOf(gone)}.` };
-  if (peers.length > 0) return { state: 'met', seen: 'Each server that it counts on can be reached.' };
+  if (gone.length > 0)
+    return { state: 'notMet', seen: `Offline but not removed from the stream's peers: ${namesOf(gone)}.` };
+  if (peers.length > 0) return { state: 'met', seen: "All of the stream's peers can be reached." };
   const goneFromMeta = quorumOfMeta?.peers?.filter(isOffline) ?? [];
-  if (goneFromMeta.length === 0) return { state: 'notKnown', seen: 'No server says where its replicas are.' };
-  return { state: 'notMet', seen: `Gone, and still in the meta group: ${namesOf(goneFromMeta)}.` };
+  if (goneFromMeta.length === 0)
+    return { state: 'notKnown', seen: "No server reports where the stream's replicas are." };
+  return { state: 'notMet', seen: `Offline but still in the meta group: ${namesOf(goneFromMeta)}.` };
 }

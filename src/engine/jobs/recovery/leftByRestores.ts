@@ -76,9 +76,9 @@ export async function findLeftByRestores(
   const restores = listenForRestores(api.connection, [...before.keys()]);
   try {
     const listened = delay(listenForMs);
-    await untilAborted(delay(betweenLooksMs), signal, 'Looking at streams');
+    await untilAborted(delay(betweenLooksMs), signal, 'Checking streams');
     const after = await signsIn(api, await again(), { ...wanted, names: new Set(before.keys()) });
-    await untilAborted(listened, signal, 'Looking at streams');
+    await untilAborted(listened, signal, 'Checking streams');
     restores.assertHeard();
     const still = [...after].filter(([name, { lastSeq }]) => {
       return lastSeq <= (before.get(name)?.lastSeq ?? 0n) && !restores.isUnderWay(name);
@@ -153,19 +153,21 @@ function isMadeBy({ began, ended }: FailedRestore, created: string): boolean {
 
 /** Describes a leftover in one or two sentences. */
 export function describeLeftByRestore(name: string, left: LeftByRestore): string {
-  const restore = left.restore === undefined ? '' : ` Its restore of ${left.restore.began} failed.`;
+  const restore = left.restore === undefined ? '' : ` The restore that started at ${left.restore.began} failed.`;
   switch (left.kind) {
     case 'name':
       return restore === ''
-        ? `The name ${name} is taken, and its server has nothing of it. That is so, too, while it unpacks a big restore, and where it cannot open the stream's files: its log tells.`
-        : `The name ${name} is taken, and nothing is there.${restore}`;
+        ? `The name ${name} is in use, but its server has no data for the stream. This also happens while the server ` +
+            "unpacks a large restore, or if it cannot open the stream's files. Check the server log."
+        : `The name ${name} is in use, but the stream has no data.${restore}`;
     case 'partial': {
       const holds = `${name} has ${countOf(left.messages, 'message')}`;
       return restore === ''
-        ? `${holds}, and no listing has it. That is so, too, while its server is too busy to be heard: then it takes messages.`
-        : `${holds} and takes no others.${restore}`;
+        ? `${holds} but does not appear in the stream listing. This also happens if its server is too busy to respond, ` +
+            'in which case the stream still accepts messages.'
+        : `${holds} and does not accept new messages.${restore}`;
     }
     case 'empty':
-      return `${name} is empty${left.lacking === undefined ? '' : `, and ${left.lacking} never got its replica`}.${restore}`;
+      return `${name} is empty${left.lacking === undefined ? '' : `, and ${left.lacking} never received its replica`}.${restore}`;
   }
 }

@@ -39,36 +39,40 @@ export function mirrorInReport(
 export function promotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   const { name, origin, originIs } = mirror;
   if (originIs === 'there')
-    return [{ text: `Work on with ${origin}: it is not lost, and ${name} goes on mirroring it.` }];
+    return [{ text: `Keep using ${origin}. It is not lost, and ${name} continues to mirror it.` }];
   return [
     ...beforehand(mirror),
     as === name ? itself(mirror) : copied(mirror, as),
     configured(mirror, as),
     ...(as === name ? otherReaders(mirror) : []),
     {
-      text: `Let publishers go on, and back ${as} up.`,
-      why: 'A mirror was no backup, and now there is one copy less.',
+      text: `Resume publishing, and back up ${as}.`,
+      why: 'A mirror is not a backup, and there is now one fewer copy of the data.',
       command: { id: 'backupStream', options: { streams: [as] } },
     },
   ];
 }
 
 function beforehand({ name, origin, originIs, lag, mirror }: SeenMirror): GuidedStep[] {
-  const unread = lag === 0 ? 'what it had not read yet' : `${countOf(lag, 'message')} or more`;
-  const lacks = isWhole(mirror) ? unread : `all that it was told to leave out, and ${unread}`;
+  const unread = lag === 0 ? 'any messages that it had not yet mirrored' : `at least ${countOf(lag, 'message')}`;
+  const lacks = isWhole(mirror) ? unread : `the messages that its configuration excludes, and ${unread}`;
   if (originIs === 'elsewhere') {
     return [
       {
-        text: `See to it that nobody publishes to ${origin} where it was, also when its servers come back.`,
-        why: `Where the servers are linked, each message would go into both, under other sequences. ${name} lacks ${lacks}.`,
+        text: `Make sure that no client publishes to the original ${origin}, even after its servers come back online.`,
+        why:
+          'If the servers are connected, both streams would store each message, with different sequence numbers. ' +
+          `${name} is missing ${lacks}.`,
       },
     ];
   }
   if (originIs === 'gone') return [];
   return [
     {
-      text: `Start the servers of ${origin} if their disks are left, and stop here.`,
-      why: `${name} lacks ${lacks}. Once ${origin} is given up, its servers delete what they have when they come back.`,
+      text: `If the disks are intact, start the servers of ${origin} and skip the remaining steps.`,
+      why:
+        `${name} is missing ${lacks}. Once ${origin} is deleted, its servers delete their data for it ` +
+        'when they come back online.',
     },
   ];
 }
@@ -76,21 +80,25 @@ function beforehand({ name, origin, originIs, lag, mirror }: SeenMirror): Guided
 function copied({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
   const others = originIs === 'elsewhere' ? '' : ', and so do its mirrors';
   const copiesAgain = originIs !== 'elsewhere' && serverRules(serverVersion).sourcesAreKnownByAge;
-  const again = copiesAgain ? ' Sourcing streams copy all of it again, unless you do first what the plan says.' : '';
+  const again = copiesAgain
+    ? ' Streams that source from it will copy all its messages again, unless you first follow the instructions in the plan.'
+    : '';
   return {
     text: `Copy ${name} as ${as}.`,
-    why: `Clients that name ${origin} go on${others}. It takes as long as a backup and a restore.${again}`,
+    why: `Clients that use ${origin} keep working${others}. The copy takes as long as a backup and a restore.${again}`,
     command: { id: 'promoteMirror', options: { stream: name, as } },
   };
 }
 
 function itself({ name, origin, serverVersion }: SeenMirror): GuidedStep {
-  const names = name === origin ? '' : ` Clients that name ${origin} have to name ${name}.`;
+  const names = name === origin ? '' : ` Clients that use ${origin} must switch to ${name}.`;
   const why = serverRules(serverVersion).mirrorsBecomeStreams
-    ? `At once, whatever its size.${names} What is sent a second time now is stored again, whatever its message id.`
-    : `nats-server ${serverVersion} cannot change a mirror: it is backed up and verified, deleted, and restored as a stream.`;
+    ? `This is immediate, regardless of the stream's size.${names} ` +
+      'A message that is resent now is stored again, even if it has the same message ID.'
+    : `nats-server ${serverVersion} cannot promote a mirror in place, so the mirror is backed up, verified, deleted, ` +
+      'and restored as a regular stream.';
   return {
-    text: `Make ${name} a stream of its own, with the subjects of ${name === origin ? 'its origin' : origin}.`,
+    text: `Promote ${name} to a regular stream with the subjects of ${name === origin ? 'its origin' : origin}.`,
     why,
     command: { id: 'promoteMirror', options: { stream: name, as: name } },
   };
@@ -101,13 +109,15 @@ function itself({ name, origin, serverVersion }: SeenMirror): GuidedStep {
  * origin's name.
  */
 function configured({ origin, originIs }: SeenMirror, as: string): GuidedStep {
-  const why = `It has those of the mirror. How far the consumers of ${origin} had read is lost: look where they begin.`;
+  const why =
+    `It has the mirror's consumers and limits. The positions of the consumers of ${origin} are lost, ` +
+    'so check where each consumer starts.';
   if (as !== origin || originIs === 'elsewhere') {
-    const there = originIs === 'elsewhere' ? ' where it was' : '';
+    const there = originIs === 'elsewhere' ? ' in its original location' : '';
     return { text: `Give ${as} the consumers and the limits that ${origin} had${there}.`, why };
   }
   return {
-    text: `Give ${as} its consumers and limits, from its configuration files or a backup.`,
+    text: `Restore the consumers and limits of ${as} from its configuration files or a backup.`,
     why,
     command: { id: 'restoreConfiguration', options: { streams: [as], updateStreams: true } },
   };
@@ -118,8 +128,10 @@ function otherReaders({ name, origin, originIs, lastSeq }: SeenMirror): GuidedSt
   const next = BigInt(lastSeq) + 1n;
   return [
     {
-      text: `Have other streams that read ${origin} read ${name}.`,
-      why: `They wait for ${origin} without an error. In sourcing streams change the source, with opt_start_seq ${next}; other mirrors are deleted and made anew.`,
+      text: `Update the other streams that read from ${origin} to read from ${name}.`,
+      why:
+        `They wait for ${origin} without reporting an error. In streams that source from it, change the source and ` +
+        `set opt_start_seq to ${next}. Delete and recreate other mirrors.`,
     },
   ];
 }
@@ -135,8 +147,10 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   if (originIs !== 'elsewhere' && as === origin) {
     return [
       {
-        text: `Nothing: ${origin} is there under its name, and ${name} mirrors it again.`,
-        why: `Servers that come back delete what they had of it. Give ${origin} more replicas, or another placement, if it needs them.`,
+        text: `No action is needed: ${origin} exists under its original name, and ${name} mirrors it again.`,
+        why:
+          `Servers that come back online delete their old data for it. If necessary, give ${origin} more replicas ` +
+          'or a different placement.',
       },
     ];
   }
@@ -144,7 +158,9 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   const mirrorAgain: GuidedStep = {
     text: `Make ${name} a mirror of ${origin} again.`,
     ...(originIs === 'elsewhere' ? { between: 'fromOrigin' as const } : {}),
-    why: `No update does that. It is backed up and verified, deleted, and restored from ${origin}, so that it need not read all of it anew.`,
+    why:
+      `An update cannot do this. The stream is backed up, verified, deleted, and restored from ${origin}, ` +
+      'so that it does not have to mirror every message again.',
     command: {
       id: 'copyStream',
       options: {
@@ -155,7 +171,7 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
       },
     },
   };
-  const removed: GuidedStep = { text: `Delete ${as} here. ${name} mirrors ${origin} as before.` };
+  const removed: GuidedStep = { text: `Delete ${as} in this context. ${name} mirrors ${origin} as before.` };
   return [...back, as === name ? mirrorAgain : removed];
 }
 
@@ -163,13 +179,13 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
 function inAccount({ name, origin, subjects }: SeenMirror): GuidedStep[] {
   return [
     {
-      text: `Take the subjects from ${name}.`,
-      why: `Publishers get an error from here on, until ${origin} is there: choose a quiet hour.`,
+      text: `Remove the subjects from ${name}.`,
+      why: `Publishers get errors from this step until ${origin} exists, so choose a time with little traffic.`,
       command: { id: 'changeStreams', options: { streams: [name], change: { subjects: [name] } } },
     },
     {
       text: `Copy ${name} as ${origin}.`,
-      why: 'With its consumers, where they are by then.',
+      why: 'The copy includes the consumers, with their positions at that time.',
       command: {
         id: 'copyStream',
         options: { streams: [name], renameTo: origin, ...(subjects.length === 0 ? {} : { config: { subjects } }) },
@@ -181,15 +197,15 @@ function inAccount({ name, origin, subjects }: SeenMirror): GuidedStep[] {
 function fromElsewhere({ origin }: SeenMirror, as: string): GuidedStep[] {
   return [
     {
-      text: `Stop all who publish to ${origin}, here and there.`,
-      why: 'What comes while it is copied would be in one of the two only.',
+      text: `Stop all clients that publish to ${origin}, in both locations.`,
+      why: 'Messages published during the copy would be in only one of the two streams.',
     },
     {
-      text: `Copy ${as} into the context of ${origin}, in the place of what is there.`,
-      why: `What is there is backed up first: messages that never came here are in that backup alone.`,
+      text: `Copy ${as} to the context of ${origin}, replacing the existing stream.`,
+      why: 'The existing stream is backed up first. Messages that were never mirrored will exist only in that safety backup.',
       command: { id: 'copyStream', options: { streams: [as], renameTo: origin, existing: 'replace' } },
       between: 'toOrigin',
     },
-    { text: `Send publishers and clients back to the servers of ${origin}.` },
+    { text: `Switch publishers and clients back to the servers of ${origin}.` },
   ];
 }

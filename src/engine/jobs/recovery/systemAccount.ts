@@ -26,7 +26,7 @@ export async function askSystem(
   settings: ConnectionSettings | undefined,
   signal: AbortSignal,
 ): Promise<SystemAccount> {
-  if (settings === undefined) return unavailable('No context of the system account was given.');
+  if (settings === undefined) return unavailable('No system account context was specified.');
   let connection: ServerConnection | undefined;
   try {
     const open = await connectServer(settings, { purpose: 'shared', signal });
@@ -47,7 +47,9 @@ function unavailable(reason: string): SystemAccount {
     own: [],
     account: undefined,
     again: () => Promise.resolve([]),
-    notKnown: [`${reason} Not known: the meta group, servers without a replica, and what each replica holds.`],
+    notKnown: [
+      `${reason} The state of the meta group, the servers without a replica, and the contents of each replica are unknown.`,
+    ],
     close: () => Promise.resolve(),
   };
 }

@@ -37,7 +37,9 @@ export async function verifyPairing(
   const { account, isOwnServer } = await (api.answersItself ? identifyConnected : identifyRemote)(api, system);
   const reports = await read(account);
   if (reports.length === 0) {
-    const text = `Context "${system.settings.context}" is not of the system account: no server replies to its requests. Choose a context whose user belongs to the system account.`;
+    const text =
+      `Context "${system.settings.context}" is not a system account context: no server replies to its requests. ` +
+      'Choose a context whose user belongs to the system account.';
     throw new BackupError('invalidOption', text, { option: 'systemContext' });
   }
   const [own, ...more] = groupsOf(reports).filter((group) => group.some(isOwnServer));

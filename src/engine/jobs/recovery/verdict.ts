@@ -67,7 +67,7 @@ function judge(
 ): Judgement {
   const { peers, holds, needsNewerServer } = stream;
   if (needsNewerServer !== undefined) {
-    const why = `Its server keeps it offline (${needsNewerServer}). Nothing is lost: update the server.`;
+    const why = `Its server keeps it offline (${needsNewerServer}). No data is lost. Update the server.`;
     return { verdict: 'needsNewerServer', why };
   }
   if (stream.leftByRestore !== undefined) return leftByRestore(stream, stream.leftByRestore);
@@ -75,29 +75,30 @@ function judge(
   if (conditions.quorum.state === 'notMet') return withoutQuorum(stream, picture);
   const judgement = emptied(stream) ?? withQuorum(stream, conditions, picture);
   if (judgement.verdict !== 'healsByItself' || stream.change === undefined) return judgement;
-  return { ...judgement, why: `${judgement.why} Its server says: ${stream.change}.` };
+  return { ...judgement, why: `${judgement.why} Its server reports: ${stream.change}.` };
 }
 
 /**
  * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
  */
 function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Judgement {
-  const cause = left.restore === undefined ? ' A restore that failed leaves it so.' : '';
+  const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
   const seen = describeLeftByRestore(name, left) + cause;
   if (backup === undefined) {
     const command: RecoveryCommand = { id: 'cleanUpRestore', options: { streams: [name] } };
-    const next = left.restore === undefined ? 'If you are sure that one did, clean it up' : 'Clean it up';
-    return { verdict: 'leftByRestore', why: `${seen} ${next}, and the name is free.`, command };
+    const next =
+      left.restore === undefined ? 'If you are sure that a restore failed, clean up the stream' : 'Clean up the stream';
+    return { verdict: 'leftByRestore', why: `${seen} ${next} to free the name.`, command };
   }
   const options = { source: backup.directory, streams: [name], existing: 'replace' as const };
-  const why = `${seen} Restore the backup of ${backup.takenAt} in its place.`;
+  const why = `${seen} Replace the stream with the backup from ${backup.takenAt}.`;
   return { verdict: 'leftByRestore', why, command: { id: 'restoreStream', options } };
 }
 
 /** Detects a loss that servers do not report: every replica is healthy, but the stream was reset. */
 function emptied({ name, lastVerifiedBackup: backup }: SeenStream): Judgement | undefined {
   if (backup?.reset === undefined) return undefined;
-  const next = `Restore the backup of ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
+  const next = `Restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
   return {
     verdict: 'behindBackup',
     why: `The stream was reset: ${backup.reset.reason}. ${next}`,
@@ -111,17 +112,17 @@ function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, pict
   const [lost] = offline;
   if (lost === undefined)
     return peers.length < replicas ? tooFew(stream, freeServer.state, picture) : present(stream, picture);
-  const start = `Start ${namesOf(offline)}, and the stream is whole again`;
+  const start = `Start ${namesOf(offline)} to make the stream fully replicated again`;
   if (freeServer.state === 'notMet') {
-    const why = `${start}. No other server can take the place of what is gone, unless one is added to the cluster.`;
+    const why = `${start}. There is no spare server to host a replacement replica unless you add one to the cluster.`;
     return { verdict: 'noFreeServer', why };
   }
   const command: RecoveryCommand = { id: 'removePeer', options: { stream: name, peer: lost.server } };
-  const remove = `${start}; or remove what is gone, and another server takes its place`;
+  const remove = `${start}. Alternatively, remove each lost peer so that another server takes its place`;
   if (freeServer.state === 'met') return { verdict: 'waitsForPeerRemoval', why: `${remove}.`, command };
   // Up to 2.14, the replica is lost even if the removal fails because no server is free.
   const isSafe = serverRules(picture.serverVersion).refusedRemovalKeepsPeer;
-  const why = `${remove}, if there is one: only the system account tells.`;
+  const why = `${remove}. This requires a spare server, and only a system account context can show whether there is one.`;
   return { verdict: 'waitsForPeerRemoval', why, ...(isSafe ? { command } : {}) };
 }
 
@@ -132,23 +133,30 @@ function present(
 ): Judgement {
   const lagging = peers.filter(({ state }) => state === 'lagging');
   if (clustered && leader === undefined) {
-    return { verdict: 'healsByItself', why: 'It has no leader at the moment, and enough replicas to elect one.' };
+    return { verdict: 'healsByItself', why: 'It currently has no leader, but it has enough replicas to elect one.' };
   }
   const silent = lagging.filter((peer) => peer.silent);
   if (silent.length > 0) {
-    const why = `${namesOf(silent)} is there, and takes no part in it. If that lasts, as after a restore that failed, start it anew.`;
+    const why =
+      `${namesOf(silent)} ${silent.length === 1 ? 'is' : 'are'} online but not replicating the stream. If this persists, ` +
+      `as it can after a failed restore, restart ${silent.length === 1 ? 'that server' : 'those servers'}.`;
     return { verdict: 'healsByItself', why };
   }
-  if (lagging.length > 0) return { verdict: 'healsByItself', why: `${namesOf(lagging)} is catching up.` };
+  if (lagging.length > 0)
+    return { verdict: 'healsByItself', why: `${namesOf(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up.` };
   if (differing.length > 0) {
     const names = namesOf(differing.map((server) => ({ server })));
-    const why = `${names} calls itself current, and holds other messages than the leader. While that lasts, a backup depends on who leads.`;
+    const why =
+      (differing.length === 1
+        ? `Replica ${names} reports that it is current, but its messages differ from the leader's. `
+        : `Replicas ${names} report that they are current, but their messages differ from the leader's. `) +
+      "Until they match, a backup's contents depend on which replica is the leader.";
     return { verdict: 'healsByItself', why };
   }
   const replicas =
     peers.length === 1 ? `Its only replica is on ${namesOf(peers)}` : `Its ${peers.length} replicas are current`;
   if (lastVerifiedBackup !== undefined) return { verdict: 'healthy', why: `${replicas}.` };
-  const why = `${replicas}. There is no verified backup of it.`;
+  const why = `${replicas}. It has no verified backup.`;
   return { verdict: 'healthy', why, command: { id: 'backupStream', options: { streams: [name] } } };
 }
 
@@ -159,11 +167,10 @@ function tooFew(
   { serverVersion }: RecoveryPicture,
 ): Judgement {
   const has = `It has ${peers.length} of ${countOf(replicas, 'replica')}`;
-  if (freeServer === 'met') return { verdict: 'healsByItself', why: `${has}, and gets another one.` };
+  if (freeServer === 'met')
+    return { verdict: 'healsByItself', why: `${has}, and another will be assigned automatically.` };
   const returns = serverRules(serverVersion).removedServersReturn;
-  const next = returns
-    ? 'a removed one that comes back is taken, too'
-    : 'one that was removed is taken only under another name';
+  const next = returns ? 'a removed server can also rejoin' : 'a removed server can rejoin only under a different name';
   return { verdict: 'noFreeServer', why: `${has}. Add a server to the cluster: ${next}.` };
 }
 
@@ -171,15 +178,17 @@ function tooFew(
 function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersion }: RecoveryPicture): Judgement {
   const offline = peers.filter(isOffline);
   const left = namesOf(peers.filter((peer) => !isOffline(peer)));
-  const start = `Its quorum is lost. Start ${namesOf(offline)}, and it goes on`;
+  const start = `The stream has lost its quorum. Start ${namesOf(offline)} to make it available again`;
   if (quorumOfMeta?.held !== false) {
-    const why = `${start}. Else remove what is gone: it then goes on with what ${left} holds, which may lack the newest messages.`;
+    const why =
+      `${start}. Otherwise, remove each lost peer. The stream then resumes with the data on ${left}, ` +
+      'which may be missing the latest messages.';
     const peer = offline[0]?.server ?? '';
     return { verdict: 'waitsForPeerRemoval', why, command: { id: 'removePeer', options: { stream: name, peer } } };
   }
-  const stuck = `${start}; ${left} still holds it. The meta group has no quorum either, so that nothing can be removed`;
+  const stuck = `${start}. Its data still exists on ${left}. The meta group has no quorum either, so nothing can be removed`;
   return serverRules(serverVersion).rescuesMeta
-    ? { verdict: 'waitsForPeerRemoval', why: `${stuck} before it is rescued (META.RESCUE).` }
+    ? { verdict: 'waitsForPeerRemoval', why: `${stuck} until the meta group is rescued (META.RESCUE).` }
     : { verdict: 'noFreeServer', why: `${stuck} or moved.` };
 }
 
@@ -187,7 +196,7 @@ function caveatOf({ safety, reset, withoutConsumers }: VerifiedBackup): string {
   if (safety !== undefined) return ' It is a safety backup, and the only copy of the stream.';
   if (reset?.latest === undefined) return withoutConsumers ? ' That backup has no consumers.' : '';
   const { takenAt, messages } = reset.latest;
-  return ` The stream was reset after that backup. The backup of ${takenAt} has its ${countOf(messages, 'later message')}.`;
+  return ` The stream was reset after that backup. The backup from ${takenAt} has ${countOf(messages, 'later message')}.`;
 }
 
 /** Returns the status of a stream that has no reachable replica. */
@@ -195,10 +204,10 @@ function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: Reado
   const { name, peers, lastVerifiedBackup: backup, mirrors, mirrorOf, sourcedBy } = stream;
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : namesOf(offline);
-  const start = `No replica of it can be reached. Start ${servers} if the data is still there`;
+  const start = `No replica can be reached. Start ${servers} if the data is intact`;
   if (backup !== undefined) {
     const options = { source: backup.directory, streams: [name] };
-    const why = `${start}; else restore the backup of ${backup.takenAt}, with ${countOf(backup.messages, 'message')}.${caveatOf(backup)}`;
+    const why = `${start}. Otherwise, restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}.${caveatOf(backup)}`;
     return { verdict: 'restoreFromBackup', why, command: { id: 'restoreStream', options } };
   }
   const isThere = (other: string) => {
@@ -207,8 +216,10 @@ function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: Reado
   };
   const mirror = mirrors.find(isThere);
   if (mirror !== undefined) {
-    const atOnce = serverRules(serverVersion).mirrorsBecomeStreams ? ', or make that a stream of its own at once' : '';
-    const why = `${start}; else copy ${mirror}, which mirrors it, under its name${atOnce}. There is no verified backup.`;
+    const atOnce = serverRules(serverVersion).mirrorsBecomeStreams
+      ? ', or promote the mirror in place, which is immediate'
+      : '';
+    const why = `${start}. Otherwise, copy its mirror ${mirror} as ${name}${atOnce}. There is no verified backup.`;
     return {
       verdict: 'restoreFromMirror',
       why,
@@ -216,10 +227,10 @@ function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: Reado
     };
   }
   if (mirrorOf !== undefined && isThere(mirrorOf)) {
-    const why = `${start}; else make it again: it mirrors ${mirrorOf}, and copies what that still holds.`;
+    const why = `${start}. Otherwise, recreate the stream. It mirrors ${mirrorOf} and will copy the messages that ${mirrorOf} still has.`;
     return { verdict: 'restoreFromMirror', why };
   }
   const part = sourcedBy.filter(isThere);
-  const rest = part.length === 0 ? '' : ` A part of its messages is in ${part.join(', ')}.`;
-  return { verdict: 'noWayBack', why: `${start}: there is no verified backup and no mirror.${rest}` };
+  const rest = part.length === 0 ? '' : ` Some of its messages are in ${part.join(', ')}.`;
+  return { verdict: 'noWayBack', why: `${start}. There is no verified backup and no mirror.${rest}` };
 }

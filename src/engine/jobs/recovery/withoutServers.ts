@@ -14,7 +14,7 @@ export async function withoutServers(report: RecoveryReport, names: readonly str
   const known = new Set(report.servers.map(({ name }) => name));
   const unknown = names.filter((name) => !known.has(name));
   if (unknown.length > 0) {
-    const text = `No stream or answer tells of a server ${unknown.join(', ')}. Known are ${[...known].join(', ')}.`;
+    const text = `Unknown ${unknown.length === 1 ? 'server' : 'servers'}: ${unknown.join(', ')}. Known servers: ${[...known].join(', ')}.`;
     throw new BackupError('invalidOption', text, { option: 'servers' });
   }
   const peerWithout = (peer: RecoveryPeer): RecoveryPeer =>

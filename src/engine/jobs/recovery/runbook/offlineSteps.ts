@@ -19,15 +19,15 @@ export function offlineSteps(sight: OfflineSight): RunbookStep[] {
   const servers = (last?.servers ?? []).map(({ name }) => name);
   return [
     step('findServers', 'first', [], {
-      text: 'Find out whether the servers are gone, or only the way to them.',
-      why: 'Try it from another machine, and look at the servers themselves.',
+      text: 'Check whether the servers are down or only unreachable.',
+      why: 'Try to connect from another machine, and check the servers directly.',
       typed: [typedLine('nats server check connection', '', context)],
     }),
     step('startServers', 'first', servers, startText(servers, last)),
     ...(unsaved.length === 0 ? [] : [step('keepDisks', 'ifGone', unsaved, keepText(unsaved))]),
     step('startAnew', 'ifGone', [], {
       text: 'Start a new server or cluster, with an empty data directory.',
-      why: `At the old address context ${context} leads to it. At another one it needs a context of its own.`,
+      why: `If it uses the old address, context ${context} connects to it. Otherwise, add a new context.`,
       commands: [{ id: 'addContext', targets: [{}], elsewhere: true }],
     }),
     saved.length === 0 ? step('restoreAnew', 'ifGone', [], withoutBackup) : restoreStep(saved, backups),
@@ -37,24 +37,27 @@ export function offlineSteps(sight: OfflineSight): RunbookStep[] {
 
 function startText(servers: readonly string[], last: RecoveryReport | undefined): RunbookText {
   const needed = last?.quorumOfMeta?.needed ?? Math.floor(servers.length / 2) + 1;
-  const majority = servers.length > 1 ? ` A cluster goes on once ${needed} of its servers are there.` : '';
+  const majority =
+    servers.length > 1
+      ? ` The cluster resumes once ${needed} of its servers ${needed === 1 ? 'is' : 'are'} online.`
+      : '';
   return {
-    text: `Start ${servers.length === 0 ? 'the servers' : named(servers, 'servers')} with the disks that they had.`,
-    why: `They bring their streams with them, and nothing has to be restored.${majority}`,
+    text: `Start ${servers.length === 0 ? 'the servers' : named(servers, 'servers')} with the original disks.`,
+    why: `A server loads its streams from disk at startup, so nothing has to be restored.${majority}`,
   };
 }
 
 function keepText(unsaved: readonly string[]): RunbookText {
   return {
-    text: `Save what is left of the disks: nothing else holds ${named(unsaved)}.`,
-    why: `There is no verified backup of ${forNumber(unsaved, 'it', 'them')}.`,
+    text: `Preserve any remaining disks: they hold the only copy of ${named(unsaved)}.`,
+    why: `${forNumber(unsaved, 'This stream has', 'These streams have')} no verified backup.`,
   };
 }
 
 function restoreStep(saved: string[], backups: OfflineSight['backups']): RunbookStep {
   return step('restoreAnew', 'ifGone', saved, {
-    text: `Restore ${named(saved)} into it.`,
-    why: `${agesOf(backups)} Later messages are gone.`,
+    text: `Restore ${named(saved)} to the new server or cluster.`,
+    why: `${agesOf(backups)} Later messages are lost.`,
     commands: [{ id: 'restoreStream', targets: sourcesOf(saved, backups), elsewhere: true }],
   });
 }
@@ -67,8 +70,8 @@ const withoutBackup: RunbookText = {
 
 function extractText(saved: readonly string[], backups: OfflineSight['backups']): RunbookText {
   return {
-    text: 'Or lay them into the data directory of the new server before it starts.',
-    why: 'Only for a server without a cluster, and for backups of nats-server up to 2.14.',
+    text: "Alternatively, extract the backups to the new server's data directory before you start it.",
+    why: 'This works only for a standalone server, and only with backups from nats-server 2.14 or earlier.',
     commands: [{ id: 'extractToStore', targets: sourcesOf(saved, backups), elsewhere: true }],
   };
 }
@@ -80,7 +83,7 @@ function sourcesOf(saved: readonly string[], backups: OfflineSight['backups']): 
 function agesOf(backups: OfflineSight['backups']): string {
   const times = [...backups.values()].map(({ takenAt }) => takenAt).sort();
   const [from = '', to = ''] = [times[0], times.at(-1)];
-  return from === to ? `Saved ${from}.` : `Saved ${from} to ${to}.`;
+  return from === to ? `Backed up at ${from}.` : `Backed up between ${from} and ${to}.`;
 }
 
 function step(kind: RunbookStepKind, phase: RunbookPhase, open: string[], text: RunbookText): RunbookStep {

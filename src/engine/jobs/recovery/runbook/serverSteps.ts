@@ -3,7 +3,7 @@ import { isOffline } from '../conditions';
 import { forNumber, named, type Sight, type StepRule } from './step';
 
 /** Placeholder for offline servers whose names are unknown. A lost quorum implies that some are offline. */
-export const namelessServers = 'what does not answer';
+export const namelessServers = 'each unresponsive server';
 
 const isOnline = (name: string, { report }: Sight) =>
   report.servers.some((server) => server.name === name && server.online);
@@ -19,17 +19,17 @@ export const startServers: StepRule = {
     const online = (meta?.size ?? 0) - names.length;
     const missing = (meta?.needed ?? 0) - online;
     const enough =
-      missing > 0 && missing < names.length
-        ? ` ${missing} of them ${missing === 1 ? 'is' : 'are'} enough for a majority.`
-        : '';
+      missing > 0 && missing < names.length ? ` Starting ${missing} of them is enough to restore quorum.` : '';
     return {
-      text: `Start ${named(names, 'servers')}, if ${forNumber(names, 'its disk is', 'their disks are')} still there. Remove no server from the cluster yet.`,
+      text:
+        `Start ${named(names, 'servers')} if ${forNumber(names, 'its disk is', 'their disks are')} intact. ` +
+        'Do not remove any server from the cluster yet.',
       why:
-        `A server that comes back brings its streams with it.${hasMajority ? '' : enough} Once it is removed, a stream that lived on it ` +
-        'alone comes up empty on another one, and what is on the old disk is not taken back.',
+        `A server that comes back online still has its streams.${hasMajority ? '' : enough} Once a server is removed, ` +
+        'any stream that existed only on it is recreated empty on another server, and the data on the old disk is not reused.',
     };
   },
-  describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'answers', 'answer')} again.`,
+  describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'is', 'are')} responding again.`,
 };
 
 export const updateServer: StepRule = {
@@ -39,7 +39,7 @@ export const updateServer: StepRule = {
   settled: (name, { streams }) => (streams.get(name)?.verdict === 'healthy' ? 'done' : undefined),
   describe: (names) => ({
     text: `Update the server that keeps ${named(names)} offline.`,
-    why: 'Nothing is lost: it is too old for what they need.',
+    why: `No data is lost. The server is too old for the features that ${forNumber(names, 'the stream uses', 'the streams use')}.`,
   }),
   describeDone: (names) => `${named(names)} ${forNumber(names, 'is', 'are')} online.`,
 };
@@ -57,8 +57,8 @@ export const evacuate: StepRule = {
   },
   settled: () => undefined,
   describe: () => ({
-    text: 'Only if another server is about to fail too: move its streams away while it still runs.',
-    why: 'As a user of the system account. Wait until nothing is left on it before you stop it.',
+    text: 'If another server is also about to fail, move its streams to other servers while it is still running.',
+    why: 'Run this as a system account user. Wait until the server is empty before you stop it.',
     typed: ['nats server cluster evacuate NAME'],
   }),
   describeDone: () => '',
@@ -72,12 +72,15 @@ export const regainMajority: StepRule = {
   describe: (names, { rules, streams, report }) => {
     if (rules.rescuesMeta) {
       const online = report.servers.filter((server) => server.online);
-      const needed = report.allServers ? `${online.length}, those that answer` : 'as many as still answer';
+      const needed = report.allServers
+        ? `${online.length}, the number of responding servers`
+        : 'the number of servers that still respond';
       return {
-        text: 'Let the cluster go on without a majority.',
+        text: 'Rescue the cluster so that it can operate without a quorum.',
         why:
-          `As a user of the system account. It asks how many servers are needed: ${needed}. That holds ` +
-          'for five minutes, in which the next steps are to be done. Never do so on two sides of a broken link: they part for ever.',
+          `Run this as a system account user. When asked how many servers are needed, enter ${needed}. ` +
+          'The rescue lasts five minutes, so complete the next steps within that time. ' +
+          'Never run it on both sides of a network partition: the cluster would split permanently.',
         typed: ['nats server cluster rescue'],
       };
     }
@@ -87,15 +90,15 @@ export const regainMajority: StepRule = {
     return {
       text: `Start a new cluster, and restore the account into it.`,
       why:
-        'Without a majority nothing can be restored, moved or removed, and this version of nats-server cannot go on with ' +
-        `less. Back up what still answers before you stop ${forNumber(names, 'the old server', 'the old servers')}.`,
+        'Without a quorum, nothing can be restored, moved, or removed, and this version of nats-server cannot lower the ' +
+        `quorum. Back up any streams that still respond before you stop ${forNumber(names, 'the old server', 'the old servers')}.`,
       ...(saved.length === 0 ? {} : { commands: [{ id: 'restoreStream', targets: saved, elsewhere: true }] }),
     };
   },
   describeDone: (_, { report }) =>
     report.quorumOfMeta?.isRescued
-      ? 'The cluster goes on without a majority, for five minutes: take the next steps now.'
-      : 'The cluster has its majority again.',
+      ? 'The cluster can operate without a quorum for five minutes. Complete the next steps now.'
+      : 'The cluster has a quorum again.',
 };
 
 export const removeServer: StepRule = {
@@ -105,20 +108,22 @@ export const removeServer: StepRule = {
   settled: (name, sight) => (sight.dead.includes(name) || isOnline(name, sight) ? undefined : 'done'),
   describe: (names, sight) => {
     const waiting = waitingForRemoval(sight);
-    const goOn = `${named(waiting)} then ${forNumber(waiting, 'goes', 'go')} on with what is left, and may lack the newest messages.`;
+    const goOn =
+      `After the removal, ${named(waiting)} ${forNumber(waiting, 'resumes', 'resume')} with the remaining replicas ` +
+      'and may be missing the latest messages.';
     return {
       text: `Remove ${named(names, 'servers')} from the cluster.`,
       why: [
-        `Until then ${forNumber(names, 'it counts', 'they count')} for the majority.`,
+        `Until then, ${forNumber(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [goOn]),
         sight.rules.removedServersReturn
-          ? 'What only an old disk holds is not taken back after that.'
-          : 'After that a server comes back only under another name.',
+          ? 'Data that exists only on the disk of a removed server is not reused.'
+          : 'A removed server can rejoin only under a different name.',
       ].join(' '),
       commands: names.map((server) => ({ id: 'removePeer', targets: [{ server }] })),
     };
   },
-  describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'is', 'are')} removed from the cluster.`,
+  describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'was', 'were')} removed from the cluster.`,
   after: ({ report }) => [
     ...(['regainMajority', 'restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'] as const),
     // A rescue lasts only a few minutes, which leaves no time to add a server.

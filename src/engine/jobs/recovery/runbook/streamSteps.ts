@@ -18,8 +18,9 @@ const whenWell: StepRule['settled'] = (name, { streams }) => {
 const whenSaved: StepRule['settled'] = (name, { streams }) =>
   streams.get(name)?.lastVerifiedBackup === undefined ? undefined : 'done';
 
-const isThereAgain = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'is', 'are')} there again.`;
-const isWhole = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'is', 'are')} whole again.`;
+const isThereAgain = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'is', 'are')} available again.`;
+const isWhole = (names: readonly string[]) =>
+  `${named(names)} ${forNumber(names, 'is', 'are')} fully replicated again.`;
 const isSaved = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'has', 'have')} a verified backup.`;
 
 /**
@@ -47,7 +48,9 @@ export const saveFirst: StepRule = {
   settled: whenSaved,
   describe: (names) => ({
     text: `Back up ${named(names)}.`,
-    why: `${forNumber(names, 'It has', 'They have')} fewer replicas than before and no verified backup: the next loss may be the last.`,
+    why:
+      `${forNumber(names, 'It has', 'They have')} fewer replicas than before and no verified backup. ` +
+      'Another failure could cause permanent data loss.',
     commands: [{ id: 'backupStream', targets: names.map((stream) => ({ stream })) }],
   }),
   describeDone: isSaved,
@@ -65,7 +68,7 @@ export const replaceEmptied: StepRule = {
       'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.',
     commands: [...restoreOf(names, sight), { id: 'acceptReset', targets: names.map((stream) => ({ stream })) }],
   }),
-  describeDone: (names) => `${named(names)} ${forNumber(names, 'has', 'have')} no open reset.`,
+  describeDone: (names) => `${named(names)} ${forNumber(names, 'has', 'have')} no unresolved reset.`,
 };
 
 /** Step that replaces the leftover of a failed restore from a backup, or deletes it if there is no backup. */
@@ -79,8 +82,8 @@ export const redoRestore: StepRule = {
     const saved = names.filter((name) => unsaved.every((each) => each.name !== name));
     const cleanUp = namesOf(unsaved);
     const todo = [
-      ...(saved.length === 0 ? [] : [`Restore ${named(saved)} once more.`]),
-      ...(cleanUp.length === 0 ? [] : [`Clean up what is left of ${named(cleanUp)}.`]),
+      ...(saved.length === 0 ? [] : [`Restore ${named(saved)} again.`]),
+      ...(cleanUp.length === 0 ? [] : [`Clean up the leftovers of ${named(cleanUp)}.`]),
     ];
     return {
       text: todo.join(' '),
@@ -103,11 +106,15 @@ export const redoRestore: StepRule = {
 function whyRedone(names: readonly string[], { streams }: Sight): string {
   const unsure = namesOf(find(names, streams).filter(({ leftByRestore: left }) => left?.restore === undefined));
   if (unsure.length === 0)
-    return `A restore of ${forNumber(names, 'it', 'them')} failed, and ${forNumber(names, 'the name is', 'the names are')} taken since.`;
+    return forNumber(
+      names,
+      'A restore of this stream failed, and its name is still in use.',
+      'Restores of these streams failed, and their names are still in use.',
+    );
   const which = unsure.length === names.length ? forNumber(names, 'It', 'They') : named(unsure);
   return (
-    `${which} ${forNumber(unsure, 'is as a restore that failed leaves it', 'are as restores that failed leave them')}. A server ` +
-    'that cannot open the files of a stream shows the same: look into the log of its server before you delete anything.'
+    `${which} may have been left by ${forNumber(unsure, 'a failed restore', 'failed restores')}. The symptoms are the ` +
+    "same if a server cannot open a stream's files, so check the server log before you delete anything."
   );
 }
 
@@ -118,7 +125,10 @@ export const restore: StepRule = {
   settled: whenWell,
   describe: (names, sight) => ({
     text: `Restore ${named(names)} from ${forNumber(names, 'its backup', 'their backups')}.`,
-    why: [backupOf(names, sight), 'The cluster keeps the name of what it lost: it is given up on the way.'].join(' '),
+    why: [
+      backupOf(names, sight),
+      'The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.',
+    ].join(' '),
     commands: restoreOf(names, sight),
   }),
   describeDone: isThereAgain,
@@ -139,11 +149,11 @@ export const fromMirror: StepRule = {
     }));
     const [only] = found;
     return {
-      text: `Bring back ${named(names)} from ${forNumber(names, 'the stream that mirrors it', 'their mirrors')}.`,
+      text: `Recover ${named(names)} from ${forNumber(names, 'its mirror', 'their mirrors')}.`,
       why:
         found.length === 1 && only !== undefined
           ? only.why
-          : 'There is no verified backup. A mirror keeps messages that were deleted, and has other consumers.',
+          : 'There is no verified backup. A mirror keeps messages that were deleted from its origin and has different consumers.',
       ...(commands.length === 0 ? {} : { commands: commands.slice(0, mostSingle) }),
     };
   },
@@ -156,15 +166,15 @@ export const keepDisks: StepRule = {
   concerns: withVerdict('noWayBack'),
   settled: (name, sight) => (sight.streams.has(name) ? whenWell(name, sight) : 'done'),
   describe: (names, { report }) => ({
-    text: `Save what is left of the disks: nothing else holds ${named(names)}.`,
+    text: `Preserve any remaining disks: they hold the only copy of ${named(names)}.`,
     why:
-      'There is no verified backup and no mirror. If the data is lost for good, delete ' +
-      `${forNumber(names, 'the stream: it would come', 'these streams: they would come')} up empty once the server is removed. ` +
-      'The command line may report a timeout, as nobody answers for it, and deletes it all the same.',
+      'There is no verified backup and no mirror. If the data is permanently lost, delete ' +
+      `${forNumber(names, 'the stream, or it', 'these streams, or they')} will be recreated empty once the server is removed. ` +
+      'The NATS CLI may report a timeout because no server replies for the stream, but the stream is still deleted.',
     typed: names.slice(0, mostSingle).map((name) => typedLine('nats stream rm', name, report.context)),
   }),
   describeDone: (names) =>
-    `${named(names)} ${forNumber(names, 'was', 'were')} given up, or ${forNumber(names, 'is', 'are')} there again.`,
+    `${named(names)} ${forNumber(names, 'was', 'were')} deleted or ${forNumber(names, 'is', 'are')} available again.`,
 };
 
 export const goOnWithRest: StepRule = {
@@ -173,10 +183,10 @@ export const goOnWithRest: StepRule = {
   concerns: (sight) => namesOf(lacksServers(sight).filter((each) => !isDegraded(each) && !hasNoFreeServer(each))),
   settled: whenWell,
   describe: (names, sight) => ({
-    text: `Have ${named(names)} go on with the replicas that are left.`,
+    text: `Resume ${named(names)} with the remaining replicas.`,
     why:
-      `${forNumber(names, 'It has', 'They have')} no majority, so that nothing can be written. Without the dead server ` +
-      `${forNumber(names, 'it goes', 'they go')} on, and may lack the newest messages.`,
+      `${forNumber(names, 'It has', 'They have')} no quorum, so nothing can be written. Once the lost peer is removed, ` +
+      `${forNumber(names, 'it resumes', 'they resume')} but may be missing the latest messages.`,
     commands: removalOf(names, sight),
   }),
   describeDone: isThereAgain,
@@ -194,7 +204,7 @@ export const removePeer: StepRule = {
     for (const { peers } of found) for (const peer of peers) if (isOffline(peer)) gone.add(peer.server);
     const isKnown = found.every(({ conditions }) => conditions.freeServer.state === 'met');
     return {
-      text: `Take ${named([...gone], 'servers')} out of ${named(names)}: another server takes its place.`,
+      text: `Remove ${named([...gone], 'servers')} from the peers of ${named(names)}, so that another server can take over.`,
       why: commands.includes(chooseSystem) ? unsure : isKnown ? copies : `${copies} ${ifFree}`,
       commands,
     };
@@ -209,9 +219,11 @@ export const addServer: StepRule = {
   settled: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
   describe: (names) => ({
     text: 'Add a server to the cluster, under a new name.',
-    why: `${named(names)} ${forNumber(names, 'goes', 'go')} on with what is left, and no other server can take the replica that is missing.`,
+    why:
+      `${named(names)} ${forNumber(names, 'is', 'are')} running on the remaining replicas, ` +
+      'and no other server can host the missing replica.',
   }),
-  describeDone: (names) => `There is room again for the replicas of ${named(names)}.`,
+  describeDone: (names) => `The replicas of ${named(names)} can be placed again.`,
 };
 
 /** Step that checks restored streams, which may be older than the streams that read from them. */
@@ -225,13 +237,13 @@ export const compare: StepRule = {
       ...(streams.get(name)?.mirrors ?? []),
       ...(streams.get(name)?.sourcedBy ?? []),
     ]);
-    const reading = `${named(readers)} ${forNumber(readers, 'reads', 'read')} from what was lost`;
+    const reading = `${named(readers)} ${forNumber(readers, 'reads', 'read')} from a restored stream`;
     return {
-      text: 'Compare the configuration with its files.',
+      text: "Compare the server's configuration with the configuration files.",
       why:
         readers.length === 0
-          ? 'What was changed since the backup was made is not in it.'
-          : `${reading}, and may have got further than the backup: then what comes next is missing there.`,
+          ? 'A backup does not include changes made after it was created.'
+          : `${reading} and may be ahead of the backup. A stream that is ahead will miss the next messages.`,
       commands: [{ id: 'compareWithLive', targets: [{}] }],
     };
   },
@@ -265,10 +277,11 @@ function restoreOf(names: readonly string[], { streams }: Sight): RunbookCommand
   return [{ id: 'restoreStream', targets }];
 }
 
-const copies = 'It gets a copy of all messages from the others, and nothing is lost.';
-const ifFree = 'Where no server is free the removal is refused: then add one to the cluster first.';
+const copies = 'The new peer copies all messages from the other replicas, and nothing is lost.';
+const ifFree = 'If there is no spare server, the removal is rejected. In that case, add a server to the cluster first.';
 const unsure =
-  'Up to nats-server 2.14 a stream loses the replica for good if no server is free. A context of the system account tells whether one is.';
+  'On nats-server 2.14 and earlier, a stream permanently loses the replica if there is no spare server. ' +
+  'Choose a system account context to check whether there is one.';
 const chooseSystem: RunbookCommand = { id: 'chooseSystemContext', targets: [{}] };
 
 /**
@@ -299,5 +312,5 @@ function backupOf(names: readonly string[], { streams }: Sight): string {
     if (backup.takenAt > to) to = backup.takenAt;
   }
   const holds = countOf(messages, 'message');
-  return `Saved ${from === to ? from : `${from} to ${to}`}, ${holds}: what came later is gone.`;
+  return `Backed up ${holds} ${from === to ? `at ${from}` : `between ${from} and ${to}`}. Later messages are lost.`;
 }
