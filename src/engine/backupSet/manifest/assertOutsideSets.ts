@@ -19,8 +19,8 @@ export async function assertOutsideSets(folder: string, option = 'directory'): P
   let path = (await ifExists(realpath(folder))) ?? resolve(folder);
   for (let level = 0; level <= levelsInSet; level += 1, path = dirname(path)) {
     if (!(await isSet(path))) continue;
-    const what = `${folder} is part of the backup ${path}, which stays as it was made`;
-    throw new BackupError('invalidOption', `${what}. Choose a folder outside of it.`, { option });
+    const what = `${folder} is part of the backup ${path}, which must not be modified`;
+    throw new BackupError('invalidOption', `${what}. Choose a folder outside that backup.`, { option });
   }
 }
 

@@ -171,7 +171,7 @@ async function whatCame(
     else added.push(path);
   }
   const problems = [...foreign].map((path) => {
-    const text = `${join(set, path)} is not in the manifest of its backup set: it came later.`;
+    const text = `${join(set, path)} is not in the manifest of its backup set. It was added after the backup.`;
     return { path, problem: new BackupError('archiveMismatch', text) };
   });
   return { problems, added };
@@ -191,7 +191,7 @@ async function unprovedArchives(
     if (!verified.has(folder) || path === `${folder}/${backupJsonName}`) continue;
     const reason =
       size > smallBytes && isLater(path)
-        ? 'Copied or written to after the backup, and not verified since.'
+        ? 'Copied or modified after the backup, and not verified since.'
         : verified.get(folder) === true
           ? undefined
           : 'Not verified.';

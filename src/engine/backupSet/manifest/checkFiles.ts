@@ -57,7 +57,7 @@ async function checkFile(
   await assertInside(set, file);
   const found = await withFileErrors('read the file', file, () => regularFile(file));
   if (found.size !== size) {
-    const message = `${file} is ${found.size} bytes long, but the manifest says ${size}.`;
+    const message = `${file} is ${found.size} bytes long, but the manifest lists ${size}.`;
     throw new BackupError(found.size < size ? 'archiveTruncated' : 'archiveMismatch', message);
   }
   const hash = createHash('sha256');

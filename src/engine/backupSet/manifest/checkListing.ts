@@ -49,7 +49,10 @@ function missingOf(
     ...missing.map((path) => `does not list ${path}, which belongs to the backup`),
     ...(isFull
       ? []
-      : [`lists ${count} configuration files of stream ${name} and its consumers, which had ${configurations}`]),
+      : [
+          `lists the wrong number of configuration files for stream ${name} and its consumers: ` +
+            `${count} instead of ${configurations}`,
+        ]),
   ];
 }
 
@@ -94,6 +97,9 @@ export async function findStrays(folder: string): Promise<Strays> {
 }
 
 function strayFolder(path: string): BackupError {
-  const next = 'Move it away: the nats command line restores no account from a folder that holds it.';
-  return new BackupError('notABackup', `${path} is among the streams' folders and holds no stream's backup. ${next}`);
+  const next = 'Move it elsewhere, because the NATS CLI cannot restore an account from a folder that contains it.';
+  return new BackupError(
+    'notABackup',
+    `${path} is among the stream folders but does not contain a stream backup. ${next}`,
+  );
 }

@@ -12,14 +12,17 @@ import { JsonMember } from './jsonMember';
 export async function checkManifest(value: JsonObject, path: string): Promise<Manifest> {
   const root = JsonMember.root(value, path);
   if (value['kind'] !== manifestKind) {
-    throw new BackupError('notABackup', `${path} is not the manifest of a backup set; some other program wrote it.`);
+    throw new BackupError(
+      'notABackup',
+      `${path} is not the manifest of a backup set. It was written by another program.`,
+    );
   }
   const version = root.get('version').count();
   if (version > manifestVersion) {
     const next = 'Update the extension to read it.';
     throw new BackupError(
       'notSupported',
-      `${path} has version ${version}, this extension knows ${manifestVersion}. ${next}`,
+      `${path} has version ${version}, but this extension supports versions up to ${manifestVersion}. ${next}`,
     );
   }
   const server = root.get('server');

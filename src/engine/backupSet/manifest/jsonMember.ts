@@ -36,11 +36,11 @@ export class JsonMember {
   }
 
   get(name: string): JsonMember {
-    return this.find(name) ?? this.fail(`lacks ${JSON.stringify(name)}`);
+    return this.find(name) ?? this.fail(`is missing ${JSON.stringify(name)}`);
   }
 
   object(): JsonObject {
-    return isObject(this.value) ? this.value : this.fail('is no object');
+    return isObject(this.value) ? this.value : this.fail('is not an object');
   }
 
   /**
@@ -67,7 +67,7 @@ export class JsonMember {
   }
 
   text(): string {
-    return typeof this.value === 'string' ? this.value : this.fail('is no text');
+    return typeof this.value === 'string' ? this.value : this.fail('is not a string');
   }
 
   /** Returns a valid stream or consumer name. */
@@ -79,40 +79,42 @@ export class JsonMember {
 
   matching(pattern: RegExp): string {
     const text = this.text();
-    return pattern.test(text) ? text : this.fail('has the wrong form');
+    return pattern.test(text) ? text : this.fail('has an invalid format');
   }
 
   time(): string {
     const text = this.text();
-    return Number.isNaN(Date.parse(text)) ? this.fail('is no time') : text;
+    return Number.isNaN(Date.parse(text)) ? this.fail('is not a valid time') : text;
   }
 
   /** Returns a nonnegative safe integer. */
   count(): number {
     const count = this.value;
-    return typeof count === 'number' && Number.isSafeInteger(count) && count >= 0 ? count : this.fail('is no count');
+    return typeof count === 'number' && Number.isSafeInteger(count) && count >= 0
+      ? count
+      : this.fail('is not a nonnegative integer');
   }
 
   /** Parses a decimal string as an unsigned 64-bit integer. */
   sequence(): bigint {
     const sequence = BigInt(this.matching(/^\d{1,20}$/));
-    return sequence < 2n ** 64n ? sequence : this.fail('is beyond 64 bits');
+    return sequence < 2n ** 64n ? sequence : this.fail('does not fit in 64 bits');
   }
 
   oneOf<T extends string | boolean>(values: readonly T[]): T {
-    return values.find((value) => value === this.value) ?? this.fail(`is none of ${values.join(', ')}`);
+    return values.find((value) => value === this.value) ?? this.fail(`is not one of ${values.join(', ')}`);
   }
 
   /** Returns a relative path with forward slashes that cannot escape its folder, even on Windows. */
   path(): string {
     const path = this.text();
-    return leads.test(path) ? this.fail('is no path inside the set') : path;
+    return leads.test(path) ? this.fail('is not a path inside the backup set') : path;
   }
 
   /** Returns a path that has a single segment. */
   fileName(): string {
     const name = this.path();
-    return name.includes('/') ? this.fail('is no file name') : name;
+    return name.includes('/') ? this.fail('is not a valid file name') : name;
   }
 
   /**
@@ -125,13 +127,13 @@ export class JsonMember {
       if (index % 5000 === 4999) await setImmediate();
       const name = nameOf(element);
       if (name === undefined) continue;
-      if (seen.has(name)) this.fail(`names ${JSON.stringify(name)} twice`);
+      if (seen.has(name)) this.fail(`lists ${JSON.stringify(name)} twice`);
       seen.add(name);
     }
   }
 
   private elements(): JsonValue[] {
-    return Array.isArray(this.value) ? this.value : this.fail('is no list');
+    return Array.isArray(this.value) ? this.value : this.fail('is not an array');
   }
 
   private place(): string {

@@ -51,7 +51,9 @@ export async function holdSet(source: string): Promise<() => Promise<void>> {
  */
 export async function assertNotRead(set: string): Promise<void> {
   if ((await sweepSigns(set)) === 0) return;
-  const text = `${set} is being read by a run of this or another window. Wait until it has ended, or cancel it.`;
+  const text =
+    `${set} is being read by an operation in this window or another process. ` +
+    'Wait for that operation to finish, or cancel it.';
   throw new BackupError('fileAccess', text);
 }
 

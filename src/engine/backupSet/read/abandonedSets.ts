@@ -23,12 +23,15 @@ export async function findAbandonedSets(backupFolder: string): Promise<string[]>
 export async function removeAbandoned(path: string): Promise<void> {
   const found = await withFileErrors('remove the folder', path, () => lstat(path));
   if (!found.isDirectory() || !isPartialFolderName(basename(path))) {
-    throw new BackupError('invalidOption', `${path} is not the temporary folder of a backup; it is not removed.`);
+    throw new BackupError(
+      'invalidOption',
+      `${path} was not removed because it is not the temporary folder of a backup.`,
+    );
   }
   if (!(await isAbandoned(path))) {
     throw new BackupError(
       'invalidOption',
-      `${path} is still being written; it is not removed. Cancel the backup first.`,
+      `${path} was not removed because it is still being written. Cancel the backup first.`,
     );
   }
   await withFileErrors('remove the folder', path, () => rm(path, { recursive: true, maxRetries: 3 }));

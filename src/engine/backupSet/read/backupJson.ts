@@ -30,10 +30,7 @@ export interface BackupJson {
  */
 export function writeBackupJson(folder: string, answer: string | JsonObject | BackupJson, flushes = true): WrittenFile {
   const path = join(folder, backupJsonName);
-  const { config, state } = checked(
-    typeof answer === 'string' ? parseReplyJson(answer) : answer,
-    "the server's answer",
-  );
+  const { config, state } = checked(typeof answer === 'string' ? parseReplyJson(answer) : answer, "The server's reply");
   try {
     const text = `${stringifyJson({ config, state }, 2)}\n`;
     return { name: backupJsonName, ...writePrivateFileSync(path, text, flushes) };
@@ -57,12 +54,12 @@ export async function readBackupJson(folder: string): Promise<BackupJson & { sha
 function checked(value: unknown, what: string): BackupJson {
   const { config, state } = (value ?? {}) as { config?: JsonObject; state?: JsonObject };
   if (!isObject(config) || !isObject(state)) {
-    throw new BackupError('archiveDamaged', `${what} lacks the configuration or the state of a stream.`);
+    throw new BackupError('archiveDamaged', `${what} is missing the stream's configuration or state.`);
   }
   const misspelt = misspelling('stream', config);
   if (misspelt !== undefined) throw new BackupError('archiveDamaged', `${what} ${misspelt.what}`);
   if (typeof config['name'] !== 'string' || config['name'] === '') {
-    throw new BackupError('archiveDamaged', `${what} does not name its stream.`);
+    throw new BackupError('archiveDamaged', `${what} does not contain a stream name.`);
   }
   const wrong = wrongName('stream', config['name']);
   if (wrong !== undefined) throw new BackupError('archiveDamaged', `${what} ${wrong}. Do not restore from it.`);

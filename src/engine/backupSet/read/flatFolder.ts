@@ -61,7 +61,7 @@ async function loneArchive(path: string, read: readonly ReadConfiguration[]): Pr
     await assertInside(stream.folder, path);
     const { size } = await stat(path);
     if ((await readMagic(path)) === undefined) {
-      const text = `${path} is no archive: it begins neither as S2 nor as gzip. Use another backup.`;
+      const text = `${path} is not an archive: it does not start with an S2 or gzip header. Use another backup.`;
       throw new BackupError('archiveDamaged', text);
     }
     Object.assign(stream, { archivePath: path, archiveBytes: size });
@@ -81,5 +81,5 @@ async function configurationOf(beside: ReadConfiguration): Promise<Extract<Found
   if (problem !== undefined) throw problem.error;
   const stream = found.find((each) => each.kind === 'stream');
   if (stream?.kind === 'stream') return stream;
-  throw new BackupError('notABackup', `${beside.file} is not the configuration of a stream. Move it away.`);
+  throw new BackupError('notABackup', `${beside.file} is not a stream configuration. Move it out of the folder.`);
 }

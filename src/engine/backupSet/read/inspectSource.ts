@@ -41,7 +41,7 @@ export async function inspectSource(source: string): Promise<BackupSource> {
   if (streams.some(isStream)) {
     return { kind: 'accountFolder', path, streams };
   }
-  throw new BackupError('notABackup', `${path} holds no backup of a stream: ${whatIsIn(look)}`);
+  throw new BackupError('notABackup', `${path} does not contain a stream backup: ${whatIsIn(look)}`);
 }
 
 /** Reads a stream's folder. If it is part of a set, adds the SHA-256 and the omitted consumers from the manifest. */
@@ -72,10 +72,13 @@ function whatIsIn({ files, folders, linkedFolders }: FolderLook): string {
   if (files.length + count === 0) return 'it is empty.';
   const configurations = files.filter(isConfigurationName);
   if (configurations.length > 0) {
-    return `its ${configurations.length} stream_*.json files are a backup of configuration, without any messages.`;
+    return `it is a configuration backup (${countOf(configurations.length, 'stream_*.json file')}) without any messages.`;
   }
   const named = [...folders.map((folder) => `${folder}/`), ...files].slice(0, 5).join(', ');
-  return `found are ${countOf(files.length, 'file')} and ${countOf(count, 'folder')} (${named}). Choose a backup set or a stream's folder.`;
+  return (
+    `it contains ${countOf(files.length, 'file')} and ${countOf(count, 'folder')} (${named}). ` +
+    "Choose a backup set or a stream's folder."
+  );
 }
 
 /**
@@ -91,5 +94,5 @@ async function archiveAlone(path: string): Promise<BackupSource> {
 
 async function notAFolder(path: string): Promise<BackupError> {
   const next = `Choose its folder, ${dirname(path)}.`;
-  return new BackupError('notABackup', `${path} is ${await kindOfFile(path)}, not a folder of a backup. ${next}`);
+  return new BackupError('notABackup', `${path} is ${await kindOfFile(path)}, not a backup folder. ${next}`);
 }

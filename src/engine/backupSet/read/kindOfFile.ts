@@ -4,7 +4,7 @@ import { withFileErrors } from '../../disk/fileError';
 /** Describes a file's type from its first bytes, as a phrase that completes "This is …". */
 export async function kindOfFile(path: string): Promise<string> {
   const found = await stat(path);
-  if (!found.isFile()) return 'no regular file';
+  if (!found.isFile()) return 'a special file';
   const start = await withFileErrors('read the file', path, async () => {
     const file = await open(path, 'r');
     try {
@@ -14,7 +14,7 @@ export async function kindOfFile(path: string): Promise<string> {
       await file.close();
     }
   });
-  if (start.startsWith('ff060000')) return 'an archive by itself';
+  if (start.startsWith('ff060000')) return 'an archive file';
   if (start.startsWith('1f8b')) return 'a gzip file';
   return start.startsWith('7b') ? 'a JSON file' : 'a file';
 }

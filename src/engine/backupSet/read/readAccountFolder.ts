@@ -44,7 +44,7 @@ export function withoutDoubles(streams: SourceStream[]): SourceStream[] {
     const at = placeOf(stream);
     const other = [first, last].map((places) => places.get(stream.name)).find((place) => place !== at);
     if (other === undefined || stream.problem !== undefined) return stream;
-    const message = `${at} holds stream ${stream.name}, and so does ${other}. Restore from the one that is meant alone.`;
+    const message = `Both ${at} and ${other} contain stream ${stream.name}. Choose one of them as the restore source.`;
     return { ...stream, problem: new BackupError('notABackup', message), problemPath: at };
   });
 }

@@ -63,7 +63,7 @@ async function readListed(
   try {
     at = join(stream.folder, backupJsonName);
     if (found.name !== entry.name) {
-      const message = `${stream.folder} is of stream ${found.name}, but the manifest names ${entry.name}.`;
+      const message = `${stream.folder} contains stream ${found.name}, but the manifest lists ${entry.name}.`;
       throw new BackupError('archiveMismatch', message);
     }
     const listed = (name: string) => files.get(`${dataFolder}/${entry.folder}/${name}`);
@@ -85,7 +85,7 @@ function assertBackupJson({ folder, backupJsonSha256 }: SourceStream, file: Mani
   if (file !== undefined && file.sha256 === backupJsonSha256) return;
   const path = join(folder, backupJsonName);
   const next =
-    'To restore with another configuration leave the file as it was and give the configuration to the restore.';
+    'To restore with a different configuration, revert the file and specify the configuration when you restore.';
   throw new BackupError('archiveMismatch', `${path} is not the file that was backed up: its SHA-256 differs. ${next}`);
 }
 
@@ -94,14 +94,14 @@ function assertArchive(path: string, size: number, file: ManifestFile | undefine
     throw new BackupError('archiveMismatch', `${path} is not in the manifest of its backup set.`);
   }
   if (size !== file.size) {
-    const message = `${path} is ${size} bytes long, but the manifest says ${file.size}.`;
+    const message = `${path} is ${size} bytes long, but the manifest lists ${file.size}.`;
     throw new BackupError(size < file.size ? 'archiveTruncated' : 'archiveMismatch', message);
   }
 }
 
 function unlisted(stream: SourceStream): SourceStream {
   if (stream.problem !== undefined) return stream;
-  const message = `${stream.folder} is not in the manifest of its backup set. Restore it as a folder of its own.`;
+  const message = `${stream.folder} is not in the manifest of its backup set. Restore that folder separately.`;
   return { ...stream, problem: new BackupError('archiveMismatch', message), problemPath: stream.folder };
 }
 

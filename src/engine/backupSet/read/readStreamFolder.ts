@@ -42,20 +42,26 @@ export async function readStreamFolder(folder: string, fallbackName: string, bac
 function onlyArchive(look: FolderLook): string {
   const [format, another] = look.archives;
   if (isEmptyFolder(look)) {
-    const cause = 'the nats command line leaves such a folder for a memory stream that it could not back up';
-    throw new BackupError('notABackup', `${look.path} is empty; ${cause}. Remove it.`);
+    const cause = 'The NATS CLI leaves an empty folder when it cannot back up a memory stream';
+    throw new BackupError('notABackup', `${look.path} is empty. ${cause}. Remove the folder.`);
   }
   if (format === undefined) {
     const wanted = Object.values(archiveNames).join(' or ');
-    throw new BackupError('notABackup', `${look.path} holds no archive (${wanted}); the backup was not completed.`);
+    throw new BackupError(
+      'notABackup',
+      `${look.path} does not contain an archive (${wanted}). The backup was not completed.`,
+    );
   }
   if (another !== undefined) {
     const both = Object.values(archiveNames).join(' and ');
-    throw new BackupError('notABackup', `${look.path} holds both ${both}. Remove the one that does not belong there.`);
+    throw new BackupError(
+      'notABackup',
+      `${look.path} contains both ${both}. Remove the archive that does not belong to this backup.`,
+    );
   }
   if (!look.hasBackupJson) {
-    const next = `Without its ${backupJsonName} the stream's configuration is not known.`;
-    throw new BackupError('notABackup', `${look.path} holds an archive but no ${backupJsonName}. ${next}`);
+    const next = `Without ${backupJsonName}, the stream's configuration is unknown.`;
+    throw new BackupError('notABackup', `${look.path} contains an archive but no ${backupJsonName}. ${next}`);
   }
   return join(look.path, archiveNames[format]);
 }

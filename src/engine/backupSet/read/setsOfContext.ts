@@ -41,6 +41,6 @@ async function findSetNames(look: FolderLook): Promise<string[]> {
 export async function newestSetOf(backupFolder: string, context: string): Promise<string> {
   const [newest] = await setsOfContext(backupFolder, context);
   if (newest !== undefined) return newest;
-  const text = `${backupFolder} has no backup set of context "${context}". Make one, or name the source.`;
+  const text = `${backupFolder} has no backup set for context "${context}". Create a backup, or specify the source.`;
   throw new BackupError('notABackup', text);
 }

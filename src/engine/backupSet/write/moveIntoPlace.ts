@@ -17,7 +17,7 @@ const tries = 10;
  * @throws BackupError `fileAccess`
  */
 export async function moveIntoPlace(folder: string, path: string): Promise<string> {
-  return await withFileErrors('give the backup set its name', path, async () => {
+  return await withFileErrors('rename the backup set', path, async () => {
     for (let number = 1; ; number++) {
       const target = number === 1 ? path : `${path}-${number}`;
       if (await moveIfFree(folder, target)) return target;
@@ -32,7 +32,7 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
  * @throws BackupError `fileAccess`
  */
 export async function moveIfFree(folder: string, path: string): Promise<boolean> {
-  return await withFileErrors('give the backup set its name', path, async () => {
+  return await withFileErrors('rename the backup set', path, async () => {
     // Check first, because a rename would replace an empty folder. If two callers race, one rename still fails with a
     // code in `taken`.
     return (await ifExists(lstat(path))) === undefined && (await renamed(folder, path));

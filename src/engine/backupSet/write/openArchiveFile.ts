@@ -60,7 +60,7 @@ class FileSink implements ArchiveSink {
     try {
       this.file = openSync(this.path, createNew, privateFileMode);
     } catch (error) {
-      throw fileError(error, 'start the archive', this.path);
+      throw fileError(error, 'create the archive', this.path);
     }
   }
 
@@ -81,7 +81,7 @@ class FileSink implements ArchiveSink {
       this.close();
       const taken = Object.values(archiveNames).find((file) => existsSync(join(this.folder, file)));
       if (taken !== undefined) {
-        throw new BackupError('fileAccess', `${join(this.folder, taken)} exists already and is not overwritten.`);
+        throw new BackupError('fileAccess', `${join(this.folder, taken)} already exists and was not overwritten.`);
       }
       await renameWhenFree(this.path, join(this.folder, name));
       const others = readdirSync(this.folder).filter((file) => file.endsWith(partialEnding));
@@ -100,7 +100,7 @@ class FileSink implements ArchiveSink {
   }
 
   private open(): number {
-    if (this.file === undefined) throw new BackupError('internal', `${this.path} is closed already.`);
+    if (this.file === undefined) throw new BackupError('internal', `${this.path} is already closed.`);
     return this.file;
   }
 

@@ -14,7 +14,7 @@ import { removeUpTo } from './moveIntoPlace';
 export async function removeSet(directory: string): Promise<void> {
   const manifest = await ifExists(lstat(join(directory, manifestName)));
   if (manifest?.isFile() !== true) {
-    throw new BackupError('invalidOption', `${directory} is no backup set; it is not removed.`);
+    throw new BackupError('invalidOption', `${directory} was not removed because it is not a backup set.`);
   }
   await removeUpTo(directory, dirname(directory));
 }

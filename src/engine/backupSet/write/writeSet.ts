@@ -124,7 +124,7 @@ class SetWriter implements BackupSetWriter {
 
   folderOf(stream: string): string {
     const name = this.names.get(stream);
-    if (name === undefined) throw new BackupError('internal', `Stream ${stream} is not one of this backup set.`);
+    if (name === undefined) throw new BackupError('internal', `Stream ${stream} is not part of this backup set.`);
     return name;
   }
 
@@ -239,7 +239,7 @@ class SetWriter implements BackupSetWriter {
     if (files.length !== 2) {
       throw new BackupError(
         'internal',
-        `Stream ${stream.name} was backed up, but ${files.length} of its 2 files are known.`,
+        `Stream ${stream.name} was backed up, but its number of recorded files is ${files.length} instead of 2.`,
       );
     }
     return { ...stream, folder: this.folderOf(stream.name) };

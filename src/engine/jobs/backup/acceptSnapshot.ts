@@ -95,8 +95,9 @@ function comparedWithTail(compared: ComparedArchive, snapshot: Snapshot, summary
 function report({ log }: AcceptContext, result: StreamBackupResult, seconds: number): void {
   const { name, archiveBytes, chunks, uncompressedBytes, takenAt, missingConsumers: missing } = result;
   const received =
-    `Received ${formatBytes(archiveBytes)} of compressed data in ${chunks} chunks for stream "${name}" in ` +
-    `${seconds.toFixed(1)} s, ${formatBytes(uncompressedBytes)} uncompressed; it is the stream of ${takenAt}`;
+    `Received ${formatBytes(archiveBytes)} of compressed data in ${chunks} ${chunks === 1 ? 'chunk' : 'chunks'} ` +
+    `for stream "${name}" in ${seconds.toFixed(1)} s, ${formatBytes(uncompressedBytes)} uncompressed; ` +
+    `snapshot taken at ${takenAt}`;
   log('info', received);
   for (const text of [describeComparison(result), result.notRestorable]) if (text !== undefined) log('warning', text);
   if (result.error !== undefined) log('error', result.error.message);

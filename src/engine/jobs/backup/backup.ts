@@ -33,8 +33,8 @@ export function backup(request: BackupRequest, signal: AbortSignal): AsyncGenera
 }
 
 const mayLackStreams =
-  'Streams came and went while they were listed, or their names may not be read: the backup may lack one that was there ' +
-  'all the time. Compare its streams with those you expect.';
+  'The backup may be missing an existing stream, because streams were created or deleted during the listing or ' +
+  'listing stream names is not permitted. Check that it contains all the streams you expect.';
 
 type Emit = (event: RunEvent<BackupResult>) => void;
 
@@ -142,8 +142,8 @@ function secondsOf({ startedAt }: BackupRun): number {
 
 function hanging(folder: string): string {
   return (
-    `The backup was cancelled, but its disk does not answer: ${folder} is removed, or what is whole in it kept, when it ` +
-    `does. If VS Code ends before, the folder stays and is offered for removal.`
+    `The backup was canceled, but the disk is not responding. When it responds, ${folder} will be removed or its ` +
+    'complete streams will be kept. If VS Code exits first, the folder is kept and offered for removal later.'
   );
 }
 
@@ -162,7 +162,7 @@ async function announce(api: JetStreamApi, streams: StreamInfo[], request: Backu
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotHoldsBack}` });
   const bytes = streams.reduce((sum, stream) => sum + stream.state.bytes, 0);
   const free = await freeBytes(request.backupFolder).catch((error: unknown) => {
-    emit({ kind: 'message', level: 'warning', text: `The free space cannot be told: ${messageOf(error)}` });
+    emit({ kind: 'message', level: 'warning', text: `Could not determine free disk space: ${messageOf(error)}` });
     return undefined;
   });
   if (free === undefined || free > bytes) return;
@@ -170,8 +170,9 @@ async function announce(api: JetStreamApi, streams: StreamInfo[], request: Backu
     kind: 'message',
     level: 'warning',
     text:
-      `The streams hold ${formatBytes(bytes)} and ${request.backupFolder} has ${formatBytes(free)} free. ` +
-      `Archives are compressed and may fit all the same; a stream that does not is reported and removed.`,
+      `The backup may not fit: the streams contain ${formatBytes(bytes)}, and ${request.backupFolder} has ` +
+      `${formatBytes(free)} free. Archives are compressed, so they may still fit. ` +
+      'A stream that does not fit is reported and left out of the backup.',
   });
 }
 
@@ -183,8 +184,8 @@ function tellTimes(backups: StreamBackup[], emit: Emit): void {
   const times = backups.flatMap(({ result }) => result.takenAt ?? []).sort();
   if (times.length < 2) return;
   const text =
-    `This backup is no single instant: each of its ${times.length} streams is of a time of its own, from ${times[0]} to ` +
-    `${times.at(-1)}. The manifest has the time of each.`;
+    `This backup is not from a single point in time: its ${times.length} streams were saved between ${times[0]} and ` +
+    `${times.at(-1)}. The manifest records the time for each stream.`;
   emit({ kind: 'message', level: 'info', text });
 }
 

@@ -175,7 +175,7 @@ export class BackupLanes {
     const name = info.config.name;
     const after = await this.api.findStream(name).catch(() => info);
     if (after?.created === info.created) return error;
-    const text = `Stream ${name} was deleted while it was backed up, so its snapshot is not whole and is not kept.`;
+    const text = `Stream ${name} was deleted during the backup, so its incomplete snapshot was discarded.`;
     return new BackupError('streamNotFound', text, { cause: error });
   }
 
@@ -188,14 +188,14 @@ export class BackupLanes {
     } catch (thrown) {
       const error = await this.explain(backup, toBackupError(thrown));
       if (this.mayBeRefused(backup) || !isWorthAnother(error)) throw error;
-      this.warn(`Stream ${name} is backed up once more, because the first attempt failed: ${error.message}`);
+      this.warn(`Retrying the backup of stream ${name}, because the first attempt failed: ${error.message}`);
     }
     await this.set.discardStream(name);
     try {
       return await this.attempt(backup, consumers);
     } catch (error) {
       if (!consumers || !isConsumerUnreachable(toBackupError(error))) throw error;
-      this.warn(`A consumer of stream ${name} does not answer. Taking a snapshot without consumers instead.`);
+      this.warn(`A consumer of stream ${name} is not responding. Taking a snapshot without consumers instead.`);
     }
     await this.set.discardStream(name);
     return await this.attempt(backup, false);
@@ -228,7 +228,7 @@ export class BackupLanes {
         const busy = isBackupError(error) && error.serverCode === serverCodes.snapshotFailed && isBusy(error.message);
         if (!busy || performance.now() - since > othersEndMs) throw error;
       }
-      const text = `The backup of stream ${stream} waits: the server makes another snapshot of it.`;
+      const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
       if (!waits) this.emit({ kind: 'message', level: 'info', text });
       const nothing = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
       this.emit({ kind: 'progress', progress: this.meter.report({ stream, phase: 'wait', ...nothing }) });
@@ -279,8 +279,8 @@ export class BackupLanes {
   private memoryOnly(backup: ListedStream): StreamBackup {
     const name = backup.info.config.name;
     const text =
-      `Stream ${name} is kept in memory, which nats-server ${this.api.rules.version} cannot snapshot: only its ` +
-      `configuration is saved. Servers from 2.15 on can.`;
+      `Only the configuration of stream ${name} was saved, because nats-server ${this.api.rules.version} cannot ` +
+      'snapshot memory streams. That requires version 2.15 or later.';
     this.warn(text);
     const errors = withErrors([backup.result.error, { code: 'notSupported', message: text }]);
     return { ...backup, result: { ...emptyResult(name), ...errors } };

@@ -66,12 +66,14 @@ function whyDifferent(config: StreamConfig, summary: ArchiveSummary, announced: 
   const more = summary.messages + (summary.uncounted ?? 0) - announced.messages;
   if (more < 0) return whyFewer(config, -more);
   if (forgetsSequences(summary, announced)) {
-    return `the server saved sequence ${summary.lastSeq} as its last, and was at ${announced.lastSeq}`;
+    return `the server saved ${summary.lastSeq} as the last sequence, but the stream was at ${announced.lastSeq}`;
   }
   const back = removedOnesIn(summary, announced);
   const causes = [
-    ...(more > back ? [`${groupDigits(more - back)} more were published while it was read`] : []),
-    ...(back > 0 ? [`${groupDigits(back)} had been removed, and the server did not save which ones`] : []),
+    ...(more > back
+      ? [`${groupDigits(more - back)} more ${more - back === 1 ? 'was' : 'were'} published during the snapshot`]
+      : []),
+    ...(back > 0 ? [`${groupDigits(back)} had been removed, but the server did not record which`] : []),
   ];
   return causes.length === 0 ? undefined : causes.join(', and ');
 }

@@ -23,7 +23,7 @@ const replyOverheadBytes = 32 * 1024;
 
 const cannotExtendV1: PlainError = {
   code: 'changedMeanwhile',
-  message: 'That needs nats-server 2.15 or later. Back up the stream again at a quieter time.',
+  message: 'Adding them requires nats-server 2.15 or later. Back up the stream again when it is less busy.',
 };
 
 /** A snapshot on disk. */
@@ -101,7 +101,7 @@ function leafLinkRisk(api: JetStreamApi, { cluster }: StreamInfo, config: Stream
   const maxSize = Number(config['max_msg_size'] ?? -1);
   if (maxSize > 0 && maxSize <= safeSize) return undefined;
   const message =
-    `The stream may be behind a leaf node connection, which reading a message above ${formatBytes(safeSize)} would close. ` +
-    `Connect directly to the stream's cluster, or set its max_msg_size to ${safeSize} or less.`;
+    `The stream may be behind a leaf node connection, and reading a message larger than ${formatBytes(safeSize)} ` +
+    `would close that connection. Connect directly to the stream's cluster, or set its max_msg_size to ${safeSize} or less.`;
   return { code: 'notSupported', message };
 }

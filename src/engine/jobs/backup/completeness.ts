@@ -20,13 +20,13 @@ export function checkCompleteness(
 ): void {
   const bounds = messageBounds(summary.format, announced, after);
   if (summary.messages < bounds.least) {
-    throw mismatch(stream, `it holds ${countOf(summary.messages, 'message')}, at least ${bounds.least} were due`);
+    throw mismatch(stream, `it contains ${countOf(summary.messages, 'message')} instead of at least ${bounds.least}`);
   }
   if (summary.exact && summary.messages > bounds.most) {
-    throw mismatch(stream, `it holds ${countOf(summary.messages, 'message')}, at most ${bounds.most} were due`);
+    throw mismatch(stream, `it contains ${countOf(summary.messages, 'message')} instead of at most ${bounds.most}`);
   }
   if (bounds.least > 0 && summary.lastSeq < announced.lastSeq && noneLost(announced, after)) {
-    throw mismatch(stream, `it ends at sequence ${summary.lastSeq}, the server announced ${announced.lastSeq}`);
+    throw mismatch(stream, `it ends at sequence ${summary.lastSeq} instead of ${announced.lastSeq}`);
   }
 }
 
@@ -55,12 +55,15 @@ const limits = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as c
 export function whyFewer(config: StreamConfig, fewer: number): string {
   const limited = limits.filter((field) => Number(config[field] ?? 0) > 0);
   const causes = [
-    ...(config.retention === 'workqueue' || config.retention === 'interest' ? ['acknowledgements'] : []),
+    ...(config.retention === 'workqueue' || config.retention === 'interest' ? ['acknowledgments'] : []),
     ...(limited.length > 0 ? [`its limits (${limited.join(', ')})`] : []),
-    ...(config['allow_msg_ttl'] === true ? ['the TTLs of messages'] : []),
-    'a purge or deletes',
+    ...(config['allow_msg_ttl'] === true ? ['message TTLs'] : []),
+    'a purge or deletion',
   ];
-  return `${groupDigits(fewer)} were removed while it was read, by ${causes.join(', ').replace(/, ([^,]*)$/, ' or $1')}`;
+  return (
+    `${groupDigits(fewer)} ${fewer === 1 ? 'was' : 'were'} removed during the snapshot by ` +
+    causes.join(', ').replace(/, ([^,]*)$/, ' or $1')
+  );
 }
 
 /**
@@ -81,8 +84,8 @@ export function consumersBehind(
     const saved = position.delivered.stream;
     if (saved >= delivered) return [];
     return [
-      `Stream ${stream}: the snapshot holds consumer ${name} at sequence ${saved}, but ${delivered} was delivered ` +
-        `before it began: what lies between is delivered again after a restore.`,
+      `Stream ${stream}: the snapshot has consumer ${name} at sequence ${saved}, but sequence ${delivered} was ` +
+        'delivered before the snapshot began. The messages in between will be redelivered after a restore.',
     ];
   });
 }
@@ -94,6 +97,6 @@ function noneLost(announced: StreamState, after: StreamState | undefined): boole
 function mismatch(stream: string, what: string): BackupError {
   return new BackupError(
     'archiveMismatch',
-    `Stream ${stream}: the snapshot is not what the server announced: ${what}. Back it up again.`,
+    `Stream ${stream}: the snapshot does not match the state that the server reported: ${what}. Back it up again.`,
   );
 }

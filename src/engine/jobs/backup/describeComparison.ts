@@ -14,10 +14,10 @@ type Told = Pick<
 export function describeComparison(stream: Told): string | undefined {
   const { name, messages, announced = messages, compared, notComparedBecause, differsBecause } = stream;
   if (compared === 'notCompared') {
-    return `Stream ${name} is backed up and verified, but not compared with the server. ${notComparedBecause}`;
+    return `Stream ${name} was backed up and verified, but not compared with the server. ${notComparedBecause}`;
   }
   // Extra messages were published during the snapshot and need no warning.
   if (messages >= announced) return undefined;
   const held = `${groupDigits(messages)} of ${countOf(announced, 'message')}`;
-  return `Stream ${name}: the backup holds ${held} that were there when it began: ${differsBecause}.`;
+  return `Stream ${name}: the backup contains ${held} that existed when it began: ${differsBecause}.`;
 }

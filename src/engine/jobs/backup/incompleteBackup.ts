@@ -8,7 +8,7 @@ export function consumersOffline(stream: string, consumers: readonly string[]): 
   if (consumers.length === 0) return undefined;
   const [noun, pronoun] = consumers.length === 1 ? ['consumer', 'it'] : ['consumers', 'them'];
   const message =
-    `The backup of stream ${stream} lacks ${noun} ${joinNames(consumers)}, because no server answered for ${pronoun}. ` +
+    `The backup of stream ${stream} is missing ${noun} ${joinNames(consumers)}, because no server replied for ${pronoun}. ` +
     `Start the offline servers, or delete the ${noun} if those servers are lost, then back up again.`;
   return { code: 'timeout', message };
 }

@@ -22,7 +22,7 @@ export function reportBackup(result: BackupResult): RunReport {
       ? 'Nothing was kept.'
       : `${complete.length} of ${countOf(streams.length, 'stream')} complete in ${directory}`;
   if (streams.some(({ outcome }) => outcome === 'cancelled')) {
-    return { status: 'cancelled', details, summary: `The backup was cancelled. ${kept}` };
+    return { status: 'cancelled', details, summary: `The backup was canceled. ${kept}` };
   }
   if (directory === undefined) {
     const why = streams.length === 0 ? 'The account has no streams.' : 'The backup failed.';
@@ -44,7 +44,8 @@ function detailsOf(stream: StreamBackupResult): string[] {
   const consumers =
     missingConsumers.length === 0
       ? undefined
-      : `${name}: consumers ${missingConsumers.join(', ')} are not in the archive. JetStream Backup restores them from the manifest; the NATS CLI does not.`;
+      : `${name}: these consumers are not in the archive: ${missingConsumers.join(', ')}. ` +
+        'JetStream Backup restores them from the manifest; the NATS CLI does not.';
   return [error && `${name}: ${error.message}`, notRestorable, describeComparison(stream), consumers].filter(
     (line) => line !== undefined,
   );

@@ -19,7 +19,7 @@ type Compared = ComparedConfiguration<LiveState>;
  */
 export function reportDrift({ compared, problems }: CompareWithLiveResult, asked: readonly string[] = []): RunReport {
   if (problems.some(({ code }) => code === 'cancelled')) {
-    return { status: 'cancelled', details: [], summary: 'The drift check was cancelled.' };
+    return { status: 'cancelled', details: [], summary: 'The drift check was canceled.' };
   }
   const seen = new Set([...compared, ...problems].map(({ stream }) => stream));
   const gaps = [

@@ -12,22 +12,22 @@ export function reportVerification(result: VerifyResult): RunReport {
   const faults = all.filter(({ code }) => code !== 'cancelled');
   const details = [
     ...faults.map(({ file, message }) => `${file}: ${message}`),
-    ...notBackedUp.map((stream) => `${stream}: the backup did not get this stream.`),
+    ...notBackedUp.map((stream) => `${stream}: this stream was not backed up.`),
     ...gaps,
     ...archives.flatMap(({ notRestorable }) => notRestorable ?? []),
   ];
   if (faults.length > 0) {
-    const summary = `The backup is not whole (${countOf(faults.length, 'problem')}): ${source}`;
+    const summary = `The backup is damaged (${countOf(faults.length, 'problem')}): ${source}`;
     return { status: 'damaged', details, summary };
   }
-  if (!whole) return { status: 'cancelled', details, summary: `The verification was cancelled: ${source}` };
+  if (!whole) return { status: 'cancelled', details, summary: `The verification was canceled: ${source}` };
   if (details.length > 0) {
-    return { status: 'incomplete', details, summary: `The backup is undamaged but incomplete: ${source}` };
+    return { status: 'incomplete', details, summary: `The backup is intact but incomplete: ${source}` };
   }
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =
     archives.length === 0
       ? 'configuration only'
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
-  return { status: 'ok', details, summary: `The backup is whole (${figures}): ${source}` };
+  return { status: 'ok', details, summary: `The backup is intact (${figures}): ${source}` };
 }

@@ -89,7 +89,7 @@ async function copy(
     await removeUpTo(partial, topmostMade);
     throw error;
   }
-  const text = `${source} is copied to ${directory}: ${countOf(files.length, 'file')}, ${formatBytes(bytes)}, each read again and proved`;
+  const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
   emit({ kind: 'message', level: 'info', text });
   return { directory, files: files.length, bytes, seconds: (performance.now() - begin) / 1000 };
 }
@@ -103,7 +103,7 @@ async function filesOf(source: string): Promise<CopiedFile[]> {
   const { problems, added } = await changesOfSet(source);
   const [damage] = problems;
   if (damage !== undefined) {
-    const text = `${damage.problem.message} Nothing is copied of a damaged backup.`;
+    const text = `${damage.problem.message} The backup was not copied because it is damaged.`;
     throw new BackupError(damage.problem.code, text, { cause: damage.problem });
   }
   const others: CopiedFile[] = [];
@@ -115,19 +115,19 @@ async function filesOf(source: string): Promise<CopiedFile[]> {
 }
 
 async function assertAbsent(directory: string): Promise<void> {
-  if ((await withFileErrors('look at the place', directory, () => ifExists(lstat(directory)))) !== undefined) {
+  if ((await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined) {
     throw isThere(directory);
   }
 }
 
 function isThere(directory: string): BackupError {
-  const text = `${directory} is there already and is not replaced. Choose another folder, or give the backup another name.`;
+  const text = `${directory} already exists and was not replaced. Choose another folder, or rename the backup.`;
   return new BackupError('fileAccess', text);
 }
 
 async function assertRoom(target: string, bytes: number): Promise<void> {
   const free = await freeBytes(target);
   if (free >= bytes) return;
-  const text = `The backup has ${formatBytes(bytes)}, and ${target} has ${formatBytes(free)} free.`;
+  const text = `Not enough disk space: the backup needs ${formatBytes(bytes)}, but ${target} has only ${formatBytes(free)} free.`;
   throw new BackupError('diskFull', `${text} Free some space or choose another folder, then try again.`);
 }

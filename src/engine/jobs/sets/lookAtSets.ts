@@ -34,14 +34,14 @@ export interface SetAtStake {
  * @throws BackupError `notABackup`, `fileAccess`
  */
 export async function assertFreeSet(directory: string): Promise<Manifest | undefined> {
-  const found = await withFileErrors('look at the backup', directory, () => lstat(directory));
+  const found = await withFileErrors('access the backup', directory, () => lstat(directory));
   if (found.isSymbolicLink()) {
-    const text = `${directory} is a symbolic link, so it is not changed. Remove the link yourself, or open the folder that it points to.`;
+    const text = `${directory} is a symbolic link, so it was not changed. Remove the link yourself, or open the folder that it points to.`;
     throw new BackupError('notABackup', text);
   }
   const manifest = found.isDirectory() ? await ifExists(lstat(join(directory, manifestName))) : undefined;
   if (manifest?.isFile() !== true || isPartialFolderName(basename(directory))) {
-    const text = `${directory} is no backup set, so it is left alone. Choose the folder that has the ${manifestName}.`;
+    const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
     throw new BackupError('notABackup', text);
   }
   await assertNotRead(directory);

@@ -25,12 +25,12 @@ const taken: ReadonlySet<string> = new Set([...passedOver, configFolder, dataFol
  */
 export function setNameProblem(name: string, started?: Date): string | undefined {
   if (name === '') return 'is empty';
-  if (!isPlainName(name)) return 'has a character that not every disk takes, or is too long';
-  if (taken.has(name.toLowerCase())) return 'means something else in a folder of backups';
+  if (!isPlainName(name)) return 'is too long or contains a character that some file systems do not allow';
+  if (taken.has(name.toLowerCase())) return 'is reserved in backup folders';
   const isOwnTime = started !== undefined && name.startsWith(setFolderName(started));
   const isTime = isSetFolderName(name) && !isOwnTime;
   return isTime || isPartialFolderName(name) || isReadSign(name)
-    ? 'would say another time than that of the backup'
+    ? "looks like a generated name that does not match the backup's time"
     : undefined;
 }
 
@@ -50,5 +50,5 @@ export async function renamedSet(directory: string, name: string): Promise<strin
   // On a case-insensitive file system, the existing path may be the set itself.
   if (there === undefined || (there.ino === own.ino && there.dev === own.dev && name !== basename(directory)))
     return path;
-  throw new BackupError('invalidOption', `${path} is there already. Choose another name.`, { option: 'name' });
+  throw new BackupError('invalidOption', `${path} already exists. Choose another name.`, { option: 'name' });
 }

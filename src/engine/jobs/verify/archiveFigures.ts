@@ -13,7 +13,7 @@ import type { VerifyTask } from '../../transfer/threads/transferTasks';
 export function verifyTaskOf({ name, folder, archivePath, config, sha256, problem }: SourceStream): VerifyTask {
   if (problem !== undefined) throw problem;
   if (archivePath === undefined) {
-    throw new BackupError('notABackup', `${folder} holds no complete backup of a stream.`);
+    throw new BackupError('notABackup', `${folder} does not contain a complete stream backup.`);
   }
   const anyStream = config === undefined;
   return { kind: 'verify', archivePath, stream: name, anyStream, ...(sha256 === undefined ? {} : { sha256 }) };

@@ -29,13 +29,13 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
     ...counted,
     ['format', entry.format, summary.format],
     ['consumers', entry.consumers, summary.consumers.length],
-    ['bytes of the archive', entry.archiveBytes, summary.archiveBytes],
+    ['archive bytes', entry.archiveBytes, summary.archiveBytes],
     ['uncompressed bytes', entry.uncompressedBytes, summary.uncompressedBytes],
   ] as const;
   const differing = figures.filter(([, said, found]) => said !== found);
   if (differing.length === 0) return;
   const text = differing.map(([what, said, found]) => `${what} ${said} instead of ${found}`).join(', ');
-  throw new BackupError('archiveMismatch', `The manifest is not that of the archive of stream ${entry.name}: ${text}.`);
+  throw new BackupError('archiveMismatch', `The manifest does not match the archive of stream ${entry.name}: ${text}.`);
 }
 
 /**
@@ -49,14 +49,14 @@ export function checkAgainstManifest(entry: ManifestStream, summary: ArchiveSumm
 export function checkAgainstState(stream: string, state: JsonObject, summary: ArchiveSummary): void {
   const announced = toStreamState(state);
   const differ = (what: string) => {
-    const text = `backup.json is not that of the archive of stream ${stream}: ${what}. One of the two is of another backup.`;
+    const text = `backup.json does not match the archive of stream ${stream}: ${what}. The two files are from different backups.`;
     return new BackupError('archiveMismatch', text);
   };
   if (summary.exact && summary.lastSeq < announced.lastSeq && !forgetsSequences(summary, announced)) {
-    throw differ(`the archive ends at sequence ${summary.lastSeq}, the server announced ${announced.lastSeq}`);
+    throw differ(`the archive ends at sequence ${summary.lastSeq}, but the server reported ${announced.lastSeq}`);
   }
   if (summary.exact && summary.messages > 0 && summary.firstSeq < announced.firstSeq) {
-    throw differ(`the archive begins at sequence ${summary.firstSeq}, the server announced ${announced.firstSeq}`);
+    throw differ(`the archive begins at sequence ${summary.firstSeq}, but the server reported ${announced.firstSeq}`);
   }
 }
 
@@ -72,8 +72,8 @@ export function checkAgainstDeclared(stream: string, state: JsonObject, { declar
     const [own, beside] = [said(value), said(state[name])];
     if (own === undefined || beside === undefined || own === beside) continue;
     const text =
-      `backup.json, which names stream ${stream}, is not that of the archive beside it: it says ${name} ${beside}, the ` +
-      `archive ${own}. Put the two files of one backup together.`;
+      `The backup.json of stream ${stream} does not match the archive next to it: ${name} is ${beside} in backup.json ` +
+      `but ${own} in the archive. Use both files from the same backup.`;
     throw new BackupError('archiveMismatch', text);
   }
 }
@@ -96,8 +96,9 @@ export function checkOddMessages({ name, sha256 }: SourceStream, { oddMessages =
  */
 export function describeOddMessages(oddMessages: number): string {
   return (
-    `has ${countOf(oddMessages, 'message')} whose headers or subject no client library can ` +
-    `read. Some client may have published that, or the archive was changed: look at it after a restore, or use another backup.`
+    `has ${countOf(oddMessages, 'message')} whose headers or subject no client library can read. ` +
+    'Either a client published malformed data or the archive was modified. ' +
+    'Inspect the stream after restoring it, or use another backup.'
   );
 }
 
@@ -111,7 +112,7 @@ export function checkAgainstFileName({ archivePath = '', name }: SourceStream, {
   const named = nameOfLoneArchive(basename(archivePath));
   const held = config?.name ?? name;
   if (named === undefined || isStreamFileName(streamFileName(named), held)) return;
-  const next = 'Give it the name of its stream if that is the one you mean.';
-  const text = `${archivePath} is named for stream ${named}, but it is the archive of stream ${held}. ${next}`;
+  const next = 'If that is the stream you want, rename the file to match.';
+  const text = `${archivePath} is named for stream ${named}, but it contains stream ${held}. ${next}`;
   throw new BackupError('archiveMismatch', text);
 }

@@ -68,7 +68,7 @@ async function strayProblems(source: BackupSource, emit: Emit): Promise<VerifyPr
   const folder = source.kind === 'set' ? join(source.path, dataFolder) : source.path;
   const { folders, files } = await findStrays(folder);
   if (files.length > 0) {
-    const text = `The nats command line restores no account from ${folder} while it holds ${files.join(', ')}.`;
+    const text = `The NATS CLI cannot restore an account from ${folder} while it contains ${files.join(', ')}.`;
     emit({ kind: 'message', level: 'warning', text });
   }
   return folders.map(({ path, problem }) => problemAt(source.path, path, problem));
@@ -106,7 +106,7 @@ function gapsOf({ manifest }: BackupSource): string[] {
   const gaps = (manifest?.streams ?? []).flatMap(({ name, outcome, error, compared }) => {
     if (error !== undefined && isPartial({ outcome, error })) return error.message;
     if (outcome === 'configurationOnly' && error !== undefined)
-      return `The backup lacks the messages of stream ${name}.`;
+      return `The backup does not contain the messages of stream ${name}.`;
     return compared === 'notCompared' ? `The backup of stream ${name} was not compared with its server.` : [];
   });
   return manifest?.mayLackStreams === undefined ? gaps : [...gaps, manifest.mayLackStreams];
@@ -115,5 +115,5 @@ function gapsOf({ manifest }: BackupSource): string[] {
 function incompleteness({ path, manifest }: BackupSource, notBackedUp: string[]): string {
   const asked = manifest?.streams.length ?? 0;
   const held = asked - notBackedUp.length;
-  return `${path} is incomplete, ${held} of ${countOf(asked, 'stream')}: the backup did not get ${notBackedUp.join(', ')}.`;
+  return `${path} is incomplete: it contains ${held} of ${countOf(asked, 'stream')}. Not backed up: ${notBackedUp.join(', ')}.`;
 }

@@ -109,7 +109,7 @@ class ArchivesVerifier {
   private tell({ name, state, manifestEntry }: SourceStream, summary: ArchiveSummary): void {
     const { messages, bytes, firstSeq, lastSeq, consumers } = summary;
     const figures = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
-    const text = `Stream ${name} is whole: ${figures}, ${countOf(consumers.length, 'consumer')}`;
+    const text = `Stream ${name} is intact: ${figures}, ${countOf(consumers.length, 'consumer')}`;
     this.emit({ kind: 'message', level: 'info', text });
     const { notRestorable } = tellNotRestorable(name, summary);
     if (notRestorable !== undefined) this.emit({ kind: 'message', level: 'warning', text: notRestorable });
@@ -117,12 +117,15 @@ class ArchivesVerifier {
     // A backup with a manifest was already compared with the live stream. Backups from other tools were not.
     if (manifestEntry !== undefined || announced === messages || typeof announced !== 'number') return;
     const warning =
-      `Stream ${name}: backup.json announces ${countOf(announced, 'message')}, the archive holds ${messages}. ` +
-      `The stream changed while it was backed up, or messages were taken out of the backup.`;
+      `Stream ${name}: backup.json lists ${countOf(announced, 'message')}, but the archive contains ${messages}. ` +
+      'Either the stream changed during the backup, or messages were removed from the backup.';
     this.emit({ kind: 'message', level: 'warning', text: warning });
   }
 }
 
 function notRead(stream: string): BackupError {
-  return new BackupError('cancelled', `The archive of stream ${stream} was not verified: cancelled.`);
+  return new BackupError(
+    'cancelled',
+    `The archive of stream ${stream} was not verified because the verification was canceled.`,
+  );
 }
