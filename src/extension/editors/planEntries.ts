@@ -1,5 +1,5 @@
 import type { AppliedChange, FieldChange, MessagesAtStake, PlainError, PlannedChange } from '../../engine';
-import { countOf } from '../ui/format';
+import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { changeLines, shownValue } from './planValues';
 
@@ -65,9 +65,9 @@ function detailLines({ part, change, error, differences }: PlanEntry): string[] 
   const { deletes, warnings, changes } = change;
   const why = error ?? change.error;
   return [
-    ...(why === undefined ? [] : [`      ${why.message}`]),
+    ...(why === undefined ? [] : [`      ${withLocalTimes(why.message)}`]),
     ...(deletes === undefined ? [] : [`      ⚠ ${deletion(part, deletes)}`]),
-    ...warnings.map((text) => `      ⚠ ${text}`),
+    ...warnings.map((text) => `      ⚠ ${withLocalTimes(text)}`),
     ...differences.map(
       ({ field, sent, returned }) =>
         `      ! ${t('The server stored {0} as {1}, not {2}.', field, shownValue(returned), shownValue(sent))}`,

@@ -1,7 +1,7 @@
 import { inTurns, visible, type StreamRestoreResult } from '../../engine';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
-import { countOf, describeTime, streamsOf } from '../ui/format';
+import { countOf, describeTime, streamsOf, withLocalTimes } from '../ui/format';
 import { labelled, streamInformation, type LabelledLine } from '../ui/informationText';
 import { t } from '../ui/l10n';
 
@@ -30,7 +30,7 @@ async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
   const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
   const others = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
   const lacks = await inTurns(lacking, ({ restoredAs, outcome, error }) =>
-    visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : (error?.message ?? '')}`),
+    visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`),
   );
   const equal = streamsOf(restored.length - others.length, all);
   return [

@@ -9,7 +9,7 @@ import {
   type RunbookTarget,
 } from '../../engine';
 import type { RunbookPage } from '../services/recovery/runbooks';
-import { countOf, describeTime, joinNames } from '../ui/format';
+import { countOf, describeTime, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
 import { verdictText } from '../ui/verdicts';
 
@@ -38,7 +38,7 @@ export function runbookText(page: RunbookPage): RunbookText {
     return text;
   }
   if (offline !== undefined) {
-    add(t('No response since {0}. {1}', describeTime(offline.since.getTime()), offline.error.message));
+    add(t('No response since {0}. {1}', describeTime(offline.since.getTime()), withLocalTimes(offline.error.message)));
     add(t('This runbook is based on the backups on disk. While it is visible, it retries every few seconds.'));
   }
   if (runbook !== undefined) {
@@ -49,7 +49,7 @@ export function runbookText(page: RunbookPage): RunbookText {
         : t('Last successful check at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion);
     add(offline === undefined ? t('{0} This runbook updates automatically while it is visible.', seen) : seen);
     add('', ...pictureLines(runbook.report));
-    if (offline === undefined) add(...runbook.report.notKnown.map((text) => `  ${text}`));
+    if (offline === undefined) add(...runbook.report.notKnown.map((text) => `  ${withLocalTimes(text)}`));
     if (runbook.report.clustered && !runbook.report.allServers && offline === undefined) {
       text.lenses.push({ line: text.lines.length - 1, command: { id: 'chooseSystemContext', targets: [{}] } });
     }
@@ -106,7 +106,7 @@ function pictureLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport):
 function stepLines(step: RunbookStep, number: number): string[] {
   const { text, why, state, after, open, underWay, done, typed = [] } = step;
   const mark = state === 'done' ? '✓' : state === 'underWay' ? '…' : ' ';
-  const head = `${mark} ${number}. ${text}`;
+  const head = `${mark} ${number}. ${withLocalTimes(text)}`;
   if (state === 'done') return [head];
   const under = (line: string) => `     ${line}`;
   const isNamed = open.length <= mostNamed || open.every((name) => text.includes(name));
@@ -115,7 +115,7 @@ function stepLines(step: RunbookStep, number: number): string[] {
   return [
     head,
     ...(state === 'waits' ? [under(notBefore)] : []),
-    ...(why === undefined ? [] : [under(why)]),
+    ...(why === undefined ? [] : [under(withLocalTimes(why))]),
     ...(isNamed ? [] : [under(listed(open))]),
     ...(done.length === 0 ? [] : [under(t('Done: {0}', listed(done)))]),
     ...(underWay.length === 0 ? [] : [under(t('In progress: {0}', listed(underWay)))]),

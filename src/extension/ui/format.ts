@@ -51,6 +51,7 @@ export function phrase(...parts: (string | undefined)[]): string {
 /** Formats an age, such as `2 h ago`. Both arguments are in milliseconds since the epoch. */
 export function describeAge(time: number, now: number): string {
   const minutes = Math.floor((now - time) / 60_000);
+  if (time - now > 60_000) return t('in the future');
   if (minutes < 1) return t('just now');
   if (minutes < 60) return t('{0} min ago', minutes);
   if (minutes < 48 * 60) return t('{0} h ago', Math.floor(minutes / 60));
@@ -65,7 +66,16 @@ export function describeTime(time: number): string {
   return `${day} ${[date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':')}`;
 }
 
-/** Replaces the UTC timestamps in a report text with local times in the format of {@link describeTime}. */
+/**
+ * Replaces the UTC timestamps in a text with local times in the format of {@link describeTime}. Quoted values and
+ * examples after "such as" are unchanged, because they show the exact syntax.
+ */
 export function withLocalTimes(text: string): string {
-  return text.replaceAll(/\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, (time) => describeTime(Date.parse(time)));
+  return text.replaceAll(/(?<!"|such as )\b\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z/g, describeTimestamp);
+}
+
+/** Formats an RFC 3339 timestamp like {@link describeTime}. Returns an invalid timestamp unchanged. */
+export function describeTimestamp(timestamp: string): string {
+  const time = Date.parse(timestamp);
+  return Number.isNaN(time) ? timestamp : describeTime(time);
 }

@@ -8,7 +8,7 @@ import {
   type ReplicaInfo,
   type StreamInfo,
 } from '../../engine';
-import { phrase } from './format';
+import { describeTimestamp, phrase } from './format';
 import { t } from './l10n';
 
 /** A stream and its consumers as reported by the server. */
@@ -55,7 +55,7 @@ export function consumerInformation(consumer: ConsumerInfo): string[] {
       [t('Ack wait'), duration(config['ack_wait'], t('none'))],
       [t('Maximum ack pending'), limit(config['max_ack_pending'])],
       [t('Maximum deliver'), limit(config['max_deliver'])],
-      [t('Created'), created],
+      [t('Created'), describeTimestamp(created)],
     ]),
     '',
     t('State:'),
@@ -87,7 +87,7 @@ function configuration({ config, created, cluster }: StreamInfo): LabelledLine[]
     [t('Maximum bytes'), limit(config.max_bytes)],
     [t('Maximum age'), duration(config.max_age)],
     ...(cluster === undefined ? [] : [[t('Leader'), cluster.leader ?? t('none')] as const]),
-    [t('Created'), created],
+    [t('Created'), describeTimestamp(created)],
   ];
 }
 
@@ -95,8 +95,8 @@ function state({ state: { messages, bytes, firstSeq, firstTime, lastSeq, lastTim
   return [
     [t('Messages'), groupDigits(messages)],
     [t('Bytes'), formatBytes(bytes)],
-    [t('First sequence'), messages > 0 ? t('{0} at {1}', firstSeq, firstTime) : String(firstSeq)],
-    [t('Last sequence'), messages > 0 ? t('{0} at {1}', lastSeq, lastTime) : String(lastSeq)],
+    [t('First sequence'), messages > 0 ? t('{0} at {1}', firstSeq, describeTimestamp(firstTime)) : String(firstSeq)],
+    [t('Last sequence'), messages > 0 ? t('{0} at {1}', lastSeq, describeTimestamp(lastTime)) : String(lastSeq)],
     [t('Deleted messages'), groupDigits(numDeleted)],
   ] as const;
 }

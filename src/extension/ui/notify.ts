@@ -1,6 +1,7 @@
 import { commands, window } from 'vscode';
 import { isBackupError, isCancelled, messageOf } from '../../engine';
 import { commandId, type CommandTarget } from '../ids';
+import { withLocalTimes } from './format';
 import { t } from './l10n';
 import type { Log } from './log';
 import { shortened } from './shortened';
@@ -51,7 +52,7 @@ export class Notifier {
   }
 
   private offer(show: typeof window.showErrorMessage, message: string, offered: readonly Action[]): void {
-    const [whole, log] = [shown(message), this.showLog()];
+    const [whole, log] = [shown(withLocalTimes(message)), this.showLog()];
     const text = shortened(whole);
     const actions = text === whole ? offered : [...offered.filter(({ title }) => title !== log.title), log];
     void show(text, ...actions.map(({ title }) => title)).then(async (title) => {

@@ -38,10 +38,10 @@ function timeOf({ lastVerifiedBackup: backup }: Sorted): number {
   return backup === undefined ? 0 : Date.parse(backup.takenAt);
 }
 
-/** Formats the number of streams in each recovery status, most severe first: `2 no way back · 10 healthy`. */
+/** Formats the number of streams in each recovery status, most severe first: `unrecoverable: 2 · healthy: 10`. */
 export function countVerdicts(streams: readonly { verdict: RecoveryVerdict }[]): string {
   const counts = ranks.map(
     (verdict) => [verdict, streams.filter((stream) => stream.verdict === verdict).length] as const,
   );
-  return counts.flatMap(([verdict, count]) => (count === 0 ? [] : [`${count} ${verdictText[verdict]}`])).join(' · ');
+  return counts.flatMap(([verdict, count]) => (count === 0 ? [] : [`${verdictText[verdict]}: ${count}`])).join(' · ');
 }

@@ -55,7 +55,7 @@ export class ErrorRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return new CleanMarkdown().appendText(this.error.message);
+    return new CleanMarkdown().appendText(withLocalTimes(this.error.message));
   }
 }
 

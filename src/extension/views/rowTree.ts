@@ -9,6 +9,7 @@ import {
   type TreeView,
 } from 'vscode';
 import { OneAtATime, toBackupError, Turns } from '../../engine';
+import { withLocalTimes } from '../ui/format';
 import { shown, shownName } from '../ui/shown';
 import { ErrorRow } from './noteRows';
 import type { Row } from './row';
@@ -124,7 +125,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
 function itemOf(row: Row): TreeItem {
   const item = row.draw();
   if (typeof item.label === 'string') item.label = shownName(item.label);
-  if (typeof item.description === 'string') item.description = shown(item.description);
+  if (typeof item.description === 'string') item.description = shown(withLocalTimes(item.description));
   item.accessibilityInformation ??= { label: spoken(row, item) };
   return item;
 }

@@ -1,5 +1,6 @@
 import { homedir } from 'node:os';
 import { Uri, window, workspace, type OpenDialogOptions, type QuickPickItem, type WorkspaceFolder } from 'vscode';
+import { withLocalTimes } from '../format';
 import { shown, shownLines, shownName, withoutIcons } from '../shown';
 import { agreeInDialog, askInDialog } from './wayBack';
 
@@ -8,8 +9,8 @@ export function shownItem<T extends QuickPickItem>(item: T): T {
   return {
     ...item,
     label: withoutIcons(shownName(item.label)),
-    ...(item.description === undefined ? {} : { description: withoutIcons(shown(item.description)) }),
-    ...(item.detail === undefined ? {} : { detail: withoutIcons(shown(item.detail)) }),
+    ...(item.description === undefined ? {} : { description: withoutIcons(shown(withLocalTimes(item.description))) }),
+    ...(item.detail === undefined ? {} : { detail: withoutIcons(shown(withLocalTimes(item.detail))) }),
   };
 }
 
@@ -26,7 +27,7 @@ export async function showModal(
 ): Promise<string | undefined> {
   const show = kind === 'warning' ? window.showWarningMessage : window.showInformationMessage;
   return await agreeInDialog([question, detail, ...buttons].join('\n'), async () =>
-    show(shown(question), { modal: true, detail: shownLines(detail) }, ...buttons),
+    show(shown(withLocalTimes(question)), { modal: true, detail: shownLines(withLocalTimes(detail)) }, ...buttons),
   );
 }
 

@@ -8,6 +8,7 @@ import {
   type QuickPickItem,
 } from 'vscode';
 import { openDialog, shownItem } from './dialogs';
+import { withLocalTimes } from '../format';
 import { t } from '../l10n';
 import { shown } from '../shown';
 
@@ -108,7 +109,7 @@ async function showText(step: TextStep, place: Place, { given, before }: Earlier
   }
   const input = window.createInputBox();
   Object.assign(input, common(step, place), {
-    prompt: shown(step.prompt),
+    prompt: shown(withLocalTimes(step.prompt)),
     value: typeof before === 'string' ? before : (step.value ?? ''),
     password: step.secret === true,
   });
@@ -144,7 +145,7 @@ async function showRows<T>(step: PickStep<T> | TickStep<T>, place: Place, { give
   if (step.kind === 'tick' ? given !== undefined : known.length > 0) return applied(step, known);
   const picker = window.createQuickPick<Choice<T>>();
   Object.assign(picker, common(step, place), {
-    placeholder: shown(step.prompt),
+    placeholder: shown(withLocalTimes(step.prompt)),
     matchOnDescription: true,
     matchOnDetail: true,
     canSelectMany: step.kind === 'tick',
