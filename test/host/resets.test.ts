@@ -1,0 +1,58 @@
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { commands, workspace } from 'vscode';
+import type { AcceptResetResult, BackupResult, PruneBackupsResult, RecoveryReport } from '../../src/extension/api';
+import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
+import { natsServerVersions } from '../support/servers/tools';
+import { withClient } from '../support/streams/sampleStreams';
+import { writeContext } from '../support/vscode/hostContext';
+
+const context = 'wiped';
+const backupFolder = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups');
+
+describe('resets in the API', () => {
+  let server: NatsServer;
+  before(async () => {
+    server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
+    writeContext(context, { url: server.url });
+  });
+  after(async () => {
+    await server.stop();
+    rmSync(join(backupFolder, context), { recursive: true, force: true });
+  });
+
+  const run = async <T>(verb: string, options: object = {}) =>
+    await commands.executeCommand<T>(`jetstream.${verb}`, { context, ...options });
+  const recreate = (messages: number) =>
+    withClient(server.url, async (nc, jsm) => {
+      for (const name of ['A', 'B', 'C']) {
+        await jsm.streams.delete(name).catch(() => undefined);
+        await jsm.streams.add({ name, subjects: [name] });
+        for (let id = 0; id < messages; id += 1) await nc.jetstream().publish(name);
+      }
+    });
+  const verdicts = async () => (await run<RecoveryReport>('assessRecovery')).streams.map(({ verdict }) => verdict);
+  const actions = async () =>
+    (await run<PruneBackupsResult>('pruneBackups', { keepLast: 1, dryRun: true })).sets.map(({ action }) => action);
+
+  it('keep the backup from before a reset until the reset of every stream is accepted', async () => {
+    await recreate(3);
+    await run('backupAccount', { data: true });
+    await recreate(0);
+    const { resets } = await run<BackupResult>('backupAccount', { data: true });
+    assert.deepEqual(
+      resets?.map(({ stream }) => stream),
+      ['A', 'B', 'C'],
+    );
+    await assert.rejects(run('acceptReset'), { code: 'invalidOption', option: 'streams' });
+
+    assert.deepEqual(await run<AcceptResetResult>('acceptReset', { streams: ['A', 'B', 'OTHER'] }), {
+      streams: ['A', 'B'],
+    });
+    assert.deepEqual(await verdicts(), ['healthy', 'healthy', 'behindBackup']);
+    assert.deepEqual(await actions(), ['keep', 'keep']);
+    await run('acceptReset', { streams: 'C' });
+    assert.deepEqual(await actions(), ['keep', 'remove']);
+  });
+});
