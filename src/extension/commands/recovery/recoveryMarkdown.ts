@@ -41,7 +41,8 @@ export function recoveryMarkdown(report: RecoveryReport, supposed: readonly stri
     ...notKnown.flatMap((each) => ['', text(each)]),
     '',
   ];
-  return lines.join('\n');
+  // A report is shared across time zones, so its times stay in UTC.
+  return lines.join('\n').replaceAll(/(T\d\d:\d\d:\d\d)\.\d+Z/g, '$1Z');
 }
 
 function rowOf({ name, verdict, current, replicas, lastVerifiedBackup, why }: StreamRecovery): string {

@@ -1,4 +1,5 @@
 import type { ServerRemovalPlan } from '../../../engine';
+import { describeTimestamp } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { RestoreSource } from '../restore/restoreSource';
 
@@ -11,7 +12,7 @@ export function restorable(context: string, { atStake }: ServerRemovalPlan): Res
   for (const { context: of, name, loses, lastVerifiedBackup: backup } of atStake) {
     if (of !== context || loses === 'newest' || backup === undefined) continue;
     const { directory: source, takenAt } = backup;
-    const known = sources.get(source) ?? { source, name: t('the backup of {0}', takenAt), streams: [] };
+    const known = sources.get(source) ?? { source, name: t('the backup of {0}', describeTimestamp(takenAt)), streams: [] };
     sources.set(source, { ...known, streams: [...known.streams, name] });
   }
   return [...sources.values()];
