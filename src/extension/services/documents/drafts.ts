@@ -24,7 +24,7 @@ export interface Draft {
   kind: DraftKind;
   /** Tab name, such as `Change 3 streams of prod`. */
   name: string;
-  /** Title of the action that creates the plan, such as `Plan the Change of 3 Streams of prod`. */
+  /** Title of the action that creates the plan, such as `Preview Changes to 3 Streams in prod`. */
   title: string;
   /** Inputs of the plan other than the draft's text. */
   request: JsonObject;
