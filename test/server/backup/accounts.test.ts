@@ -16,7 +16,7 @@ const config = `
 describe('a backup of several accounts', () => {
   const folder = useTempDir();
 
-  it('says of which one an error is', () =>
+  it('names the context in the error of a failed account', () =>
     withNatsServer({ version, config }, async ({ url }) => {
       const credentials = { user: 'orders', pass: 'p' };
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'NEW', subjects: ['new'] }), credentials);

@@ -12,7 +12,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { failureOf, verify } from '../../unit/archive/verify';
 
-/** Makes one stream of a kind that an archive shows in its own way. */
+/** Creates a stream that exercises one case of the archive format. */
 type Make = (nc: NatsConnection, jsm: JetStreamManager) => Promise<void>;
 
 async function publish(nc: NatsConnection, subject: (i: number) => string, count: number, body?: Uint8Array) {
@@ -23,7 +23,7 @@ async function publish(nc: NatsConnection, subject: (i: number) => string, count
   }
 }
 
-/** Text that compresses a little, with bytes that do not. */
+/** Returns a partly compressible body: runs of text mixed with pseudorandom bytes. */
 function largeBody(size: number): Buffer {
   return Buffer.from(Uint8Array.from({ length: size }, (_, i) => (i % 7 < 4 ? 97 : Math.imul(i, 2654435761) >>> 24)));
 }
@@ -129,7 +129,8 @@ eachServerTiered('snapshot archives', (server, version) => {
   before(async () => {
     nc = await connectPatiently({ servers: server().url });
     jsm = await nc.jetstreamManager();
-    // With its last stream a server removes the account's folder too, and a stream made at that moment fails.
+    // The server removes the account's folder when its last stream is deleted, and creating a stream at that moment
+    // fails. This stream keeps the folder in place.
     await add(jsm, 'ALWAYS');
   });
 
@@ -140,7 +141,7 @@ eachServerTiered('snapshot archives', (server, version) => {
   });
 
   for (const [stream, make] of Object.entries(streams)) {
-    it(`sums ${stream} up as the server does, before the backup and after a restore`, async () => {
+    it(`summarizes ${stream} to match the server state before the backup and after a restore`, async () => {
       await make(nc, jsm);
       const live = await stateOf(jsm, stream);
       const archive = await snapshot(stream);
@@ -161,7 +162,7 @@ eachServerTiered('snapshot archives', (server, version) => {
     });
   }
 
-  it('finds real archives that are cut, or have a byte changed', async () => {
+  it('detects truncation and changed bytes in a real archive', async () => {
     await streams['CONSUMERS']!(nc, jsm);
     const archive = await snapshot('CONSUMERS');
     for (let size = 0; size < archive.length; size += 1 + (archive.length >> 6)) {
@@ -171,20 +172,22 @@ eachServerTiered('snapshot archives', (server, version) => {
     for (let at = 0; at < archive.length; at += 1 + (archive.length >> 6)) {
       const changed = Buffer.from(archive);
       changed[at]! ^= 0x55;
-      // A changed copy may still give the same content, which is then as good.
+      // A changed byte can still decode to the same content, in which case the archive is valid.
       if ((await failureOf(changed)) === undefined) assert.deepEqual(plainOf(changed), plain, `byte ${at}`);
     }
   });
 
-  it('passes the archives of a stream that is written to, and deleted from meanwhile', async () => {
-    // A 2.9 server gives up where a whole block goes away while it takes a snapshot, and no limit is set for it here.
+  it('verifies archives of a stream with concurrent publishes and deletes', async () => {
+    // nats-server 2.9 aborts a snapshot if an entire block is removed while it runs, so no limit is set on that
+    // version.
     await add(jsm, 'LIVE', version.startsWith('2.9.') ? {} : { max_msgs: 4000 });
     await publish(nc, () => 'LIVE.x', 4000, largeBody(3000));
     const busy = new AbortController();
     const writing = (async () => {
       for (let seq = 2000; !busy.signal.aborted; seq++) {
         await publish(nc, () => 'LIVE.y', 10, largeBody(500));
-        // A 2.9 server refuses this while a snapshot runs, and a limit may have been faster.
+        // The delete can fail: nats-server 2.9 rejects it during a snapshot, and the limit may have removed the message
+        // already.
         await jsm.streams.deleteMessage('LIVE', seq, seq % 2 === 0).catch(() => false);
       }
     })();
@@ -210,7 +213,7 @@ eachServerTiered('snapshot archives', (server, version) => {
       assert.deepEqual([messages, lastSeq, consumers.length], [100, 100n, 1]);
     });
 
-    it('reads what the nats command line edits and records', async () => {
+    it('reads archives that the NATS CLI edited or recorded', async () => {
       await streams['CONSUMERS']!(nc, jsm);
       await snapshot('CONSUMERS');
       await cli('backup', 'edit', temp('CONSUMERS'), temp('edited'), '--first-seq', '11', '--subject', 'CONSUMERS.1');
@@ -257,7 +260,7 @@ async function stateOf(
 
 function compareState(summary: ArchiveSummary, { state }: StreamInfo): void {
   const { messages, bytes, firstSeq, lastSeq } = summary;
-  // A stream that was never used begins at 0 or at 1, by version and by how it came to be.
+  // The first sequence of an unused stream is 0 or 1, depending on the server version and how the stream was created.
   const first = lastSeq === 0n && state.first_seq === 1 ? 0 : state.first_seq;
   assert.deepEqual(
     { messages, bytes, firstSeq, lastSeq },

@@ -41,7 +41,7 @@ eachServerTiered('backup folders', (server, version) => {
     for await (const { config } of jsm.streams.list()) await jsm.streams.delete(config.name);
   }
 
-  /** Puts what the command line wrote for a stream into a set, as a backup would. */
+  /** Adds a stream backup written by the NATS CLI to a backup set, as a backup run would. */
   async function take(set: BackupSetWriter, stream: string, from: string): Promise<void> {
     const [found] = (await inspectSource(from)).streams;
     const folder = await set.makeStreamFolder(stream);
@@ -59,7 +59,7 @@ eachServerTiered('backup folders', (server, version) => {
 
   afterEach(deleteAll);
 
-  it("reads a stream's folder that the command line wrote", async () => {
+  it('reads a stream folder written by the NATS CLI', async () => {
     await addStream('ORDERS', { max_bytes: 5_000_000_000 });
     await cli('backup', 'stream', 'ORDERS', temp('folder'), '--no-progress');
     const { kind, streams } = await inspectSource(temp('folder'));
@@ -73,7 +73,7 @@ eachServerTiered('backup folders', (server, version) => {
     assert.equal(stream.archivePath, temp('folder', format === 'v2' ? 'stream.arc.s2' : 'stream.tar.s2'));
   });
 
-  it("reads an account's folder, and names the empty one of a memory stream where there is one", async () => {
+  it('reads an account folder, reporting the empty folder of a memory stream on V1 servers', async () => {
     await addStream('FILE');
     await addStream('MEMORY', { storage: StorageType.Memory });
     await cli('backup', 'account', temp('folder'), '--force');
@@ -88,7 +88,7 @@ eachServerTiered('backup folders', (server, version) => {
     );
   });
 
-  it('writes sets whose data folder the command line restores, whatever the names of the streams', async () => {
+  it('writes a data folder that the NATS CLI can restore, even with unusual stream names', async () => {
     const names = ['ORDERS', 'orders', 'a:b', 'CON', 'A_consumer_B', 'x'.repeat(200)];
     const set = await newSet(temp('backups'), names);
     const before = new Map<string, string>();
@@ -106,9 +106,9 @@ eachServerTiered('backup folders', (server, version) => {
     assert.ok(existsSync(join(path, 'data', 'a%3Ab', format === 'v2' ? 'stream.arc.s2' : 'stream.tar.s2')));
   });
 
-  it('writes configuration that the command line takes and that comes back as the same bytes', async () => {
+  it('writes configuration that round-trips through the NATS CLI byte for byte', async () => {
     await addStream('ORDERS', { max_age: 86_400_000_000_000, max_bytes: 5_000_000_000, description: 'a <b> & ü' });
-    // Made by the command line too, because it adds a `pause_until` of its own.
+    // Create the original consumer with the NATS CLI too, because the CLI adds its own `pause_until`.
     await cli('consumer', 'add', 'ORDERS', 'NEW', '--pull', '--filter', 'ORDERS.x', '--defaults');
     const consumerText = async () => {
       const { config } = (await ask('CONSUMER.INFO.ORDERS.NEW')) as unknown as { config: ConsumerConfig };

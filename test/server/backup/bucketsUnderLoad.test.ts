@@ -54,7 +54,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
     return totals;
   }
 
-  it('hold every key', async function () {
+  it('contain every key', async function () {
     this.timeout(patienceMs + backups * 10_000);
     const keys = 40_000;
     await withClient(server().url, async (nc) => {
@@ -70,7 +70,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
     });
   });
 
-  it('hold every object with all its chunks', async function () {
+  it('contain every object with all its chunks', async function () {
     this.timeout(patienceMs + backups * 10_000);
     const names = Array.from({ length: 30 }, (_, id) => `object ${id}`);
     await withClient(server().url, async (nc) => {

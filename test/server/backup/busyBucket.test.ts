@@ -27,13 +27,13 @@ import { startNatsServer, withNatsServer, type NatsServer } from '../../support/
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 
 const version = '2.15.2';
-/** More than a server with two threads reads ahead of a snapshot that stands still. */
+/** Number of filler messages. Exceeds what a server with two threads reads ahead while a snapshot is paused. */
 const fillerCount = 24;
-/** A user who may take snapshots, but not read single messages. */
+/** Settings for a user who can take snapshots but cannot read individual messages. */
 const blind = { credentials: { user: 'blind', password: 'blind' } };
 const filler = () => randomBytes(400_000);
 
-/** Creates the bucket B, whose keys `hot.0` to `hot.4` lie behind enough filler to be read late. */
+/** Creates bucket B. Keys `hot.0` to `hot.4` follow enough filler that a snapshot reads them late. */
 async function createBucket(nc: NatsConnection, options: Partial<KvOptions> = {}, domain?: string): Promise<KV> {
   const kv = await nc.jetstream(domain === undefined ? {} : { domain }).views.kv('B', { history: 1, ...options });
   for (let id = 0; id < fillerCount; id += 1) await kv.put(`filler.${id}`, filler());
@@ -164,7 +164,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     );
   });
 
-  it('does not push a full work queue above its limit, and is complete if jobs were consumed @full', async () => {
+  it('keeps a full work queue within its limit and counts as complete if jobs were consumed @full', async () => {
     const jsm = await nc.jetstreamManager();
     const limits = { max_msgs: fillerCount, max_msgs_per_subject: 1, discard: DiscardPolicy.New };
     await jsm.streams.add({ name: 'S', subjects: ['s.*'], retention: RetentionPolicy.Workqueue, ...limits });
@@ -181,7 +181,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assert.equal(result.streams[0]?.messages, fillerCount - 1, 'the plain snapshot is kept');
   });
 
-  it('is incomplete, and no substitute for a complete backup, if the user may not read messages', async () => {
+  it('is incomplete and does not count as a usable backup if the user cannot read messages', async () => {
     const kv = await createBucket(nc);
     const duringSnapshot = () => rewrite(kv, 'new');
     const { result } = await backUpAround(request(blind), { duringSnapshot });
@@ -190,7 +190,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assert.deepEqual([...(await readBackups(result.directory)).keys()], []);
   });
 
-  it('takes no messages from a later stream of the same name @full', async () => {
+  it('adds no messages from a recreated stream with the same name @full', async () => {
     const kv = await createBucket(nc);
     const beforeTail = async () => {
       await kv.destroy();
@@ -200,7 +200,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assertIncomplete(result, /recreated during the backup/);
   });
 
-  it('keeps nothing if it is cancelled while reading on @full', async () => {
+  it('keeps nothing if canceled while reading the tail of the stream @full', async () => {
     const kv = await createBucket(nc);
     const abort = new AbortController();
     const actions = { duringSnapshot: () => rewrite(kv, 'new'), beforeTail: () => Promise.resolve(abort.abort()) };
@@ -244,7 +244,8 @@ describe('a V1 snapshot during which objects are replaced @full', () => {
         const store = await nc.jetstream().views.os('O');
         const put = (name: string, megabytes: number) => store.putBlob({ name }, randomBytes(megabytes * 1024 * 1024));
         await put('filler', 20);
-        // The server reads whole blocks of 8 MB. The object shares one with others, and the last one is almost full.
+        // The server reads entire 8 MB blocks. The replaced object shares a block with other objects, and the last
+        // block is almost full.
         await put('replaced', 2);
         await put('last', 8);
         const request = backupRequest(plainSettings(url), folder());

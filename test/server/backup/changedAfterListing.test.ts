@@ -37,7 +37,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
     updated: () => update('new'),
   };
   for (const [how, beforeSnapshot] of Object.entries(changes)) {
-    it(`gets the configuration files of the snapshot if it was ${how}`, async () => {
+    it(`is saved with configuration files that match the snapshot if it was ${how}`, async () => {
       const { directory = '' } = (await backUpAround(request(), { beforeSnapshot })).result;
       const undisturbed = (await runBackup(request())).result.directory ?? '';
       assert.deepEqual(filesIn(join(directory, 'config')), filesIn(join(undisturbed, 'config')));
@@ -45,7 +45,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
     });
   }
 
-  it('is never saved with the placeholder subject of a replace', async () => {
+  it('is never saved with the placeholder subject that is set during a replace', async () => {
     const exportRequest = { settings: plainSettings(server().url), directory: folder('config'), removeGone: true };
     const exportFiles = () => finishRun(backupConfiguration(exportRequest, new AbortController().signal));
     await exportFiles();

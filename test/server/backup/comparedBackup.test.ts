@@ -20,16 +20,16 @@ const version = natsServerVersions.at(-1) ?? '';
 const megabyte = 1024 * 1024;
 const never = new AbortController().signal;
 
-/** Nobody but an administrator may ask for a single stream. */
+/** Server configuration in which only the administrator can request the info of an individual stream. */
 const config = `authorization { users = [
   { user: admin, password: secret }
   { user: lister, password: secret, permissions: { publish: { deny: "$JS.API.STREAM.INFO.>" } } }
 ] }`;
 
-describe('a backup beside what the server says', () => {
+describe('comparison of a backup with the server state', () => {
   const folder = useTempDir();
 
-  /** The same in the result and in the manifest. */
+  /** Asserts that the manifest records the same comparison fields as the result. */
   async function assertKept(directory: string | undefined, stream: StreamBackupResult | undefined): Promise<void> {
     const [entry] = (await readManifest(directory ?? '')).streams;
     for (const field of ['announced', 'compared', 'notComparedBecause', 'differsBecause', 'takenAt'] as const) {
@@ -37,7 +37,7 @@ describe('a backup beside what the server says', () => {
     }
   }
 
-  it('tells what was removed while it was taken, and has a consumer that was made', async () => {
+  it('reports messages removed during the backup and records a consumer created during it', async () => {
     await withNatsServer({ version }, async (server) => {
       await makeBigStream(server.url, { name: 'BIG', megabytes: 16 });
       const relay = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 8 * megabyte });
@@ -71,7 +71,7 @@ describe('a backup beside what the server says', () => {
     });
   });
 
-  it('is kept where the server cannot be asked at its end', async () => {
+  it('keeps the backup if the stream info cannot be requested afterward', async () => {
     await withNatsServer({ version, config }, async (server) => {
       await makeBigStream(server.url, { name: 'BIG', megabytes: 1, credentials: { user: 'admin', pass: 'secret' } });
       const settings = { ...plainSettings(server.url), credentials: { user: 'lister', password: 'secret' } };
@@ -86,7 +86,7 @@ describe('a backup beside what the server says', () => {
     });
   });
 
-  it('is refused where a sound archive lacks a message that the server announced', async () => {
+  it('rejects an intact archive that lacks a message that the server announced', async () => {
     await withNatsServer({ version }, async ({ url }) => {
       const settings = plainSettings(url);
       await makeBigStream(url, { name: 'BIG', megabytes: 1 });

@@ -8,7 +8,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 
-eachServer('exchange with the nats command line', (server) => {
+eachServer('backup compatibility with the NATS CLI', (server) => {
   const folder = useTempDir();
   let original: ReadStream[];
 
@@ -46,25 +46,25 @@ eachServer('exchange with the nats command line', (server) => {
     assert.deepEqual(await readAll(), original);
   });
 
-  it('restores there the streams of a set that was made here, one by one', async () => {
+  it('lets the NATS CLI restore individual streams from a backup set', async () => {
     const set = await backUp();
     await deleteAll();
     for (const stream of streams) await cli('restore', 'stream', join(set, 'data', stream));
   });
 
-  it('restores there a whole set that was made here', async () => {
+  it('lets the NATS CLI restore an entire backup set', async () => {
     const set = await backUp();
     await deleteAll();
     await cli('restore', 'account', join(set, 'data'));
   });
 
-  it('restores here what was backed up there, stream by stream', async () => {
+  it('restores stream backups created by the NATS CLI', async () => {
     for (const stream of streams) await cli('stream', stream, folder(stream));
     await deleteAll();
     for (const stream of streams) await restoreHere(folder(stream), 1);
   });
 
-  it('restores here an account that was backed up there', async () => {
+  it('restores an account backup created by the NATS CLI', async () => {
     await cli('account', '--force', folder('account'));
     await deleteAll();
     await restoreHere(folder('account'), streams.length);

@@ -14,10 +14,10 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
-/** Fast enough for a test, slow enough to be in the middle when something happens. */
+/** Relay throughput in bytes per second. Keeps the tests short, but lets a fault occur mid-transfer. */
 const slowLink = 8 * 1024 * 1024;
 const megabytes = 16;
-/** So much has passed when something happens. */
+/** Number of bytes transferred before a test injects its fault. */
 const someBytes = 2 * 1024 * 1024;
 
 function assertFailed(result: BackupResult, stream: string, code: ErrorCode, text: RegExp): void {
@@ -30,7 +30,7 @@ function assertFailed(result: BackupResult, stream: string, code: ErrorCode, tex
 
 eachServerTiered('a backup that fails', (server, version) => {
   const folder = useTempDir();
-  /** For what does not depend on the server. */
+  /** Defines a test for the newest server only, for behavior that does not depend on the server version. */
   const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
   let relay: Relay;
 
@@ -48,7 +48,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     assert.deepEqual(readdirSync(folder()), []);
   };
 
-  it('says that it was cancelled in the middle', async () => {
+  it('reports a cancellation during the transfer', async () => {
     const cancel = new AbortController();
     void relay.passed(someBytes).then(() => cancel.abort());
     const { result } = await runBackup(request(), cancel.signal);
@@ -57,37 +57,34 @@ eachServerTiered('a backup that fails', (server, version) => {
     assertNothingKept(result);
   });
 
-  itOnce(
-    'keeps the streams that were whole when it was cancelled, unless it is told to keep nothing then',
-    async () => {
-      await makeBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
-      for (const keepPartial of [true, false]) {
-        const cancel = new AbortController();
-        const run = backup(request({ streams: ['BIG', 'SMALL'], keepPartial }), cancel.signal);
-        for await (const event of run) {
-          if (event.kind === 'progress' && event.progress.streamsDone === 1) cancel.abort();
-          if (event.kind !== 'finished') continue;
-          const outcomes = event.result.streams.map(({ name, outcome }) => [name, outcome]);
-          assert.deepEqual(outcomes, [
-            ['BIG', 'cancelled'],
-            ['SMALL', 'backedUp'],
-          ]);
-          if (!keepPartial) assertNothingKept(event.result);
-          else assert.deepEqual(readdirSync(`${event.result.directory}/data`), ['SMALL']);
-        }
-        rmSync(folder('backups'), { recursive: true, force: true });
+  itOnce('keeps completed streams after a cancellation unless keepPartial is false', async () => {
+    await makeBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
+    for (const keepPartial of [true, false]) {
+      const cancel = new AbortController();
+      const run = backup(request({ streams: ['BIG', 'SMALL'], keepPartial }), cancel.signal);
+      for await (const event of run) {
+        if (event.kind === 'progress' && event.progress.streamsDone === 1) cancel.abort();
+        if (event.kind !== 'finished') continue;
+        const outcomes = event.result.streams.map(({ name, outcome }) => [name, outcome]);
+        assert.deepEqual(outcomes, [
+          ['BIG', 'cancelled'],
+          ['SMALL', 'backedUp'],
+        ]);
+        if (!keepPartial) assertNothingKept(event.result);
+        else assert.deepEqual(readdirSync(`${event.result.directory}/data`), ['SMALL']);
       }
-    },
-  );
+      rmSync(folder('backups'), { recursive: true, force: true });
+    }
+  });
 
-  itOnce('says that the link was cut', async () => {
+  itOnce('reports a lost connection', async () => {
     void relay.passed(someBytes).then(() => relay.cut());
     const { result } = await runBackup(request());
     assertFailed(result, 'BIG', 'connectionLost', /connection to .* was lost in the middle/);
     assertNothingKept(result);
   });
 
-  itOnce('says that the server stalled', async () => {
+  itOnce('reports a stalled server', async () => {
     void relay.passed(someBytes).then(() => server().signal('SIGSTOP'));
     try {
       const { result } = await runBackup(request({ idleTimeoutMs: 1500 }));
@@ -98,7 +95,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     }
   });
 
-  it('says that a stream is not there, and backs up the others', async () => {
+  it('reports a missing stream and backs up the others', async () => {
     await relay.cut();
     const { result } = await runBackup({
       ...request({ streams: ['BIG', 'NONE'] }),
@@ -110,7 +107,7 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   if (canMount()) {
-    itOnce('says that the disk is full, and keeps nothing', async () => {
+    itOnce('reports a full disk and keeps nothing', async () => {
       await withFullDisk(folder('small'), 8, async (small) => {
         const full = await runBackup({ ...request(), settings: plainSettings(server().url), backupFolder: small });
         assertFailed(full.result, 'BIG', 'diskFull', /full|space/i);
@@ -130,7 +127,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     });
   });
 
-  it('says that the stream was deleted meanwhile', async () => {
+  it('reports a stream that was deleted during the backup', async () => {
     await makeBigStream(server().url, { name: 'GOING', megabytes });
     void relay.passed(someBytes).then(() => withClient(server().url, (_, jsm) => jsm.streams.delete('GOING')));
     const { result } = await runBackup(request({ streams: ['GOING'], idleTimeoutMs: 3000 }));
@@ -138,7 +135,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     assertNothingKept(result);
   });
 
-  itOnce('says that the server was killed in the middle', async () => {
+  itOnce('reports a lost connection if the server is killed during the transfer', async () => {
     await withNatsServer({ version }, async (doomed) => {
       await makeBigStream(doomed.url, { name: 'BIG', megabytes });
       const link = await startRelay({ target: new URL(doomed.url).host, bytesPerSecond: slowLink });
@@ -155,7 +152,7 @@ eachServerTiered('a backup that fails', (server, version) => {
 });
 
 eachServerTiered(
-  'a backup that may not',
+  'a backup with invalid credentials or missing permissions',
   (server) => {
     const folder = useTempDir();
     const admin = { user: 'admin', pass: 'secret' };
@@ -168,7 +165,7 @@ eachServerTiered(
 
     before(async () => {
       await makeSampleStreams(server().url, admin);
-      // More than the server sends without any acknowledgement.
+      // Larger than the amount that the server sends without waiting for an acknowledgment.
       await makeBigStream(server().url, { name: 'BIG', megabytes: 12, credentials: admin });
     });
 
@@ -180,7 +177,7 @@ eachServerTiered(
       assert.deepEqual(readdirSync(folder()), []);
     });
 
-    it('names the permission for the snapshot of one stream, and backs up the others', async () => {
+    it('reports a missing snapshot permission for one stream and backs up the others', async () => {
       const { result } = await runBackup(request('nosnapshot'));
       assertFailed(
         result,
@@ -192,13 +189,13 @@ eachServerTiered(
       assert.deepEqual(readdirSync(`${result.directory}/data`), ['EVENTS']);
     });
 
-    it('names the permission for acknowledgements', async () => {
+    it('reports a missing permission to publish acknowledgments', async () => {
       const { result } = await runBackup({ ...request('noack'), streams: ['BIG'] });
       assertFailed(result, 'BIG', 'permissionDenied', /no permission for publish on "\$JS.SNAPSHOT.ACK.BIG/);
       assert.deepEqual(readdirSync(folder()), []);
     });
 
-    it('names the permission for the inbox', async () => {
+    it('reports a missing permission to subscribe to the inbox', async () => {
       const { result } = await runBackup(request('noinbox'));
       assertFailed(result, 'ORDERS', 'permissionDenied', /_INBOX.*inbox_prefix/);
     });
@@ -218,7 +215,7 @@ eachServerTiered(
   (server) => {
     const folder = useTempDir();
 
-    it('is rejected with what to do', async () => {
+    it('is rejected with advice to enable JetStream', async () => {
       const request = backupRequest(plainSettings(server().url), folder('backups'));
       await assert.rejects(runBackup(request), { code: 'jetStreamNotEnabled', message: /Enable JetStream/ });
     });

@@ -12,13 +12,13 @@ import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
-/** Every call that changes something on the disk. */
+/** Names of all file system calls that modify the disk. */
 const changes = [
   ...['openSync', 'writeSync', 'fsyncSync', 'rmSync'],
   ...['open', 'writeFile', 'sync', 'mkdir', 'rename', 'rm', 'rmdir'],
 ];
 
-describe('a backup of which one call to the disk @full', () => {
+describe('a backup with a fault injected at one file system call @full', () => {
   const folder = useTempDir();
   let server: NatsServer;
 
@@ -31,7 +31,7 @@ describe('a backup of which one call to the disk @full', () => {
   });
   after(() => server.stop());
 
-  it('fails, whichever it is, keeps a whole set or nothing, and says which and why', async () => {
+  it('keeps a complete set, or keeps nothing and reports the cause, whichever call fails', async () => {
     const failed = await atEachCall(
       () => ({ fail: 'ENOSPC' }),
       (error, hit) => {
@@ -42,7 +42,7 @@ describe('a backup of which one call to the disk @full', () => {
     assert.ok(failed > 20, `only ${failed} calls were found`);
   });
 
-  it('is the last before a cancel, whichever it is, keeps a whole set or nothing', async () => {
+  it('keeps a complete set or nothing, whichever call it is canceled at', async () => {
     await atEachCall(
       (cancel) => () => Promise.resolve(cancel.abort()),
       (error, hit) => assert.equal(error.code, 'cancelled', hit),
@@ -50,7 +50,7 @@ describe('a backup of which one call to the disk @full', () => {
     );
   });
 
-  it('flushes one of several small streams, fails that stream alone', async () => {
+  it('fails only the affected stream if flushing one of several small streams fails', async () => {
     await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'EMPTY', subjects: ['empty'] }));
     try {
       const backupFolder = folder('one-of-two');
@@ -66,7 +66,10 @@ describe('a backup of which one call to the disk @full', () => {
     }
   });
 
-  /** Backs up once for each call, or each third, and looks at what is left. Returns how many runs told an error. */
+  /**
+   * Runs one backup per file system call (or per `step` calls), injects the effect at that call, and checks what is
+   * left on disk. Returns the number of runs that reported an error.
+   */
   async function atEachCall(
     effect: (cancel: AbortController) => { fail: string } | (() => Promise<void>),
     judge: (error: PlainError, hit: string) => void,
@@ -83,7 +86,7 @@ describe('a backup of which one call to the disk @full', () => {
         failed += 1;
         judge(error, hit);
         assert.equal(directory, undefined, hit);
-        // A cancel does not wait for a folder that is just being made.
+        // Cancellation does not wait for a folder creation that is in progress, so the cleanup can finish later.
         await eventually(() =>
           assert.ok(!existsSync(backupFolder), `${hit}: nothing is kept, and its folder is there`),
         );
@@ -96,7 +99,10 @@ describe('a backup of which one call to the disk @full', () => {
     }
   }
 
-  /** A run that cannot start rejects; one that has begun tells the stream's failure. */
+  /**
+   * Runs a backup and returns its folder or error. A run that cannot start rejects, whereas a started run reports the
+   * error in the stream's result.
+   */
   async function backUp(
     backupFolder: string,
     signal: AbortSignal,

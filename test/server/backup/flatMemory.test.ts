@@ -13,15 +13,18 @@ import { keptTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
-/** MiB that the engine's process may hold, whatever the size of the stream. */
+/** Maximum memory of the engine process in MiB, regardless of stream size. */
 const bound = 360;
-/** MiB that it may add while the disk takes nothing: what the server sends ahead, and what is collected late. */
+/**
+ * Maximum memory growth in MiB while the disk is frozen. Allows for data that the server sends ahead and for delayed
+ * garbage collection.
+ */
 const standstillBound = 24;
 
 const newestV1 = natsServerVersions.filter((version) => !hasArchiveV2(version)).at(-1);
 const newestV2 = natsServerVersions.filter(hasArchiveV2).at(-1);
 
-describe('the memory of a transfer @full', () => {
+describe('memory usage of a transfer @full', () => {
   const temp = keptTempDir();
 
   for (const [version, megabytes] of [
@@ -29,7 +32,7 @@ describe('the memory of a transfer @full', () => {
     [newestV2, 1024],
   ] as const) {
     if (version === undefined) continue;
-    it(`stays flat for ${megabytes} MiB of nats-server ${version}, also when the disk does not keep up`, async () => {
+    it(`stays flat for ${megabytes} MiB on nats-server ${version}, even if the disk cannot keep up`, async () => {
       await withNatsServer({ version }, async (server) => {
         await makeBigStream(server.url, { name: 'BIG', megabytes, messageSize: 512 * 1024, mixed: true });
         const why = await whyNoSlowDisk();
@@ -45,7 +48,7 @@ describe('the memory of a transfer @full', () => {
   }
 });
 
-/** Backs up, verifies and restores the stream, and looks at the memory all the while. */
+/** Backs up, verifies and restores the stream, checking the peak memory of each step. */
 async function takeThereAndBack(server: NatsServer, folder: string, disk?: SlowDisk): Promise<void> {
   const settings = plainSettings(server.url);
   const before = await stateOf(server);
@@ -65,13 +68,13 @@ async function takeThereAndBack(server: NatsServer, folder: string, disk?: SlowD
     assertFlat(engine, 'restore');
     assert.deepEqual(await stateOf(server), before);
   } finally {
-    // Nothing that waits for the disk ends before it is thawed.
+    // Thaw first, because a process that is blocked on the frozen disk cannot exit.
     await disk?.thaw();
     await engine.end();
   }
 }
 
-/** Backs up onto the disk, which is held up meanwhile if it can be, and gives the set's folder. */
+/** Backs up the stream, throttling the disk if one is given. Returns the folder of the backup set. */
 async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowDisk | undefined): Promise<string> {
   const written = new AbortController();
   const backup = engine.backup(request).finally(() => written.abort());
@@ -84,11 +87,14 @@ async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowD
   return directory ?? '';
 }
 
-/** First the disk takes nothing for a while, then less than the server sends, until the backup is written. */
+/**
+ * Freezes the disk briefly and checks memory growth, then keeps the disk slower than the server until the backup is
+ * written.
+ */
 async function holdUp(engine: EngineProcess, disk: SlowDisk, written: AbortSignal): Promise<void> {
   await eventually(() => assert.ok(archiveSize(disk.folder) > 32 * 1024 * 1024));
   await disk.freeze();
-  // A write that was let through before has ended by now.
+  // Wait for writes that started before the freeze to finish.
   await delay(300);
   const [size, resident] = [archiveSize(disk.folder), engine.resident];
   engine.forgetPeak();
@@ -108,7 +114,7 @@ function assertFlat(engine: EngineProcess, what: string): void {
   engine.forgetPeak();
 }
 
-/** Bytes of the archive that is being written, or 0. */
+/** Returns the size in bytes of the archive that is being written, or 0 if there is none. */
 function archiveSize(folder: string): number {
   const file = readdirSync(folder, { recursive: true, encoding: 'utf8' }).find((name) =>
     /archive-\w+\.partial$/.test(name),

@@ -10,12 +10,12 @@ import { startRelay } from '../../support/servers/relay';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { makeBigStream } from '../../support/streams/bigStream';
 
-/** A server gives up after 5 s without an acknowledgement. */
+/** Duration of the freeze. Exceeds the 5 s after which a server aborts a snapshot that is not acknowledged. */
 const frozenMs = 7000;
-/** More than is taken in while the disk stands still. */
+/** Stream size. Exceeds the amount that is buffered while the disk is frozen. */
 const megabytes = 48;
 const someBytes = 4 * 1024 * 1024;
-/** Slow enough that most is still to come when the disk is frozen. */
+/** Relay throughput in bytes per second. Low enough that most of the data is still pending when the disk is frozen. */
 const linkSpeed = 16 * 1024 * 1024;
 
 const newest = [
@@ -23,7 +23,7 @@ const newest = [
   natsServerVersions.filter(hasArchiveV2).at(-1),
 ].filter((version) => version !== undefined);
 
-describe('a backup onto a disk that stands still @full', () => {
+describe('a backup to a frozen disk @full', () => {
   const servers: NatsServer[] = [];
 
   before(async function () {
@@ -40,7 +40,7 @@ describe('a backup onto a disk that stands still @full', () => {
     for (const server of servers) await server.stop();
   });
 
-  it(`comes through ${frozenMs / 1000} s, from nats-server ${newest.join(' and ')}`, async () => {
+  it(`survives a freeze of ${frozenMs / 1000} s on nats-server ${newest.join(' and ')}`, async () => {
     await withFrozenBackups(servers, undefined, async (disk, results) => {
       await delay(frozenMs);
       await disk.thaw();
@@ -53,7 +53,7 @@ describe('a backup onto a disk that stands still @full', () => {
     });
   });
 
-  it('ends after a cancel although the disk does not answer, and leaves nothing once it does', async () => {
+  it('can be canceled while the disk is frozen and cleans up after the disk thaws', async () => {
     const cancel = new AbortController();
     await withFrozenBackups(servers, cancel.signal, async (disk, results) => {
       const begin = performance.now();
@@ -70,8 +70,9 @@ describe('a backup onto a disk that stands still @full', () => {
 });
 
 /**
- * Backs up from all servers at once, and runs `body` when the disk has been frozen in the middle of it. Where it is to be
- * cancelled the servers wait meanwhile, so that it cannot be over before; they would give up if that took seconds.
+ * Backs up from all servers concurrently, freezes the disk mid-transfer, and runs `body`. If `signal` is given, the
+ * servers are paused during the freeze call so that the backups cannot finish before they are canceled. The pause must
+ * be short, because the servers abort their snapshots after a few seconds.
  */
 async function withFrozenBackups(
   servers: NatsServer[],

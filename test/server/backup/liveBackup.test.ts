@@ -12,7 +12,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 
 const megabytes = 8;
-/** So slow that the publisher gets in between, so fast that a test ends. */
+/** Relay throughput in bytes per second. Keeps the tests short, but lets the publisher write during the backup. */
 const slowLink = 6 * 1024 * 1024;
 
 interface Publisher {
@@ -20,7 +20,9 @@ interface Publisher {
   stop: () => Promise<void>;
 }
 
-/** Publishes until it is stopped, one message after the other with a pause; counts what the server acknowledged. */
+/**
+ * Publishes messages sequentially, with a short pause, until stopped. Counts the messages that the server acknowledged.
+ */
 async function startPublisher(url: string, subject: string): Promise<Publisher> {
   let going = true;
   let count = 0;
@@ -44,7 +46,10 @@ async function startPublisher(url: string, subject: string): Promise<Publisher> 
 eachServerTiered('the backup of a stream in use', (server, version) => {
   const folder = useTempDir();
 
-  /** Backs BIG up over a slow link while somebody publishes, and tells how much that was. */
+  /**
+   * Backs up BIG over a slow connection while a publisher runs. Returns the result and the number of messages published
+   * during the backup.
+   */
   async function backUpLive(config: Partial<StreamConfig>) {
     await makeBigStream(server().url, { name: 'BIG', megabytes });
     if (Object.keys(config).length > 0) await withClient(server().url, (_, jsm) => jsm.streams.update('BIG', config));
@@ -61,7 +66,10 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
     }
   }
 
-  /** What was verified restores onto an empty server, and holds what it says. */
+  /**
+   * Asserts that the backup set restores to an empty server with the expected messages. Returns the number of restored
+   * messages.
+   */
   async function assertRestores(set: string): Promise<number> {
     const original = await readStream(server().url, 'BIG');
     return await withNatsServer({ version }, async (other) => {
@@ -71,13 +79,14 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
       if (plan.streams[0]?.trimmed !== true) assert.deepEqual(stream.differences, []);
       const restored = await readStream(other.url, 'BIG');
       assert.equal(restored.messages.length, stream.actual?.messages);
-      // Message for message what the original has, as far as it still has it.
+      // Each restored message must match the original, if the original stream still has it.
       const live = new Map(original.messages.map((message) => [message.seq, message]));
       for (const message of restored.messages) {
         if (live.has(message.seq)) assert.deepEqual(message, live.get(message.seq));
         else assert.ok(message.seq < original.firstSeq, `sequence ${message.seq} is not of the original`);
       }
-      // The index of 2.14 may know of a message that came after its block was read: that sequence is given out.
+      // On 2.14, the index can include a message that arrived after its block was read. That sequence is used up, so
+      // take the last sequence from the restored messages.
       const lastSeq = restored.messages.at(-1)?.seq ?? 0;
       assert.equal(restored.messages.length, lastSeq - restored.firstSeq + 1, 'none is missing in between');
       return restored.messages.length;
@@ -86,7 +95,7 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
 
   afterEach(() => withClient(server().url, (_, jsm) => jsm.streams.delete('BIG')));
 
-  it('is whole while messages are published', async () => {
+  it('is intact if messages are published concurrently', async () => {
     const { result, published } = await backUpLive({});
     assert.ok(published > 0, 'something was published meanwhile');
     const [stream] = result.streams;
@@ -96,18 +105,20 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
     assert.equal(await assertRestores(result.directory ?? ''), stream.messages);
   });
 
-  it('is whole or fails with its cause while a limit removes messages', async () => {
+  it('is intact or fails with a cause if a limit removes messages concurrently', async () => {
     const limit = (megabytes * 1024) / 32;
     const { result, published } = await backUpLive({ max_msgs: limit });
     assert.ok(published > 0, 'something was published meanwhile');
     const [stream] = result.streams;
     if (stream?.outcome === 'backedUp') {
       assert.equal(stream.verified, true);
-      // An archive that also holds what was removed meanwhile is trimmed again, and to no less than the limit.
+      // If the archive also contains messages that were removed during the backup, the restore trims the stream to
+      // exactly the limit.
       assert.equal(await assertRestores(result.directory ?? ''), Math.min(stream.messages, limit));
       return;
     }
-    // The only server that may do this writes into the archive why it gave up, or on a busy machine just ends it early.
+    // Only the oldest server may fail here. It writes the reason for aborting into the archive or, on a busy machine,
+    // just truncates the archive.
     assert.equal(version, natsServerVersions[0], stream?.error?.message);
     assert.ok(!hasArchiveV2(version));
     assert.equal(stream?.outcome, 'failed');

@@ -17,7 +17,7 @@ import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 
-/** More than one page of every listing on the newest server. */
+/** Number of streams by server version. On the newest server, the stream list spans more than one page. */
 const counts = new Map([
   [natsServerVersions[0], 100],
   [natsServerVersions[1], 110],
@@ -57,7 +57,7 @@ describe('many small streams in one account @full', () => {
           names,
         );
         const wrong = result.streams.filter((each) => each.outcome !== 'restored' || each.differences.length > 0);
-        // Should the server itself have ended, its last words tell why.
+        // Include the end of the server log, which shows the cause if the server crashed.
         assert.equal(wrong.length, 0, `${JSON.stringify(wrong.slice(0, 3))}\n${server.log().slice(-2000)}`);
         assert.deepEqual(
           result.streams.map(({ name, actual }) => [name, actual?.messages, actual?.consumers]),
@@ -74,7 +74,7 @@ describe('many small streams in one account @full', () => {
     });
   }
 
-  it('leave nothing of themselves in the connection that they share', async () => {
+  it('do not leak their archives through the shared connection', async () => {
     const version = natsServerVersions.at(-1) ?? '';
     await withNatsServer({ version }, async ({ url }) => {
       await makeStreams(url, ['ONE']);
@@ -95,14 +95,14 @@ describe('many small streams in one account @full', () => {
       const received = await receive();
       await eventually(() => {
         collectGarbage();
-        // Not by a comparison of the two: its error would keep what it shows.
+        // Avoid `assert.equal`: its error would hold a reference to the archive and prevent garbage collection.
         assert.ok(received.deref() === undefined);
       });
       await connection.close();
     });
   });
 
-  it('may have large consumers, with which one is no small stream', async () => {
+  it('are backed up together with a stream whose consumers make its archive large', async () => {
     await withNatsServer({ version: natsServerVersions[1] ?? '' }, async ({ url }) => {
       await makeStreams(url, ['FIRST', 'LARGE', 'LAST']);
       await withClient(url, async (_, jsm) => {
@@ -126,12 +126,12 @@ function collectGarbage(): void {
   (runInNewContext('gc') as () => void)();
 }
 
-/** Every eleventh stream is empty. */
+/** Returns the message count for the stream at `index`. Every eleventh stream is empty. */
 function messagesOf(index: number): number {
   return index % 11;
 }
 
-/** Every eighth has a consumer, every sixteenth two. */
+/** Returns the consumer count for the stream at `index`: one for every eighth stream, two for every sixteenth. */
 function consumersOf(index: number): number {
   return index % 16 === 0 ? 2 : index % 8 === 0 ? 1 : 0;
 }

@@ -19,12 +19,12 @@ import { hasArchiveV2 } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 
-/** A consumer that is kept in memory is in no archive V1. */
-eachServerTiered('a consumer that the snapshot leaves out', (server, version) => {
+/** V1 archives do not include consumers that use memory storage. */
+eachServerTiered('a consumer that the snapshot omits', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 
-  /** A stream with one consumer in memory, which has acknowledged ten messages of the first twenty. */
+  /** Creates a stream of 40 messages with one in-memory consumer that has acknowledged ten of the first twenty. */
   const makeStream = (config: Partial<StreamConfig> & { name: string }) =>
     withClient(server().url, async (nc, jsm) => {
       const { name } = config;
@@ -37,7 +37,7 @@ eachServerTiered('a consumer that the snapshot leaves out', (server, version) =>
       for (let id = 21; id <= 40; id += 1) await nc.jetstream().publish(`${name}.${id % 3}`, `body ${id}`);
     });
 
-  /** The sequence that the consumer delivers first after the stream was backed up, deleted and restored. */
+  /** Backs up, deletes and restores the stream. Returns the first sequence that the consumer delivers afterward. */
   async function nextAfterRestore(
     name: string,
     staysAsItWas = serverRules(version).consumerResets,
@@ -60,27 +60,27 @@ eachServerTiered('a consumer that the snapshot leaves out', (server, version) =>
     });
   }
 
-  it('goes on after what it had acknowledged', async () => {
+  it('resumes after its last acknowledged message', async () => {
     await makeStream({ name: 'PLAIN' });
     assert.equal(await nextAfterRestore('PLAIN'), 11);
   });
 
-  it('goes on with the oldest message where a limit removed what it had still to deliver', async () => {
+  it('resumes at the oldest message if a limit removed undelivered messages', async () => {
     await makeStream({ name: 'LIMITED', max_msgs: 15 });
     assert.equal(await nextAfterRestore('LIMITED'), 26);
   });
 
-  it('goes on with what is left of a work queue', async () => {
+  it('resumes with the remaining messages of a work queue', async () => {
     await makeStream({ name: 'WORK', retention: RetentionPolicy.Workqueue });
     assert.equal(await nextAfterRestore('WORK'), 11);
   });
 
-  it('goes on where messages are kept for it alone', async () => {
+  it('resumes after its last acknowledged message in a stream with interest retention', async () => {
     await makeStream({ name: 'INTEREST', retention: RetentionPolicy.Interest });
     assert.equal(await nextAfterRestore('INTEREST'), 11);
   });
 
-  it('gets nothing that is older than itself where it was to get new messages alone', async () => {
+  it('receives no messages older than itself if its deliver policy is new', async () => {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'NEWS', subjects: ['NEWS.*'], storage: StorageType.File });
       for (let id = 1; id <= 40; id += 1) await nc.jetstream().publish(`NEWS.${id}`, `body ${id}`);
@@ -91,7 +91,10 @@ eachServerTiered('a consumer that the snapshot leaves out', (server, version) =>
     assert.equal(await nextAfterRestore('NEWS', false), 41);
   });
 
-  /** Restores 40 messages with a consumer that was made, and perhaps used, after they were saved. */
+  /**
+   * Restores 40 messages with a consumer that was created, and possibly used, after the snapshot. Returns the first
+   * sequence that the consumer delivers.
+   */
   async function restoreWithLater(name: string, more: Partial<ConsumerConfig>, used: bigint) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
@@ -116,11 +119,11 @@ eachServerTiered('a consumer that the snapshot leaves out', (server, version) =>
     });
   }
 
-  it('begins as its configuration says where nobody had used it', async () => {
+  it('starts according to its configuration if it was never used', async () => {
     assert.equal(await restoreWithLater('UNUSED', {}, 0n), 1);
   });
 
-  it('skips nothing that is published after a restore, where it began behind what was saved', async () => {
+  it('skips no messages published after a restore if its start sequence is past the end of the backup', async () => {
     const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 60 };
     assert.equal(await restoreWithLater('BEHIND', start, 0n), 41);
     assert.equal(await restoreWithLater('USED', start, 2n), 41);

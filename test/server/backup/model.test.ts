@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { runModels } from '../../model/modelRuns';
 import { natsServerVersions } from '../../support/servers/tools';
 
-/** `npm run model` has as many as wanted, new ones at each run, on more servers and on streams in use. */
+/** Fixed seeds. `npm run model` runs any number of new seeds each time, on more servers and on streams in use. */
 const seeds = [300, 301];
 
 describe('random streams that are backed up and restored @full', () => {
   for (const version of natsServerVersions) {
     for (const seed of seeds) {
-      it(`are what they were on nats-server ${version}, seed ${seed}`, async () => {
+      it(`match the originals on nats-server ${version}, seed ${seed}`, async () => {
         const lines: string[] = [];
         const asked = { firstSeed: seed, runs: 1, servers: [version], targets: [version], quiet: true };
         const faults = await runModels(asked, (line) => lines.push(line));

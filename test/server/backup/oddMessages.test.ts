@@ -17,7 +17,10 @@ import { natsCliOk } from '../../support/servers/natsCli';
 import type { NatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-/** Publishes by the protocol itself what no client library would: headers that are none, and that do not end. */
+/**
+ * Publishes messages with invalid and unterminated headers over the raw protocol, because no client library would send
+ * them.
+ */
 async function publishOdd({ host, port, url }: NatsServer): Promise<void> {
   await withClient(url, async (_, jsm) => {
     await jsm.streams.add({ name: 'ODD', subjects: ['odd'] });
@@ -34,12 +37,12 @@ async function publishOdd({ host, port, url }: NatsServer): Promise<void> {
   });
 }
 
-eachServerTiered('messages with headers that are none', (server) => {
+eachServerTiered('messages with malformed headers', (server) => {
   const temp = useTempDir();
   const verify = async (source: string) =>
     (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal))).result;
 
-  it('are backed up and proved, and told where nothing proves that they were so', async () => {
+  it('pass verification in a backup set, but are reported in a NATS CLI backup, where they could be corruption', async () => {
     await publishOdd(server());
     const settings = plainSettings(server().url);
     const { directory = '', streams } = (await runBackup(backupRequest(settings, temp('backups')))).result;

@@ -78,7 +78,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
     });
   });
 
-  it('is incomplete without messages too', async () => {
+  it('is also incomplete if it is configuration-only', async () => {
     const result = await backUp('ALONE', false);
     assert.equal(reportBackup(result).status, 'incomplete');
     assert.match(result.streams[0]?.error?.message ?? '', /lacks consumer OFFLINE/);

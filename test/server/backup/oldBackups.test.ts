@@ -32,15 +32,15 @@ import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 const never = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 const oldest = natsServerVersions[0] ?? '';
-/** Of which archives are laid out by hand; of the bucket there is only the configuration. */
+/** Streams whose archives the tests arrange in legacy layouts. Only the configuration of the bucket is used. */
 const data = ['EVENTS', 'ORDERS'];
 
 describe('old backups @full', () => {
   const kept = keptTempDir();
   const original = new Map<string, ReadStream>();
-  /** As the real old command line wrote it, from the oldest server. */
+  /** Folder with a backup of the oldest server, written by the real legacy NATS CLI. */
   const old = kept('old');
-  /** Raw archives V1 of that server, by stream. */
+  /** Returns the path of a stream's raw V1 archive from the oldest server. */
   const raw = (stream: string) => kept('raw', 'data', stream, 'stream.tar.s2');
 
   before(async () => {
@@ -53,7 +53,7 @@ describe('old backups @full', () => {
     });
   });
 
-  eachServer('are restored', (server) => {
+  eachServer('restore', (server) => {
     const temp = useTempDir();
     const settings = () => plainSettings(server().url);
 
@@ -62,7 +62,10 @@ describe('old backups @full', () => {
       return (await finishRun(planConfiguration(request, never))).result;
     }
 
-    /** Creates what a source has, and gives the names of streams and of their consumers. */
+    /**
+     * Applies the configuration in a backup source. Returns the created streams and consumers and the problems in the
+     * plan.
+     */
     async function restoreConfiguration(source: string): Promise<{ created: string[]; problems: string[] }> {
       const made = await plan(source);
       const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
@@ -89,7 +92,7 @@ describe('old backups @full', () => {
       });
     });
 
-    it('as configuration, from the envelopes of the old command line', async () => {
+    it('creates streams and consumers from the envelopes of the legacy NATS CLI', async () => {
       const { created, problems } = await restoreConfiguration(old);
       assert.deepEqual(created, [
         'create EVENTS/',
@@ -101,7 +104,7 @@ describe('old backups @full', () => {
       assert.deepEqual(problems, []);
     });
 
-    it('with the data of the last stream, the only one that such a folder has', async () => {
+    it('restores the data of the last stream, the only one with data in a flat folder', async () => {
       const source = await inspectSource(old);
       const last = source.streams.map(({ name }) => name);
       assert.deepEqual([source.kind, last.length], ['flatFolder', 1]);
@@ -116,7 +119,7 @@ describe('old backups @full', () => {
       }
     });
 
-    it('from stream_*.tgz with S2 or gzip inside, with and without a configuration beside it', async () => {
+    it('accepts stream_*.tgz compressed with S2 or gzip, with or without a configuration file', async () => {
       mkdirSync(temp('tgz'));
       mkdirSync(temp('alone'));
       for (const stream of data) copyFileSync(join(old, `stream_${stream}.json`), temp('tgz', `stream_${stream}.json`));
@@ -132,7 +135,7 @@ describe('old backups @full', () => {
       await restored(temp('alone', 'stream_ORDERS.tgz'), 1);
     });
 
-    it('from no archive that is named for another stream', async () => {
+    it('rejects an archive that is named after another stream', async () => {
       const source = temp('stream_X.tgz');
       copyFileSync(raw('ORDERS'), source);
       const { plan: made } = await runRestore(restoreRequest(settings(), source));
@@ -142,14 +145,14 @@ describe('old backups @full', () => {
       assert.match(verified.result.archives[0]?.problems[0]?.message ?? '', named);
     });
 
-    it('from gzip whose tar is padded with zeros', async () => {
+    it('accepts a gzip archive whose tar is padded with zeros', async () => {
       const tar = plainTar(raw('ORDERS'));
       const padded = Buffer.concat([tar, Buffer.alloc(-tar.length & 10239), Buffer.alloc(3 * 1024 * 1024)]);
       writeFileSync(temp('stream_ORDERS.tgz'), gzipSync(padded));
       await restored(temp(), 1);
     });
 
-    it('and never sent where they are damaged', async () => {
+    it('rejects damaged archives without uploading them', async () => {
       const whole = gzipSync(plainTar(raw('ORDERS')));
       const damages: [name: string, bytes: Buffer, code: string][] = [
         ['cut', whole.subarray(0, whole.length - 100), 'archiveTruncated'],
@@ -174,7 +177,7 @@ describe('old backups @full', () => {
       assert.deepEqual(await streamNames(server().url), []);
     });
 
-    it('as configuration, with the consumers that only the archive has', async () => {
+    it('restores the configuration of consumers that exist only in the archive', async () => {
       mkdirSync(temp('alone'));
       writeFileSync(temp('alone', 'stream_ORDERS.tgz'), gzipSync(plainTar(raw('ORDERS'))));
       const expected = ['create ORDERS/', 'create ORDERS/DISPATCH', 'create ORDERS/NEW'];
@@ -196,8 +199,8 @@ describe('old backups @full', () => {
     });
   });
 
-  eachServer('of the old command line', (server, version) => {
-    it('can be made and restored of every server', async () => {
+  eachServer('written by the legacy NATS CLI', (server, version) => {
+    it('can be created and restored on every server version', async () => {
       await makeSampleStreams(server().url);
       const folder = kept(`old ${version}`);
       await oldNatsBackup(server().url, folder);
@@ -219,7 +222,7 @@ describe('old backups @full', () => {
   });
 });
 
-/** What is inside an archive's S2. */
+/** Returns the decompressed content of an S2 archive. */
 function plainTar(path: string): Buffer {
   const parts: Buffer[] = [];
   const decoder = new S2Decoder((bytes) => parts.push(Buffer.from(bytes)));

@@ -8,13 +8,15 @@ import { startRelay } from '../../support/servers/relay';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const megabyte = 1024 * 1024;
-/** Of 100 KB each: more than a server has under way when the first of them arrive. */
+/**
+ * Number of consumers, 100 KB each. Their total size exceeds what the server has in flight when the first ones arrive.
+ */
 const consumers = 120;
 
-describe('a snapshot that a server gives up @full', () => {
+describe('a snapshot that the server aborts @full', () => {
   const folder = useTempDir();
 
-  it('because a consumer was deleted is taken once more, and that is told', async () => {
+  it('is retried with a notice if the cause is a deleted consumer', async () => {
     await withNatsServer({ version: '2.14.9' }, async ({ url }) => {
       await withClient(url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'USED', subjects: ['used'], storage: StorageType.File });
@@ -26,7 +28,7 @@ describe('a snapshot that a server gives up @full', () => {
       });
       const relay = await startRelay({ target: new URL(url).host, bytesPerSecond: 4 * megabyte });
       try {
-        // The consumers are listed first, with all they have.
+        // The backup lists the consumers, including their metadata, before it starts the snapshot.
         const listed = consumers * 100_000;
         const deleted = relay.passed(listed + megabyte).then(() =>
           withClient(url, async (_, jsm) => {

@@ -6,11 +6,11 @@ import { startRelay } from '../../support/servers/relay';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import { makeBigStream } from '../../support/streams/bigStream';
 
-describe('a backup of a stream of which another one is under way @full', () => {
+describe('a backup of a stream that is already being backed up @full', () => {
   const temp = useTempDir();
   const version = natsServerVersions.findLast((each) => !hasArchiveV2(each)) ?? '';
 
-  it('waits for its end, and says so', async () => {
+  it('waits for the other snapshot to finish and reports the wait', async () => {
     await withNatsServer({ version }, async (server) => {
       await makeBigStream(server.url, { name: 'BIG', megabytes: 32 });
       const relay = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 5 * 1024 * 1024 });

@@ -23,10 +23,9 @@ async function verify(source: string, abort = signal): Promise<Ran<VerifyResult>
   return await finishRun(verifyBackup({ source, parallel: 2, workerFile }, abort));
 }
 
-/** Everything that is wrong: file and code. */
 /**
- * Of the first block's checksum, behind the stream's and the block's own head. Of what repeats itself a changed byte can
- * be read as the very same content.
+ * Corrupts the checksum of the first block, which follows the S2 stream header and the block header. Changing a data
+ * byte is unreliable, because repetitive data can still decode to the same content.
  */
 function changeByte(bytes: Buffer): void {
   bytes[14]! ^= 0x10;
@@ -70,14 +69,14 @@ eachServerTiered('verification', (server, version) => {
     await cli('backup', 'stream', 'ORDERS', made('orders'), '--no-progress');
   });
 
-  /** A copy to damage. */
+  /** Copies a backup folder so that a test can damage the copy. */
   const copyOf = (folder: string): string => {
     cpSync(folder, temp('copy'), { recursive: true });
     return temp('copy');
   };
 
-  describe('of a set', () => {
-    it('proves it whole, and names what it never held', async () => {
+  describe('of a backup set', () => {
+    it('reports an intact set and lists the streams that were not backed up', async () => {
       const { result, messages } = await verify(set);
       assert.deepEqual(problemsOf(result), []);
       assert.equal(result.whole, true);
@@ -96,7 +95,7 @@ eachServerTiered('verification', (server, version) => {
       ]);
     });
 
-    it('takes its data folder for the set, and one stream of it for that stream', async () => {
+    it('treats the data folder as the entire set and a stream folder as a single stream', async () => {
       const all = await verify(join(set, 'data'));
       assert.deepEqual([all.result.whole, all.result.source], [true, set]);
       const one = await verify(join(set, 'data', 'ORDERS'));
@@ -194,7 +193,7 @@ eachServerTiered('verification', (server, version) => {
       });
     }
 
-    it('names what it was cancelled before', async () => {
+    it('lists the archives that were not verified because of a cancellation', async () => {
       const { result } = await verify(set, AbortSignal.abort());
       assert.equal(result.whole, false);
       const expected = ['EVENTS', 'KV_settings', 'ORDERS'].map((stream) => `data/${stream}/${archive}: cancelled`);
@@ -202,8 +201,8 @@ eachServerTiered('verification', (server, version) => {
     });
   });
 
-  describe('of what the nats command line wrote', () => {
-    it('proves an account and a stream whole', async () => {
+  describe('of NATS CLI backups', () => {
+    it('reports an account backup and a stream backup as intact', async () => {
       for (const folder of ['account', 'orders']) {
         const { result } = await verify(made(folder));
         assert.deepEqual(problemsOf(result), []);
@@ -227,7 +226,7 @@ eachServerTiered('verification', (server, version) => {
       [
         'the backup.json of another stream',
         (copy) => cpSync(join(copy, 'ORDERS/backup.json'), join(copy, 'EVENTS/backup.json')),
-        // The folder of the other one has a stream of that name too, so neither is taken.
+        // Both folders claim the same stream name, so both are rejected.
         ['EVENTS: notABackup', 'ORDERS: notABackup'],
       ],
       [
@@ -236,7 +235,7 @@ eachServerTiered('verification', (server, version) => {
           cpSync(join(copy, 'KV_settings/backup.json'), join(copy, 'ORDERS/backup.json'));
           rmSync(join(copy, 'KV_settings'), { recursive: true });
         },
-        // Archive V1 names its stream; of V2 the state tells.
+        // A V1 archive contains its stream name. For V2, the stream state reveals the mismatch.
         [hasArchiveV2(version) ? 'ORDERS/backup.json: archiveMismatch' : `ORDERS/${archive}: archiveMismatch`],
       ],
       [
@@ -258,7 +257,7 @@ eachServerTiered('verification', (server, version) => {
       [
         'the archive of another stream',
         (copy) => cpSync(join(copy, 'EVENTS', archive), join(copy, 'ORDERS', archive)),
-        // Archive V2 does not name its stream: only the sequences tell.
+        // A V2 archive does not contain its stream name, so only the sequences reveal the mismatch.
         [hasArchiveV2(version) ? 'ORDERS/backup.json: archiveMismatch' : `ORDERS/${archive}: archiveMismatch`],
       ],
     ];
@@ -272,7 +271,7 @@ eachServerTiered('verification', (server, version) => {
       });
     }
 
-    it('warns of a file that keeps the command line from restoring the account', async () => {
+    it('warns about a file that prevents the NATS CLI from restoring the account', async () => {
       const copy = copyOf(made('account'));
       writeFileSync(join(copy, 'README.md'), 'mine');
       const { result, messages } = await verify(copy);
@@ -283,7 +282,7 @@ eachServerTiered('verification', (server, version) => {
       );
     });
 
-    it('goes by the content of an archive, not by its name', async () => {
+    it('detects the archive format from the content, not the file name', async () => {
       const copy = copyOf(made('orders'));
       renameSync(join(copy, archive), join(copy, other));
       const { result } = await verify(copy);
@@ -292,7 +291,7 @@ eachServerTiered('verification', (server, version) => {
     });
 
     if (hasArchiveV2(version)) {
-      it('proves what the command line took messages out of', async () => {
+      it('verifies a backup from which the NATS CLI removed messages', async () => {
         await natsCliOk(['backup', 'edit', made('orders'), temp('edited'), '--first-seq', '100']);
         await natsCliOk(['backup', 'edit', made('orders'), temp('renumbered'), '--last-seq', '100', '--renumber']);
         for (const [folder, count] of [
@@ -305,7 +304,7 @@ eachServerTiered('verification', (server, version) => {
         }
       });
 
-      it('proves what the command line recorded', async () => {
+      it('verifies a backup recorded by the NATS CLI', async () => {
         const args = [
           '--server',
           server().url,
@@ -326,7 +325,7 @@ eachServerTiered('verification', (server, version) => {
     }
   });
 
-  it('refuses a folder without a backup', async () => {
+  it('rejects a folder without a backup', async () => {
     await assert.rejects(verify(temp()), { code: 'notABackup' });
   });
 });
