@@ -33,15 +33,15 @@ eachCluster('backup and restore', (cluster, version) => {
     return { backedUp: result.streams[0], set: result.directory ?? '', told: told.join('\n') };
   };
 
-  // Each test has a stream of its own: consumers of a stream that is deleted soon after a restore can come back when its
-  // name is restored once more (measured 2.14.9, 2.15.2, with the nats command line too).
+  // Each test uses its own stream name: if a stream is deleted soon after a restore, its consumers can reappear when
+  // that name is restored again (observed on 2.14.9 and 2.15.2, also with the NATS CLI).
   afterEach(() =>
     client(async (_, jsm) => {
       for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
     }),
   );
 
-  it('names the consumers that a snapshot leaves out, keeps them in the manifest and creates them again @full', async () => {
+  it('reports consumers that a snapshot omits, stores them in the manifest and recreates them @full', async () => {
     const elsewhere = await client(async (nc, jsm) => {
       await makeStream(nc, jsm, 'SHARED', 3);
       return await makeLonelyConsumers(nc, jsm);
@@ -82,7 +82,7 @@ eachCluster('backup and restore', (cluster, version) => {
     });
   });
 
-  it('restores with three replicas, and waits for consumers that a cluster creates one by one', async () => {
+  it('restores with three replicas and waits for consumers that the cluster creates one by one', async () => {
     const names = Array.from({ length: 24 }, (_, index) => `DURABLE-${String(index + 1).padStart(2, '0')}`);
     await client(async (nc, jsm) => {
       await makeStream(nc, jsm, 'WIDE', 1);
@@ -91,7 +91,7 @@ eachCluster('backup and restore', (cluster, version) => {
       }
       const consumer = await nc.jetstream().consumers.get('WIDE', 'DURABLE-07');
       for await (const message of await consumer.fetch({ max_messages: 30, expires: patienceMs })) {
-        // An ack floor, and holes above it.
+        // Creates an ack floor with gaps above it.
         if (message.seq <= 20 || message.seq % 2 === 0) await message.ackAck();
       }
     });
@@ -110,7 +110,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
     assert.deepEqual(result.streams[0].differences, []);
     assert.deepEqual(result.streams[0].actual, result.streams[0].expected);
-    // In a cluster 2.15.2 saves a consumer at its ack floor.
+    // In a cluster, 2.15.2 saves a consumer at its ack floor.
     const left = (floor: number) => before.messages.filter(({ seq }) => seq > floor).length;
     const consumers = before.consumers.map((each) => ({
       ...each,
@@ -119,7 +119,7 @@ eachCluster('backup and restore', (cluster, version) => {
       pending: left(each.ackFloor.stream),
     }));
     const expected = hasArchiveV2(version) ? { ...before, consumers } : before;
-    // How much is pending is 0 until a consumer has a leader.
+    // The pending count is 0 until the consumer has a leader.
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'WIDE'), expected));
     const replicas = await eventually(async () => {
       const { cluster: group, config } = await client((_, jsm) => jsm.streams.info('WIDE'));
@@ -134,7 +134,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.equal(replicas?.length, 2);
   });
 
-  it('replaces a stream with three replicas, and restores it beside under another name', async () => {
+  it('replaces a stream with three replicas and restores a copy under a new name', async () => {
     await client(async (nc, jsm) => {
       await makeStream(nc, jsm, 'SPREAD', 3);
       await jsm.consumers.add('SPREAD', { durable_name: 'DONE', ack_policy: AckPolicy.Explicit });
@@ -160,7 +160,7 @@ eachCluster('backup and restore', (cluster, version) => {
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'BESIDE'), saved));
   });
 
-  it('says before a restore that only the cluster knows whether a placement is met @full', async () => {
+  it('warns in the plan that only the cluster can determine whether a placement is satisfiable @full', async () => {
     await client((nc, jsm) => makeStream(nc, jsm, 'PLACED', 1));
     const { set } = await backUp('PLACED');
     await client((_, jsm) => jsm.streams.delete('PLACED'));
@@ -169,7 +169,7 @@ eachCluster('backup and restore', (cluster, version) => {
     assert.match(result.streams[0]?.error?.message ?? 'the cluster takes it', /10005/);
     assert.match(plan.streams[0]?.warnings.join() ?? '', /has a server with tags nowhere.*10005/);
     const anywhere = await runRestore(restoreRequest(settings(), set));
-    // The stream's messages have IDs, which 2.15.2 forgets in a restore.
+    // Ignore the warning about message IDs, which 2.15.2 discards during a restore.
     assert.deepEqual(
       anywhere.plan.streams[0]?.warnings.filter((text) => !text.includes('Nats-Msg-Id')),
       [],
@@ -178,7 +178,7 @@ eachCluster('backup and restore', (cluster, version) => {
   });
 });
 
-/** Some messages with ids, some of them deleted. */
+/** Creates a stream whose messages have IDs, and deletes three of the messages. */
 async function makeStream(nc: NatsConnection, jsm: JetStreamManager, name: string, replicas: number): Promise<void> {
   await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, num_replicas: replicas });
   const js = nc.jetstream();
@@ -187,8 +187,10 @@ async function makeStream(nc: NatsConnection, jsm: JetStreamManager, name: strin
 }
 
 /**
- * Consumers with one replica, each with ten messages acknowledged: five, and more until one of them lives beside the
- * stream's leader and one elsewhere. Returns the names of those elsewhere, sorted.
+ * Creates single-replica consumers, each with ten acknowledged messages. Creates at least five, and continues until one
+ * is on the stream leader's server and one is on another server.
+ *
+ * @returns The sorted names of the consumers on other servers.
  */
 async function makeLonelyConsumers(nc: NatsConnection, jsm: JetStreamManager): Promise<string[]> {
   const leader = (await jsm.streams.info('SHARED')).cluster?.leader;

@@ -12,7 +12,7 @@ import { takeSnapshot, type RawArchive } from '../../support/servers/rawArchive'
 import { withClient } from '../../support/streams/sampleStreams';
 import { s2 } from '../../unit/archive/makeArchive';
 
-/** Those that save consumers after the messages, and what such an archive may be restored to. */
+/** Server versions: the first two save consumers after the messages, and all three are restore targets. */
 const [oldest, newestWithV1, newest] = ['2.9.10', '2.14.9', '2.15.2'];
 const pairs = [
   [oldest, oldest],
@@ -24,7 +24,7 @@ async function publish(nc: NatsConnection, count: number): Promise<void> {
   for (let id = 0; id < count; id += 1) await nc.jetstream().publish('busy', `body ${id}`);
 }
 
-/** Takes so many messages that are there, acknowledges those wanted, and gives their sequences. */
+/** Fetches up to `count` messages, acknowledges those that match `acknowledged`, and returns all fetched sequences. */
 async function take(
   nc: NatsConnection,
   name: string,
@@ -40,7 +40,9 @@ async function take(
   return taken;
 }
 
-/** The messages of one snapshot with the consumers of a later one: what a server gives of a stream in use. */
+/**
+ * Combines the messages of one snapshot with the consumers of a later one, to simulate a snapshot of a stream in use.
+ */
 function inUse(earlier: RawArchive, later: RawArchive): RawArchive {
   const files = ({ bytes }: RawArchive) => {
     const plain: Buffer[] = [];
@@ -78,7 +80,7 @@ describe('consumers that were saved after the messages', () => {
   }
 
   for (const [origin, target] of pairs) {
-    it(`of nats-server ${origin} miss nothing that is published after a restore to ${target}`, async () => {
+    it(`on nats-server ${origin} receive every message published after a restore to ${target}`, async () => {
       const source = await backUpInUse(origin);
       await withNatsServer({ version: target }, async ({ url }) => {
         const { result } = await runRestore(restoreRequest(plainSettings(url), source));

@@ -29,11 +29,11 @@ const noMore: (js: JetStreamClient) => Promise<void> = () => Promise.resolve();
 const count = 100;
 const subjects = 5;
 
-eachServerTiered('a restore that the server said yes to', (server, version) => {
+eachServerTiered('a restore that the server reported as successful', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 
-  /** A backup of a stream that is not there any more. */
+  /** Creates a stream, backs it up and deletes it. Returns the backup directory. */
   async function backedUp(
     name: string,
     config: Partial<StreamConfig>,
@@ -52,7 +52,7 @@ eachServerTiered('a restore that the server said yes to', (server, version) => {
     return result.directory ?? '';
   }
 
-  it('is right where the subscriber of a work queue has taken its messages by now', async () => {
+  it('succeeds if a subscriber has already consumed the messages of the work queue', async () => {
     const consumer = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit, deliver_subject: 'to.worker' };
     const set = await backedUp('JOBS', { retention: RetentionPolicy.Workqueue }, consumer);
     await withClient(server().url, async (nc) => {
@@ -66,7 +66,7 @@ eachServerTiered('a restore that the server said yes to', (server, version) => {
     });
   });
 
-  it('is right where the configuration that was sent keeps fewer messages', async () => {
+  it('succeeds if the overridden configuration retains fewer messages', async () => {
     const set = await backedUp('LAST', {});
     const overrides: RestoreOverrides = { config: { max_msgs_per_subject: 1 } };
     const [stream] = (await runRestore(restoreRequest(settings(), set, { overrides }))).result.streams;
@@ -76,7 +76,7 @@ eachServerTiered('a restore that the server said yes to', (server, version) => {
   });
 
   if (isAtLeast(version, 11)) {
-    it('knows how many messages may have gone by their own time to live', async () => {
+    it('counts the messages that may expire because of a per-message TTL', async () => {
       const set = await backedUp('TTL', { allow_msg_ttl: true } as Partial<StreamConfig>, undefined, async (js) => {
         const ttl = headers();
         ttl.set('Nats-TTL', '1h');
@@ -89,9 +89,10 @@ eachServerTiered('a restore that the server said yes to', (server, version) => {
     });
   }
 
-  // An archive V1 restores into memory as an empty stream, with a success reply. The plan refuses that.
+  // Restoring a V1 archive into memory storage yields an empty stream and a success reply. The plan normally rejects
+  // this.
   if (!hasArchiveV2(version)) {
-    it('is told as a loss where nothing explains what is missing, whatever limits there are', async () => {
+    it('fails with restoredDiffers if the limits do not explain the missing messages', async () => {
       const set = await backedUp('LOST', {});
       const never = new AbortController().signal;
       const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), never));

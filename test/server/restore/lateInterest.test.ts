@@ -6,11 +6,11 @@ import { startRelay, type Relay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-/** How a server tells another one that it takes the chunks of a restore. */
+/** Route protocol message with which a server announces its subscription to the chunks of a restore. */
 const interest = /RS\+ \S+ \$JS\.SNAPSHOT\.RESTORE\.(\w+)\.\w/;
 
 for (const version of natsServerVersions) {
-  describe(`a restore whose subject the connected server learns after us, on nats-server ${version} @full`, () => {
+  describe(`a restore whose subject interest reaches the connected server late, on nats-server ${version} @full`, () => {
     const folder = useTempDir();
     const relays: Relay[] = [];
     let cluster: Cluster;
@@ -35,7 +35,7 @@ for (const version of natsServerVersions) {
       await cluster.stop();
     });
 
-    /** The stream is on the second server, and is restored through the first. */
+    /** Asserts that a stream on the second server can be restored through the first. */
     async function assertRestored(name: string): Promise<void> {
       const own = cluster.servers[1]?.url ?? '';
       const set = await withClient(own, async (nc, jsm) => {
@@ -51,9 +51,9 @@ for (const version of natsServerVersions) {
       assert.ok(delayed.has(name), 'the interest was not seen on any route');
     }
 
-    it('waits until its chunks are taken', () => assertRestored('ALONE'));
+    it('waits until the server can receive its chunks', () => assertRestored('ALONE'));
 
-    it('does so where somebody else listens, so that nothing says that they are lost', () =>
+    it('succeeds if another subscriber suppresses the no-responders status', () =>
       withClient(cluster.url, async (nc) => {
         nc.subscribe('$JS.SNAPSHOT.>');
         await nc.flush();

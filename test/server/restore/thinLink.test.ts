@@ -7,10 +7,10 @@ import { startRelay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
-describe('many small streams over a thin link @full', () => {
+describe('many small streams over a slow network @full', () => {
   const folder = useTempDir();
 
-  it('are asked for no faster than they arrive: a server drops a client for which too much waits', async () => {
+  it('are requested no faster than they arrive, so that the server does not drop a slow consumer', async () => {
     const [count, size] = [32, 240_000];
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       await makeStreams(url, count, size);
@@ -29,8 +29,8 @@ describe('many small streams over a thin link @full', () => {
     });
   });
 
-  it('are restored side by side, and none waits until its server gives it up', async () => {
-    // Newer servers take one after the other, unless they are a cluster.
+  it("are restored concurrently without hitting the server's timeout", async () => {
+    // Newer standalone servers restore only one stream at a time.
     const version = natsServerVersions[0] ?? '';
     const set = await withNatsServer({ version }, async ({ url }) => {
       await makeStreams(url, 26, 40_000);
@@ -47,7 +47,7 @@ describe('many small streams over a thin link @full', () => {
   });
 });
 
-/** Each with one message that cannot be compressed. */
+/** Creates `count` streams, each with one incompressible message. */
 async function makeStreams(url: string, count: number, size: number): Promise<void> {
   await withClient(url, async (nc, jsm) => {
     for (let id = 0; id < count; id += 1) {

@@ -27,9 +27,9 @@ const config = `authorization { users = [
 ] }`;
 const count = 32;
 
-/** Once a server has all of a stream, it is there to stay: whatever is not known of it, nobody deletes it. */
+/** Once the server has received the complete stream, it is never deleted, even if its state cannot be verified. */
 eachServer(
-  'a restore that the server has all of',
+  'a restore whose upload is complete',
   (server) => {
     let folder: string;
     let set: string;
@@ -52,7 +52,7 @@ eachServer(
     after(() => rmSync(folder, { recursive: true, force: true }));
     beforeEach(() => client((_, jsm) => jsm.streams.delete('BIG')));
 
-    it('is restored, and not compared, where a question after it is not answered', async () => {
+    it('is reported as restored but not compared if a follow-up request fails', async () => {
       const { result, messages } = await runRestore({ ...request(), settings: settings('nolist') });
       const [stream] = result.streams;
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
@@ -63,7 +63,7 @@ eachServer(
       await isWhole();
     });
 
-    it('is not cleaned up when it is cancelled after the last piece', async () => {
+    it('is not cleaned up if it is canceled after the last chunk', async () => {
       const never = new AbortController().signal;
       const { result: plan } = await finishRun(planRestore(request(), never));
       const cancel = new AbortController();
@@ -74,7 +74,7 @@ eachServer(
       }
       assert.ok(cancel.signal.aborted, 'it was cancelled');
       const [stream] = result?.streams ?? [];
-      // It depends on the machine whether the server tells of it before the run has to end.
+      // Whether the server confirms the restore before the run has to end depends on timing.
       if (stream?.outcome === 'restored') assert.equal(stream.leftBehind, 'nothing');
       else assert.equal(stream?.leftBehind, 'unknown');
       await isWhole();

@@ -14,11 +14,11 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 
 const pieceSize = 64 * 1024;
 
-/** Our own plan refuses such an archive before it is sent; a disk may still damage it after that. */
+/** The plan rejects a corrupt archive before the upload, but the file can still be corrupted on disk after planning. */
 eachServer('an archive that a server cannot read', (server, version) => {
   const temp = useTempDir();
 
-  it('fails by the answer to its end, however many of its chunks are acknowledged', async () => {
+  it("fails with the server's error even if its chunks are acknowledged", async () => {
     const settings = plainSettings(server().url);
     await makeBigStream(server().url, { name: 'BIG', megabytes: 4 });
     const { result } = await runBackup(backupRequest(settings, temp()));
@@ -26,7 +26,7 @@ eachServer('an archive that a server cannot read', (server, version) => {
     const data = join(result.directory ?? '', 'data', 'BIG');
     const archive = readFileSync(join(data, readdirSync(data).find((name) => name.startsWith('stream.')) ?? ''));
     const { config, state } = JSON.parse(readFileSync(join(data, 'backup.json'), 'utf8')) as Record<string, JsonObject>;
-    // In the middle of a chunk of random bytes: its checksum no longer holds.
+    // Corrupt the middle of a chunk of random bytes, which invalidates its checksum.
     const middle = Math.floor(archive.length / 2);
     archive[middle] = (archive[middle] ?? 0) ^ 0xff;
 
@@ -49,7 +49,7 @@ eachServer('an archive that a server cannot read', (server, version) => {
     } finally {
       await connection.close();
     }
-    // From 2.15 on the server goes on to acknowledge what it no longer reads.
+    // Since 2.15, the server keeps acknowledging chunks that it no longer reads.
     if (hasArchiveV2(version)) assert.equal(acknowledged, count);
   });
 });

@@ -11,10 +11,10 @@ import { deleteStream, withClient } from '../../../support/streams/sampleStreams
 
 const version = natsServerVersions.at(-1) ?? '';
 const never = new AbortController().signal;
-/** So slow that the only piece of the archive takes a second. */
+/** Transfer rate at which the archive's only chunk takes one second. */
 const bytesPerSecond = 200 * 1024;
 
-describe('a restore whose link breaks for a moment @full', () => {
+describe('a restore with a brief connection loss @full', () => {
   const folder = keptTempDir();
   let server: NatsServer;
   let set: string;
@@ -32,7 +32,7 @@ describe('a restore whose link breaks for a moment @full', () => {
   });
   afterEach(() => relay.cut());
 
-  it('with the last piece on its way ends when the server has given it up', async () => {
+  it('ends when the server aborts the restore if the last chunk was in flight', async () => {
     await withClient(server.url, async (nc) => {
       const request = restoreRequest(plainSettings(relay.url), set);
       const plan = (await finishRun(planRestore(request, never))).result;
@@ -40,20 +40,20 @@ describe('a restore whose link breaks for a moment @full', () => {
       const questions = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
       const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
-      // It is asked twice a second, for a minute at most.
+      // The server is polled twice per second for up to one minute.
       assert.ok(questions.getReceived() > 10, 'it was asked until it had given up');
       assert.ok(questions.getReceived() < 40, `it was asked ${questions.getReceived()} times`);
     });
   });
 
-  it('before a stream is begun goes on when it is back', async () => {
+  it("continues after reconnecting if the stream's upload had not started", async () => {
     await withClient(server.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'TINY', subjects: ['tiny'] });
       const request = backupRequest(plainSettings(server.url), folder('tiny'), { streams: ['TINY'] });
       const source = (await runBackup(request)).result.directory ?? '';
       await jsm.streams.delete('TINY');
       const plan = (await finishRun(planRestore(restoreRequest(plainSettings(server.url), source), never))).result;
-      // The answer is on the link when it breaks.
+      // The reply is in flight when the connection drops.
       const slow = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 2000 });
       nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slow.drop() });
       await nc.flush();

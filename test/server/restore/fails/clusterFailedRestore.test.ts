@@ -25,12 +25,12 @@ import { natsServerVersions } from '../../../support/servers/tools';
 const slowLink = 4 * 1024 * 1024;
 const megabytes = 8;
 const someBytes = 2 * 1024 * 1024;
-/** One chunk takes longer than the 5 s after which a server gives up. */
+/** Transfer rate at which one chunk takes longer than the server's 5 s restore timeout. */
 const tooSlowLink = 20 * 1024;
 
 /**
- * A cluster keeps the name of a stream whose restore failed. INFO first answers 404 (V1) or with the part that arrived
- * (V2); seconds later the stream is there, empty, with all its replicas (measured 2.9.10, 2.14.9, 2.15.2).
+ * A cluster keeps the name of a stream whose restore failed. INFO first returns 404 (V1) or the partial stream (V2).
+ * Seconds later, the stream exists with all its replicas but is empty (observed on 2.9.10, 2.14.9 and 2.15.2).
  */
 eachCluster('a restore that fails', (cluster, version) => {
   let folder: string;
@@ -39,7 +39,10 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(cluster().url, body);
   const names = () => client(async (_, jsm) => await jsm.streams.names().next());
-  /** After a failure 2.9.10 now and then answers nothing for tens of seconds; an unanswered delete may still be done. */
+  /**
+   * Deletes stream BIG, with retries. After a failure, 2.9.10 sometimes stops responding for tens of seconds, and a
+   * delete that got no reply may still take effect.
+   */
   const remove = () =>
     eventually(async () => {
       if ((await names()).includes('BIG')) await client((_, jsm) => jsm.streams.delete('BIG'));
@@ -60,7 +63,9 @@ eachCluster('a restore that fails', (cluster, version) => {
     await remove();
   });
 
-  /** Three ways to fail in the middle; the first server is reached over a relay. */
+  /**
+   * Starts a throttled relay to the first server, so that a restore can be canceled, stalled or disconnected midway.
+   */
   const link = async (bytesPerSecond: number) =>
     (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond }));
 
@@ -71,7 +76,7 @@ eachCluster('a restore that fails', (cluster, version) => {
     return (await runRestore({ ...request({ cleanUp }), settings: plainSettings(slow.url) }, cancel.signal)).result;
   }
 
-  /** The request is on its way, and the server has not said yes. */
+  /** Cancels the restore while its request is in flight, before the server has accepted it. */
   async function cancelledAtOnce(cleanUp: string[]): Promise<RestoreResult> {
     const cancel = new AbortController();
     const wanted = request({ cleanUp });
@@ -88,7 +93,7 @@ eachCluster('a restore that fails', (cluster, version) => {
     return (await runRestore({ ...request({ cleanUp, idleTimeoutMs: 8000 }), settings: plainSettings(url) })).result;
   }
 
-  /** The other servers stay in reach, so that it can be asked what is left. */
+  /** Cuts the connection midway. The other servers stay reachable, so that the client can check for leftovers. */
   async function cut(cleanUp: string[]): Promise<RestoreResult> {
     const slow = await link(slowLink);
     void slow.passed(someBytes).then(() => slow.cut());
@@ -104,13 +109,14 @@ eachCluster('a restore that fails', (cluster, version) => {
     const [stream] = (await fail([])).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     if (code === 'cancelled') {
-      // The server is told at once, and frees the name of a restore that is a few seconds old (2.9.10, 2.14.9).
+      // The server is notified immediately and releases the name of a restore that is a few seconds old (2.9.10,
+      // 2.14.9).
       if (stream.leftBehind === 'nothing') assert.deepEqual(await names(), []);
     } else {
-      // By the time that the server is asked, the empty stream may be there or not.
+      // The empty stream may or may not exist yet when the server is queried.
       assert.match(stream.leftBehind, /^(name|partial)$/);
       assert.deepEqual(await names(), ['BIG']);
-      // It may answer with a timeout instead of `streamExists` while the empty stream looks for a leader.
+      // The result may be a timeout instead of `streamExists` while the empty stream elects a leader.
       const [again] = (await runRestore(request())).result.streams;
       assert.match(again?.error?.code ?? '', /^(streamExists|timeout)$/, again?.error?.message);
     }
@@ -126,25 +132,29 @@ eachCluster('a restore that fails', (cluster, version) => {
     await restoresWhole();
   }
 
-  it('because it was cancelled tells what is left, and a delete frees the name', () => tells(cancelled, 'cancelled'));
+  it('because it was canceled reports its leftovers and can be repeated after a delete', () =>
+    tells(cancelled, 'cancelled'));
 
-  it('because it was cancelled is cleaned up where that is asked for', () => isCleanedUp(cancelled, 'cancelled'));
+  it('because it was canceled is cleaned up if requested', () => isCleanedUp(cancelled, 'cancelled'));
 
-  it('because it was cancelled before the server answered is cleaned up too', () =>
+  it('because it was canceled before the server replied is cleaned up if requested', () =>
     isCleanedUp(cancelledAtOnce, 'cancelled'));
 
-  // 2.9.10 now and then answers nothing for tens of seconds after such a failure.
+  // 2.9.10 sometimes stops responding for tens of seconds after these failures.
   if (version !== natsServerVersions[0]) {
-    it('because it stalled tells what is left, and a delete frees the name @full', () => tells(stalled, 'stalled'));
+    it('because it stalled reports its leftovers and can be repeated after a delete @full', () =>
+      tells(stalled, 'stalled'));
 
-    it('because its link was cut tells that something is left, and a delete frees the name @full', () =>
+    it('because the connection was lost reports its leftovers and can be repeated after a delete @full', () =>
       tells(cut, 'connectionLost'));
 
-    it('because its link was cut is cleaned up where that is asked for @full', () =>
-      isCleanedUp(cut, 'connectionLost'));
+    it('because the connection was lost is cleaned up if requested @full', () => isCleanedUp(cut, 'connectionLost'));
   }
 
-  /** A cluster on a busy machine may itself be too slow for its 5 s: what fails for that is cleaned up and tried again. */
+  /**
+   * Asserts that a complete restore succeeds. On a busy machine, the cluster can exceed its own 5 s timeout, so a
+   * restore that stalls or times out is cleaned up and retried.
+   */
   async function restoresWhole(attempts = 3): Promise<void> {
     const [stream] = (await runRestore(request({ cleanUp: ['BIG'] }))).result.streams;
     if (attempts > 1 && /stalled|timeout/.test(`${stream?.error?.code} ${stream?.error?.message}`)) {

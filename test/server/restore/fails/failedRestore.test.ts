@@ -46,9 +46,9 @@ eachServerTiered(
   'a restore that fails',
   (server, version) => {
     const folder = useTempDir();
-    /** What a server holds of a stream whose upload ended in the middle. */
+    /** Expected leftover on the server after an interrupted upload. */
     const inTheMiddle = hasArchiveV2(version) ? 'partial' : 'nothing';
-    /** For what does not depend on the server. */
+    /** Variant of `it` that runs only on the newest server, for tests that do not depend on the version. */
     const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
     let original: string;
     let set: string;
@@ -82,21 +82,21 @@ eachServerTiered(
     });
     afterEach(async () => {
       await relay.cut();
-      // Whatever a test left is no other test's affair.
+      // Delete leftovers so that they do not affect other tests.
       if ((await names()).includes('BIG')) await deleteBig();
     });
 
-    it('says that it was cancelled in the middle, and what is left', async () => {
+    it('reports a cancellation during the upload and its leftovers', async () => {
       const cancel = new AbortController();
       void relay.passed(someBytes).then(() => cancel.abort());
       const { result } = await runRestore(request(), cancel.signal);
       assertFailed(result.streams[0], 'cancelled', /cancelled/);
-      // A server that is too busy to answer within the time that a cancel has proves nothing.
+      // The leftover is unknown if the server is too busy to reply within the cancellation grace period.
       assert.ok([inTheMiddle, 'unknown'].includes(result.streams[0]?.leftBehind ?? ''));
       assert.deepEqual(await names(), inTheMiddle === 'partial' ? ['BIG'] : []);
     });
 
-    it('deletes what a cancelled restore left where that is asked for', async () => {
+    it('deletes the leftovers of a canceled restore if requested', async () => {
       const cancel = new AbortController();
       void relay.passed(someBytes).then(() => cancel.abort());
       const { result } = await runRestore(request({ cleanUp: ['BIG'] }), cancel.signal);
@@ -107,7 +107,7 @@ eachServerTiered(
       assert.equal(again.result.streams[0]?.outcome, 'restored', 'the name can be restored at once');
     });
 
-    itOnce('says that the link was cut, and that it cannot ask what is left', async () => {
+    itOnce('reports a lost connection with unknown leftovers', async () => {
       void relay.passed(someBytes).then(() => relay.cut());
       const { result, messages } = await runRestore(request());
       assertFailed(result.streams[0], 'connectionLost', /cannot be resumed; start it again/);
@@ -115,7 +115,7 @@ eachServerTiered(
       assert.match(messages.join('\n'), /not known whether the server holds stream BIG/);
     });
 
-    itOnce('says that the server stalled', async () => {
+    itOnce('reports that the server stalled', async () => {
       void relay.passed(someBytes).then(() => server().signal('SIGSTOP'));
       try {
         const { result } = await runRestore(request({ idleTimeoutMs: 1500 }));
@@ -126,7 +126,7 @@ eachServerTiered(
       }
     });
 
-    it('names the permissions that are missing, at once and with nothing left', async () => {
+    it('reports missing permissions immediately and leaves nothing behind', async () => {
       const asked = await runRestore({ ...request(), settings: settings(server().url, 'norestore') });
       assertFailed(asked.result.streams[0], 'permissionDenied', /publish on "\$JS.API.STREAM.RESTORE.BIG"/);
       assert.equal(asked.result.streams[0]?.leftBehind, 'nothing');
@@ -136,7 +136,7 @@ eachServerTiered(
       assert.deepEqual(await names(), []);
     });
 
-    itOnce('sends nothing of an archive that was cut or changed on disk', async () => {
+    itOnce('does not upload an archive that was truncated or modified on disk', async () => {
       const bytes = readFileSync(archive());
       for (const damage of [
         () => truncateSync(archive(), bytes.length - 20_000),
@@ -152,19 +152,19 @@ eachServerTiered(
       }
     });
 
-    it('never ends an upload of a file that changed after the plan was made', async () => {
+    it('does not complete the upload of a file that changed after planning', async () => {
       const direct = { ...request(), settings: settings(server().url) };
       const never = new AbortController().signal;
       const plan = (await finishRun(planRestore(direct, never))).result;
       const planned = plan.streams[0];
       assert.ok(planned?.upload);
       const bytes = readFileSync(archive());
-      // In the last piece, which no server gets before all is proved.
+      // Corrupt the last chunk, which is not sent until the entire archive is verified.
       writeFileSync(archive(), flipped(bytes, bytes.length - 1));
       const { result } = await finishRun(restore(direct, plan, never));
       assertFailedChange(result.streams[0], /changed since it was looked at/);
 
-      // A file that looks the same in size and time, and is another: only the hash can tell.
+      // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await fileIdentity(archive());
       const fooled = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
       const second = await finishRun(restore({ ...direct, cleanUp: ['BIG'] }, fooled, never));
@@ -172,7 +172,7 @@ eachServerTiered(
       assert.deepEqual(await names(), []);
     });
 
-    itOnce('says that the server was killed in the middle', async () => {
+    itOnce('reports a lost connection if the server is killed during the upload', async () => {
       await withNatsServer({ version, config }, async (doomed) => {
         const link = await startRelay({ target: new URL(doomed.url).host, bytesPerSecond: slowLink });
         void link.passed(someBytes).then(() => doomed.signal('SIGKILL'));

@@ -10,7 +10,7 @@ import { readStream, withClient, type ReadStream } from '../../../support/stream
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('a restore whose link breaks @full', () => {
+describe('a restore whose connection fails @full', () => {
   const folder = keptTempDir();
   let server: NatsServer;
   let set: string;
@@ -32,8 +32,8 @@ describe('a restore whose link breaks @full', () => {
     ['write', 'before something is sent'],
     ['data', 'before something is heard'],
   ] as const) {
-    it(`${when} names that as the cause, and knows what the server has`, async () => {
-      // Every second one, for the time that it takes.
+    it(`${when} reports a connection error and the correct server state`, async () => {
+      // Fail only every second call to keep the test short.
       for (let nth = 1; ; nth += 2) {
         const fault = { calls: [call], place: server.port, nth, effect: { fail: 'ECONNRESET' } };
         const { value, hit } = await withFault(fault, restoreIt);
@@ -51,7 +51,7 @@ describe('a restore whose link breaks @full', () => {
     });
   }
 
-  /** A run that cannot start rejects, and has sent nothing. */
+  /** Runs the restore. A run that cannot start rejects without sending anything, and is returned as a failure. */
   async function restoreIt(): Promise<Pick<StreamRestoreResult, 'outcome' | 'error' | 'leftBehind'>> {
     try {
       const { result } = await runRestore(restoreRequest(plainSettings(server.url), set, { cleanUp: ['ORDERS'] }));

@@ -19,10 +19,10 @@ import { useTempDir } from '../../../support/disk/tempDir';
 
 const never = new AbortController().signal;
 
-describe('a stream that is there after a restore has failed', () => {
+describe('a stream that exists after a failed restore', () => {
   const temp = useTempDir();
 
-  it('is deleted only where it is proved to be of that restore, whatever was confirmed', async () => {
+  it('is deleted only if that restore verifiably created it, even if cleanup was confirmed', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       const settings = plainSettings(url);
       const make = () =>

@@ -15,7 +15,7 @@ const config = `authorization { users = [
 ] }`;
 
 eachServerTiered(
-  'of many streams that are restored together',
+  'a restore of many streams',
   (server) => {
     const folder = useTempDir();
     const names = Array.from({ length: 40 }, (_, index) => `S${String(index).padStart(2, '0')}`);
@@ -56,7 +56,7 @@ eachServerTiered(
       throw new Error('the run ended without a result');
     }
 
-    it('only those fail that this user may not restore', async () => {
+    it('fails only for the streams that the user is not permitted to restore', async () => {
       const { streams } = await run('some', new AbortController().signal, () => undefined);
       const failed = streams.filter(({ outcome }) => outcome !== 'restored');
       assert.deepEqual(
@@ -69,7 +69,7 @@ eachServerTiered(
       );
     });
 
-    it('each has a result that is true after a cancel', async () => {
+    it('reports an accurate result for every stream after a cancellation', async () => {
       const cancel = new AbortController();
       const { streams } = await run('admin', cancel.signal, () => cancel.abort());
       assert.deepEqual(

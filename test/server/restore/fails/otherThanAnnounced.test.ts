@@ -26,13 +26,15 @@ import { withClient } from '../../../support/streams/sampleStreams';
 const never = new AbortController().signal;
 const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
 
-/** What servers make of a stream when they restore it, although nobody touched it. */
-describe('a stream that a server does not give back as it was', () => {
+/** Covers changes that the server itself makes to a stream during a backup and restore. */
+describe('a stream that the server does not restore identically', () => {
   const folder = useTempDir();
 
   type Use<T = void> = (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>;
 
-  /** Makes stream ODD, backs it up, restores it to another server of the version, and looks at it. */
+  /**
+   * Creates stream ODD, backs it up, restores it to another server of the same version, and inspects it with `look`.
+   */
   async function thereAndBack(
     version: string,
     retention: RetentionPolicy,
@@ -63,7 +65,7 @@ describe('a stream that a server does not give back as it was', () => {
     for (let id = 0; id < count; id += 1) await nc.jetstream().publish(subject, 'body');
   }
 
-  it(`lacks messages that no consumer waits for on nats-server ${newest}, and says so`, async () => {
+  it(`is reported to lack messages that no consumer has interest in on nats-server ${newest}`, async () => {
     const from = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 3 };
     const { explained } = await thereAndBack(newest, RetentionPolicy.Interest, async (nc, jsm) => {
       await jsm.consumers.add('ODD', { durable_name: 'FROM3', ack_policy: AckPolicy.Explicit, ...from });
@@ -75,7 +77,7 @@ describe('a stream that a server does not give back as it was', () => {
     const because = 'no consumer waits for them';
     assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because });
   });
-  it(`goes on after an earlier sequence on nats-server ${oldest}, and no consumer misses what comes then`, async () => {
+  it(`resumes at an earlier sequence on nats-server ${oldest} without consumers missing new messages`, async () => {
     const { backup, warnings, explained } = await thereAndBack(
       oldest,
       RetentionPolicy.Interest,
@@ -94,13 +96,13 @@ describe('a stream that a server does not give back as it was', () => {
     assert.deepEqual([explained?.[0]?.what, explained?.[0]?.expected, explained?.[0]?.actual], ['lastSeq', '30', '1']);
   });
 
-  /** It writes an index that names fewer deletes than it counts, or one that does not add up. */
+  /** Cases in which the oldest server writes an index that lists fewer deletes than it counts, or is inconsistent. */
   const miscounted = [
     { deleted: [3, 9, 11, 2], purged: [3], held: 7, told: 7, back: 1 },
     { deleted: [10, 8, 12, 2], purged: [6, 3], held: 4, told: 6, back: 2 },
   ];
   for (const { deleted, purged, held, told, back } of miscounted) {
-    it(`can be backed up where nats-server ${oldest} miscounts deletes before ${purged.join(' and ')}`, async () => {
+    it(`can be backed up if nats-server ${oldest} miscounts deletes before ${purged.join(' and ')}`, async () => {
       const { backup, warnings } = await thereAndBack(oldest, RetentionPolicy.Limits, async (nc, jsm) => {
         await publish(nc, 'odd.1', 12);
         for (const seq of deleted) await jsm.streams.deleteMessage('ODD', seq, seq === 8);

@@ -20,11 +20,11 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 const names = Array.from({ length: 40 }, (_, index) => `S${String(index).padStart(2, '0')}`);
-/** Shorter than for people, so that the test is. */
+/** Timeout for an unreachable server. Shorter than the default to keep the test fast. */
 const serverAwayMs = 4000;
 const never = new AbortController().signal;
 
-describe('a run of 40 streams whose server', () => {
+describe('an operation on 40 streams', () => {
   let folder: string;
   let set: string;
   let server: NatsServer;
@@ -46,7 +46,7 @@ describe('a run of 40 streams whose server', () => {
   const restoring = (planned: RestorePlan, signal = never) =>
     restore(restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs }), planned, signal);
 
-  it('is killed ends, and says so of every stream that had not begun', async () => {
+  it('ends and reports every unstarted stream if the server is killed', async () => {
     const planned = await plan();
     const ended = await after3(restoring(planned), () => server.signal('SIGKILL'));
     const begun = ended.streams.filter(({ outcome }) => outcome === 'restored').length;
@@ -59,7 +59,7 @@ describe('a run of 40 streams whose server', () => {
     }
   });
 
-  it('stands still can be cancelled', async () => {
+  it('can be canceled during a restore if the server hangs', async () => {
     const planned = await plan();
     const cancel = new AbortController();
     const ended = await after3(restoring(planned, cancel.signal), () => {
@@ -69,8 +69,8 @@ describe('a run of 40 streams whose server', () => {
     assert.equal(ended.streams.at(-1)?.outcome, 'cancelled');
   });
 
-  it('stands still while a backup asks can be cancelled', async () => {
-    // Small ones would all be under way at once.
+  it('can be canceled during a backup if the server hangs', async () => {
+    // Use large streams, because small ones would all be in progress concurrently.
     await makeStreams(server.url, 300_000);
     const cancel = new AbortController();
     const ended = await after3(
@@ -84,8 +84,8 @@ describe('a run of 40 streams whose server', () => {
   });
 });
 
-/** One answer for all streams of a run, whose waits would else add up to minutes. */
-describe('the watch over a server that stands still', () => {
+/** One check covers all streams of a run. Separate timeouts for each stream would add up to minutes. */
+describe('ServerWatch with an unresponsive server', () => {
   let server: NatsServer;
   beforeEach(async () => {
     server = await startNatsServer({ version });
@@ -96,7 +96,7 @@ describe('the watch over a server that stands still', () => {
     await server.stop();
   });
 
-  /** Lets so many milliseconds pass for the code under test, whatever the machine is doing. */
+  /** Advances the mocked timers by `milliseconds`, independently of machine load. */
   async function pass(milliseconds: number): Promise<void> {
     for (let passed = 0; passed < milliseconds; passed += 100) {
       mock.timers.tick(100);
@@ -104,7 +104,7 @@ describe('the watch over a server that stands still', () => {
     }
   }
 
-  it('gives it up within 2 s of a cancel, and else after 20 s', async () => {
+  it('drops the connection within 2 s of a cancellation, and otherwise after 20 s', async () => {
     const cancel = new AbortController();
     const [cancelled, patient] = await Promise.all(
       [cancel.signal, never].map((signal) => ServerWatch.connect({ settings: plainSettings(server.url) }, signal)),
@@ -123,7 +123,7 @@ describe('the watch over a server that stands still', () => {
   });
 });
 
-/** Does something once three streams are through. */
+/** Calls `happens` once three streams are done, and returns the result of the run. */
 async function after3<T>(run: AsyncIterable<RunEvent<T>>, happens: () => void): Promise<T> {
   let hasHappened = false;
   for await (const event of run) {

@@ -9,18 +9,18 @@ import { natsServerVersions } from '../../../support/servers/tools';
 import { makeBigStream } from '../../../support/streams/bigStream';
 import { deleteStream } from '../../../support/streams/sampleStreams';
 
-/** It takes the largest pieces. */
+/** The oldest server version, which accepts the largest chunks. */
 const version = natsServerVersions[0] ?? '';
-/** A server gives up after 5 s without a piece. */
+/** Read delay that exceeds the server's timeout of 5 s without a chunk. */
 const lateMs = 7000;
-/** More than is read before the server is asked: 8 MiB, and three ahead of them. */
+/** Stream size that exceeds the data read before the restore request: 8 MiB, plus a read-ahead of three. */
 const megabytes = 16;
 const never = new AbortController().signal;
 
 describe(`a restore to nats-server ${version} from a disk`, () => {
   const folder = keptTempDir();
 
-  it('comes through although one read takes longer than the server waits', async () => {
+  it("succeeds even if one read takes longer than the server's timeout", async () => {
     await withNatsServer({ version }, async ({ url }) => {
       await makeBigStream(url, { name: 'BIG', megabytes });
       const set = (await runBackup(backupRequest(plainSettings(url), folder()))).result.directory ?? '';

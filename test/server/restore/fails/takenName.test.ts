@@ -8,11 +8,11 @@ import { startRelay, type Relay } from '../../../support/servers/relay';
 import { makeBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
-/** So slow that the first block of an archive takes half a second. */
+/** Transfer rate at which the first block of an archive takes half a second. */
 const slowLink = 2 * 1024 * 1024;
 const theirs = 10;
 
-eachServerTiered('a stream that another client makes during a restore of that name', (server) => {
+eachServerTiered('a stream that another client creates during a restore of the same name', (server) => {
   let folder: string;
   let set: string;
   let relay: Relay;
@@ -29,7 +29,9 @@ eachServerTiered('a stream that another client makes during a restore of that na
   });
   afterEach(() => relay.cut());
 
-  /** Restores MID with a confirmed clean-up, while another client is faster; its messages must survive. */
+  /**
+   * Restores MID with cleanup confirmed while another client creates it first, and asserts that its messages survive.
+   */
   async function restoreBeside(signal?: AbortSignal) {
     return await withClient(server().url, async (nc, jsm) => {
       const made = new Promise<void>((resolve, reject) => {
@@ -51,13 +53,13 @@ eachServerTiered('a stream that another client makes during a restore of that na
     });
   }
 
-  it('is neither deleted nor called ours', async () => {
+  it('is neither deleted nor reported as a leftover', async () => {
     const stream = await restoreBeside();
     assert.equal(stream?.error?.code, 'streamExists', stream?.error?.message);
     assert.equal(stream.leftBehind, 'nothing');
   });
 
-  it('is neither deleted nor called ours after a cancel', async () => {
+  it('is neither deleted nor reported as a leftover after a cancellation', async () => {
     const cancel = new AbortController();
     void relay.passed(2.5 * 1024 * 1024).then(() => cancel.abort());
     const stream = await restoreBeside(cancel.signal);

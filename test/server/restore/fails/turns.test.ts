@@ -14,10 +14,10 @@ import { natsServerVersions } from '../../../support/servers/tools';
 
 const never = new AbortController().signal;
 
-describe('a restore into a server without a cluster', () => {
+describe('a restore to a standalone server', () => {
   const temp = useTempDir();
 
-  it('waits for other runs that make or delete streams there, and says so', async () => {
+  it('reports that it is waiting while another run creates or deletes streams on that server', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
       const settings = plainSettings(url);
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));

@@ -10,8 +10,8 @@ import { eventually } from '../../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 
-/** A client at the other end, in the place of a restoring server: it acknowledges when a test says so. */
-describe('the window of an upload', () => {
+/** A second client stands in for the restoring server, so that each test controls when chunks are acknowledged. */
+describe('UploadWindow', () => {
   const subject = parseSubject('chunks');
   const patient: UploadLimit = { chunks: 2, bytes: 100, idleTimeoutMs: 60_000 };
   let server: NatsServer;
@@ -24,7 +24,7 @@ describe('the window of an upload', () => {
   const open = (limit: UploadLimit) => (window = new UploadWindow(connection, limit, 'Restoring stream S'));
   const send = (bytes: number) => window.send(subject, new Uint8Array(bytes), (size) => acknowledged.push(size));
   const arrived = (count: number) => eventually(() => assert.equal(taken.length, count));
-  /** Everything that was published before is with the taker: both ends ask the server in turn. */
+  /** Flushes both connections in order, so that the receiver has every chunk published so far. */
   const settled = async () => {
     await connection.flush();
     await taker.flush();
@@ -50,7 +50,7 @@ describe('the window of an upload', () => {
     await taker.close();
   });
 
-  it('lets no more chunks out than it may, and the next one at an acknowledgement', async () => {
+  it('limits the chunks in flight and sends the next one after an acknowledgment', async () => {
     open(patient);
     await Promise.all([send(1), send(2)]);
     const third = send(3);
@@ -63,7 +63,7 @@ describe('the window of an upload', () => {
     assert.deepEqual(acknowledged, [1]);
   });
 
-  it('lets no more bytes out than it may, but one chunk of any size', async () => {
+  it('limits the bytes in flight but allows a single chunk of any size', async () => {
     open({ ...patient, chunks: 10 });
     await send(500);
     const second = send(60);
@@ -82,7 +82,7 @@ describe('the window of an upload', () => {
     assert.deepEqual(acknowledged, [500, 40]);
   });
 
-  it('is drained when the last chunk is acknowledged, in whatever order', async () => {
+  it('drains when all chunks are acknowledged, in any order', async () => {
     open({ ...patient, chunks: 3 });
     await Promise.all([send(1), send(2), send(3)]);
     let drained = false;
@@ -95,7 +95,7 @@ describe('the window of an upload', () => {
     await end;
   });
 
-  it('ends at the first refusal, with the error that the server gave, and sends no more', async () => {
+  it("fails with the server's first error and stops sending", async () => {
     open(patient);
     await send(1);
     await arrived(1);
@@ -107,7 +107,7 @@ describe('the window of an upload', () => {
     assert.equal(taken.length, 1);
   });
 
-  it('reads the bare text of old servers', async () => {
+  it('parses the plain-text errors of older servers', async () => {
     open(patient);
     await send(1);
     await arrived(1);
@@ -115,13 +115,13 @@ describe('the window of an upload', () => {
     await rejects(window.drained(), 'serverError', /storage failure during restore\. Is the server's disk full\?/);
   });
 
-  it('ends where nobody takes the chunks any more', async () => {
+  it('fails if the chunk subject has no responders', async () => {
     open(patient);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
     await rejects(window.drained(), 'stalled', /stopped taking data/);
   });
 
-  it('waits for the reason of a refusal that the next chunk has overtaken, and sends no more meanwhile', async () => {
+  it("stops sending and waits for the server's error if a no-responders status arrives first", async () => {
     open({ ...patient, chunks: 10 });
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
@@ -133,20 +133,20 @@ describe('the window of an upload', () => {
     await refused;
   });
 
-  it('ends where nobody takes a chunk, and the one before it is never answered', async () => {
+  it('fails if a chunk has no responders and the previous chunk never gets a reply', async () => {
     open(patient);
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
     await rejects(window.drained(), 'stalled', /stopped taking data/);
   });
 
-  it('ends when nothing is acknowledged for too long', async () => {
+  it('fails if no chunk is acknowledged within the idle timeout', async () => {
     open({ ...patient, idleTimeoutMs: 300 });
     await send(1);
     await rejects(window.drained(), 'stalled', /acknowledged nothing/);
   });
 
-  it('gives the answer to the end, which is waited for on its own clock', async () => {
+  it('returns the reply to the final message, which has its own timeout', async () => {
     open({ ...patient, idleTimeoutMs: 100 });
     const answer = window.sendEnd(subject, 60_000);
     await arrived(1);

@@ -34,7 +34,7 @@ const accounts = Object.entries(limits).map(
     `${name}: { jetstream: ${text === '' ? 'enabled' : `{ ${text} }`}, users: [{ user: ${name}, password: "x" }] }`,
 );
 
-/** What is sent although the plan refuses it shows each time that the server does so too. */
+/** Each restore that the plan rejects is also forced, to confirm that the server rejects it too. */
 eachServerTiered(
   'a restore into an account with limits',
   (server, version) => {
@@ -43,7 +43,7 @@ eachServerTiered(
     const request = (account: Account, source: string, more: Partial<RestoreRequest> = {}) =>
       restoreRequest(settingsOf(account), source, more);
 
-    /** A stream of 20 messages of 3 KB, with three consumers. */
+    /** Creates and backs up a stream with 20 messages of 3 KB and three consumers. */
     async function backUp(name: string, storage = StorageType.File): Promise<string> {
       await withClient(
         server().url,
@@ -83,7 +83,7 @@ eachServerTiered(
       }
     }
 
-    it('is refused in the plan where the server would refuse it', async () => {
+    it('is rejected by the plan if the server would reject it', async () => {
       const set = await backUp('JOBS');
       await refuses(request('CONSUMERS', set), /Consumer C of stream JOBS.* 2 consumers/, /10026|maximum consumers/);
       await refuses(
@@ -97,13 +97,13 @@ eachServerTiered(
       await restores(request('SIZED', set, { overrides: { config: { max_bytes: 100_000 } } }));
     });
 
-    it('needs room for its data beside its max_bytes, where the server counts both', async () => {
+    it('requires space for its data in addition to max_bytes if the server counts both', async () => {
       const wanted = request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } });
       if (version.startsWith('2.14.')) return await refuses(wanted, /Stream ROOM.*max_bytes/, /insufficient storage/);
       await restores(wanted);
     });
 
-    it('counts memory and files apart', async function () {
+    it('counts memory and file storage separately', async function () {
       if (!hasArchiveV2(version)) this.skip();
       const sets = [await backUp('FILES'), await backUp('MEMORY', StorageType.Memory)] as const;
       const before = (await planOf(request('SMALL_FILES', sets[1]))).streams;

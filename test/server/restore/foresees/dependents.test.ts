@@ -18,10 +18,10 @@ import { deleteStream, readStream, withClient } from '../../../support/streams/s
 
 const never = new AbortController().signal;
 
-eachServerTiered('the restore of a stream that others read', (server, version) => {
+eachServerTiered('the restore of a stream that is mirrored or sourced', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
-  /** Before 2.10 a stream has one source of a name, and no transforms. */
+  /** Before 2.10, a stream can have only one source per name and no subject transforms. */
   const isOld = version.startsWith('2.9.');
   const renamed = { subject_transforms: [{ src: '*.0', dest: 'even.{{wildcard(1)}}' }] };
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
@@ -38,7 +38,7 @@ eachServerTiered('the restore of a stream that others read', (server, version) =
   };
   const reached = (name: string, last: number) =>
     eventually(async () => assert.ok((await orders(name)).includes(last), `${name} lacks ${last}`));
-  /** Whether a sourcing stream that was just made has found its origin. */
+  /** Returns whether a newly created sourcing stream has connected to its origin. */
   const isRead = (name: string) =>
     client(async (_, jsm) => (await jsm.streams.info(name)).sources?.every(({ active }) => active >= 0) === true);
   const backUp = async (...streams: string[]) =>
@@ -58,7 +58,7 @@ eachServerTiered('the restore of a stream that others read', (server, version) =
     }),
   );
 
-  it('names who has read more than the backup has, what becomes of it, and what to do', async () => {
+  it('warns about each dependent stream that is ahead of the backup, with the consequence and the remedy', async () => {
     const set = await backUp('ORDERS');
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
@@ -105,7 +105,7 @@ eachServerTiered('the restore of a stream that others read', (server, version) =
     assert.deepEqual(await orders('MIRROR'), [1, 2, 3, 4, 5, 6, 7, 8, 19, 20]);
   });
 
-  it('says nothing of those that have read no more', async () => {
+  it('does not warn that dependent streams are ahead if they match the backup', async () => {
     await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await Promise.all([reached('MIRROR', 5), reached('ALL', 5)]);
@@ -123,7 +123,7 @@ eachServerTiered('the restore of a stream that others read', (server, version) =
     assert.match(late, /^ALL .* gets next as sequences 6 to 7 never reaches ALL.* opt_start_seq 6 before the restore/);
   });
 
-  it('tells the same of mirrors and sourcing streams that are restored with it', async () => {
+  it('warns about mirrors and sourcing streams in the same restore that are ahead of it', async () => {
     await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await reached('ALL', 5);

@@ -21,7 +21,10 @@ async function publish(url: string, first: number, last: number): Promise<void> 
   });
 }
 
-/** Waits for the last one, behind which nothing more of its origin can come. */
+/**
+ * Waits for message `last`, after which the origin has nothing more to send, and asserts that ALL has each message
+ * once.
+ */
 async function holdsEachOnce(url: string, last: number): Promise<void> {
   const found = await eventually(async () => {
     const bodies = (await readStream(url, 'ALL')).messages.map(({ body }) => Number(Buffer.from(body, 'base64')));
@@ -36,7 +39,7 @@ describe('a restored stream that sources another domain @full', () => {
   const folder = useTempDir();
 
   for (const version of newest) {
-    it(`is told what to do to have each message once on nats-server ${version}`, async () => {
+    it(`gets a warning that explains how to avoid duplicates on nats-server ${version}`, async () => {
       const both = await startHubAndLeaf(version, version);
       const hub = both.settings;
       try {

@@ -18,7 +18,7 @@ const consumer = (name: string, more: object = {}) => ({
   config: { durable_name: name, ack_policy: 'explicit', deliver_policy: 'all', ...more },
 });
 
-/** What a server says to each after the upload, and what the plan says before. */
+/** Invalid streams, each with the server's error after the upload and the plan's error before it. */
 const refused = {
   SHARED: {
     config: { retention: 'workqueue' },
@@ -46,7 +46,7 @@ const refused = {
   },
 };
 
-/** What creating a stream is refused for, and restoring it is not. */
+/** Streams that can be restored, including a configuration that the server rejects when creating a stream. */
 const restored = {
   SEALED: {
     config: {
@@ -64,7 +64,7 @@ const restored = {
   },
 };
 
-eachServerTiered('what a server refuses after the upload', (server, version) => {
+eachServerTiered('predicting server rejections', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
 
@@ -80,7 +80,7 @@ eachServerTiered('what a server refuses after the upload', (server, version) => 
     return restoreRequest(plainSettings(server().url), source);
   }
 
-  it('is in the plan, by stream and with its cause', async () => {
+  it('reports each stream that the server would reject, with the cause', async () => {
     const request = await write(folder('refused'), refused);
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const forced = await restoreRefused(request, plan);
@@ -93,14 +93,14 @@ eachServerTiered('what a server refuses after the upload', (server, version) => 
     }
   });
 
-  it('has a consumer under another name, by which a server would name it', async () => {
+  it('rejects a consumer whose configuration has a different name', async () => {
     const consumers = [{ ...consumer('OTHER'), name: 'OWN' }];
     const request = await write(folder('renamed'), { RENAMED: { config: {}, consumers } });
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     assert.match(plan.streams[0]?.error?.message ?? '', /configuration of consumer OWN names it "OTHER"/);
   });
 
-  it('is avoided for more consumers than a server takes by itself', async function () {
+  it("raises max_consumers if the stream has more consumers than the server's default limit", async function () {
     if (!hasArchiveV2(version)) this.skip();
     const consumers = Array.from({ length: 1001 }, (_, index) => consumer(`C${index}`));
     const request = {
@@ -121,7 +121,7 @@ eachServerTiered('what a server refuses after the upload', (server, version) => 
     assert.deepEqual([whole?.outcome, whole?.differences], ['restored', []], whole?.error?.message);
   });
 
-  it('is not all that it refuses to create', async () => {
+  it('accepts configurations that the server rejects only when creating a stream', async () => {
     const { plan, result } = await runRestore(await write(folder('restored'), restored));
     for (const { outcome, differences, error } of result.streams) {
       assert.deepEqual([outcome, differences], ['restored', []], error?.message);

@@ -29,7 +29,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
 
   const backUp = async (more: Partial<BackupRequest> = {}) =>
     (await runBackup(backupRequest(settings(), folder('backups'), more))).result.directory ?? '';
-  /** What the plan says of the stream, which is restored. */
+  /** Deletes and restores the stream, and returns the plan's warnings. */
   const restored = async (source: string) => {
     await deleteStream(server().url, 'JOBS');
     const { plan, result } = await runRestore(restoreRequest(settings(), source));
@@ -37,10 +37,10 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
     return plan.streams[0]?.warnings.join('\n') ?? '';
   };
 
-  it('without its consumers is told to drop what comes, and to lose what the first of them acknowledges', async () => {
+  it('warns that messages can be lost if the backup has no consumers', async () => {
     assert.match(await restored(await backUp({ consumers: false })), /^JOBS keeps only what .* has none of them\. Let/);
 
-    // Just that happens.
+    // Confirm the warning: a new message is dropped, and a message that the first consumer acknowledges is removed.
     await client(async (nc, jsm) => {
       await nc.jetstream().publish('jobs', 'job 4');
       assert.equal((await jsm.streams.info('JOBS')).state.messages, 3);
@@ -51,13 +51,13 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
     });
   });
 
-  it('names consumers that can be created only after it, and warns of nothing where the archive has all', async () => {
+  it('warns only about consumers that must be created after the messages are restored', async () => {
     const warnings = await restored(await backUp());
     if (hasArchiveV2(version)) assert.equal(warnings, '');
     else assert.match(warnings, /^JOBS keeps only what .* the restore can create LATE only after the messages/);
   });
 
-  it('counts the consumers that a backup of the nats command line lacks', async () => {
+  it('counts the consumers that are missing from a NATS CLI backup', async () => {
     const saved = folder('theirs');
     await natsCliOk(['--server', server().url, 'stream', 'backup', 'JOBS', saved, '--no-progress']);
     const warnings = await restored(saved);

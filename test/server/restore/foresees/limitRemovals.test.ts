@@ -24,7 +24,7 @@ const count = 2000;
 const subjects = 40;
 const day = 24 * 3_600_000;
 
-eachServerTiered('limits that act on a restored stream', (server, version) => {
+eachServerTiered('limits on a restored stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
 
@@ -40,7 +40,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
     return result.directory ?? '';
   }
 
-  /** What the plan warned of, and what came of it. */
+  /** Restores with `config`, and returns the plan's warnings, the remaining message count and the reported reason. */
   async function restoreWith(set: string, config: JsonObject) {
     const { plan, result } = await runRestore(restoreRequest(settings(), set, { overrides: { config } }));
     const [stream] = result.streams;
@@ -51,7 +51,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
     return { warnings, left: stream.actual?.messages ?? 0, because: stream.explained[0]?.because };
   }
 
-  it('are told with how many messages they remove, alone and together', async () => {
+  it('are reported with the number of messages they remove, individually and combined', async () => {
     await makeStream();
     const set = await backUp();
     await deleteStream(server().url, 'BIG');
@@ -72,7 +72,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
     assert.match(both.because ?? '', /^max_/);
   });
 
-  it('explain nothing beyond that', async () => {
+  it('do not explain the loss of more messages than they remove', async () => {
     await makeStream();
     const whole = await backUp();
     await withClient(server().url, (_, jsm) => jsm.streams.purge('BIG', { keep: 1 }));
@@ -85,7 +85,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
       const [planned] = plan.streams;
       const sent = (await planOf(almostEmpty)).streams[0]?.upload;
       assert.ok(planned?.upload !== undefined && sent !== undefined);
-      // To the run it looks as if the server had lost all messages of the first archive but one.
+      // Simulate a server that lost all but one message of the first archive.
       const { archiveBytes } = sent.summary;
       const upload: PlannedUpload = { ...sent, summary: { ...planned.upload.summary, archiveBytes } };
       const lossy = { ...plan, streams: [{ ...planned, upload }] };
@@ -96,7 +96,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
     }
   });
 
-  it('count only what the archive still has of each subject', async () => {
+  it('count only the messages per subject that remain in the archive', async () => {
     await makeStream({ max_msgs_per_subject: 3 });
     const set = await backUp();
     await deleteStream(server().url, 'BIG');
@@ -107,7 +107,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
     assert.equal(fewer.left, 2 * subjects);
   });
 
-  it('tell how many messages are older than max_age', async () => {
+  it('are reported with the number of messages older than max_age', async () => {
     const now = Date.now();
     const times = Array.from({ length: 300 }, (_, index) => now - (index < 100 ? 3 * day : day / 24));
     const config = { name: 'BIG', subjects: ['big.*'], max_age: 2 * day * 1e6 };
@@ -119,7 +119,7 @@ eachServerTiered('limits that act on a restored stream', (server, version) => {
     assert.match(warning, /^max_age is 2 d: 100 of 300 messages are older by now, and removed at once\./);
     const [stream] = result.streams;
     assert.deepEqual([stream?.outcome, stream?.differences], ['restored', []]);
-    // From archive V2 a server restores all, and looks at their age right after its answer.
+    // With a V2 archive, the server restores all messages and checks their age right after it replies.
     if (stream?.actual?.messages !== 300) assert.equal(stream?.explained[0]?.because, 'max_age is 2 d');
     await withClient(server().url, async (_, jsm) => {
       await eventually(async () => assert.equal((await jsm.streams.info('BIG')).state.messages, 200));

@@ -22,7 +22,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 
-/** Archive V2 is stored message by message: one that the server does not take leaves those before it in a live stream. */
+/** A V2 archive is stored message by message, so a rejected message leaves the earlier ones in a live stream. */
 describe(`a single message that nats-server ${version} does not restore @full`, () => {
   const folder = useTempDir();
   let server: NatsServer;
@@ -31,7 +31,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
   });
   after(() => server.stop());
 
-  /** A stream of three messages, the second with this body and these headers. */
+  /** Creates a stream with three messages. The second has the given size and headers. */
   async function fill(url: string, name: string, size: number, values: Record<string, string> = {}): Promise<void> {
     await withClient(url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [name] });
@@ -43,7 +43,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     });
   }
 
-  /** Backs the stream up, and takes it from the server. */
+  /** Backs up the stream and deletes it from the server. */
   async function take(url: string, name: string): Promise<string> {
     const wanted = { streams: [name] };
     const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups'), wanted));
@@ -65,7 +65,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     assert.deepEqual([restored?.outcome, restored?.differences], ['restored', []], restored?.error?.message);
   }
 
-  /** What could not be put back is not deleted. */
+  /** Asserts that a replace keeps a stream that could not be rolled back. */
   async function staysAsItWas(name: string): Promise<void> {
     await fill(server.url, 'OTHER', 10);
     const source = await take(server.url, 'OTHER');
@@ -82,7 +82,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     assert.match(stream.error?.message ?? '', /is left as it is, because the backup .* could not be restored/);
   }
 
-  it('is larger than the stream or the server allows', async () => {
+  it('is rejected by the plan if it exceeds the size limit of the stream or the server', async () => {
     await fill(server.url, 'BIG', 40_000);
     const set = await take(server.url, 'BIG');
     const limited = { overrides: { config: { max_msg_size: 30_000 } } };
@@ -95,8 +95,8 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     await restores({ ...onOwn, overrides: { config: { max_msg_size: 40_100 } } });
   });
 
-  it('has a time to live that cannot be read', async () => {
-    // Servers before 2.11 take any text for it, and later ones the archive V1 with it.
+  it('is reported by backup, verify and plan if its TTL cannot be parsed', async () => {
+    // Servers before 2.11 accept any Nats-TTL value, and later servers accept a V1 archive that contains one.
     await withNatsServer({ version: natsServerVersions[0] ?? '' }, async (old) => {
       await fill(old.url, 'FLEETING', 10, { 'Nats-TTL': 'soon' });
       await restores(restoreRequest(plainSettings(server.url), await take(old.url, 'FLEETING')));

@@ -6,12 +6,12 @@ import { hasArchiveV2 } from '../../../support/servers/tools';
 import { writeStreamFolder } from '../../../support/streams/streamFolder';
 import { useTempDir } from '../../../support/disk/tempDir';
 
-/** To a server a field that is null and one that is not there are the same. */
-eachServer('an archive with fields that are null', (server, version) => {
+/** The server treats a null field like a missing field. */
+eachServer('an archive with null fields', (server, version) => {
   const folder = useTempDir();
   const format = hasArchiveV2(version) ? 'v2' : 'v1';
 
-  it('is restored, and its configuration planned, as if they were not there', async () => {
+  it('is restored and planned as if those fields were missing', async () => {
     const settings = plainSettings(server().url);
     const absent = { description: null, max_age: null, mirror: null, sources: null, republish: null, placement: null };
     const common = { ack_policy: 'explicit', deliver_policy: 'all', max_deliver: null, filter_subjects: null };

@@ -29,7 +29,10 @@ describe('a restore to an older server', () => {
   let set: string;
   let upload: PlannedUpload;
 
-  /** Ten messages. Twenty before them went by a limit that is no more, so that the index alone knows of it. */
+  /**
+   * Backs up a stream with ten messages. A limit that was later lifted removed twenty earlier messages, so only the
+   * index records their removal.
+   */
   before(async () => {
     server = await startNatsServer({ version: newestWithV1 });
     await withClient(server.url, async (nc, jsm) => {
@@ -51,8 +54,8 @@ describe('a restore to an older server', () => {
     await server.stop();
   });
 
-  /** A server takes the indexes of all before it, so it tells whether one of the oldest version is right. */
-  it('sends an index that servers take, so that what limits removed stays removed', async () => {
+  /** A server accepts all older index versions, so it can validate an index in the oldest format. */
+  it('sends a valid index, so that messages removed by limits stay removed', async () => {
     const { archivePath } = upload.source;
     assert.ok(upload.summary.index);
     const older = folder('older');
@@ -67,7 +70,7 @@ describe('a restore to an older server', () => {
     assert.deepEqual(result.streams[0].differences, []);
   });
 
-  it('foresees how many messages come back where the server has no such index', async () => {
+  it('predicts how many messages reappear if the server does not support the index', async () => {
     await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
       const { plan, result } = await runRestore(restoreRequest(plainSettings(url), set));
       assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /Up to 20 messages .* come back .* 2\.10 or later/);
@@ -76,8 +79,8 @@ describe('a restore to an older server', () => {
     });
   });
 
-  it('is refused where the server could not read messages behind removed ones', async () => {
-    // All but the small messages are replaced, so that the server writes their block anew without the others.
+  it('is rejected if the server could not read the messages that follow removed ones', async () => {
+    // Overwrite all but the small messages, so that the server compacts their block.
     await withClient(server.url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'LATEST', subjects: ['kv.*'], max_msgs_per_subject: 1, max_bytes: 10_000_000 });
       for (let id = 0; id < 60; id += 1) {

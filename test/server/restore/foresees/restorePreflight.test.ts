@@ -26,7 +26,7 @@ import { hasArchiveV2, natsServerVersions } from '../../../support/servers/tools
 const day = 24 * 3600 * 1e9;
 const aged = (nanoseconds: number) => ({ overrides: { config: { max_age: nanoseconds, duplicate_window: 1e8 } } });
 
-eachServer('the plan of a restore @full', (server, version) => {
+eachServer('a restore plan @full', (server, version) => {
   const folder = useTempDir();
   let set: string;
 
@@ -53,7 +53,9 @@ eachServer('the plan of a restore @full', (server, version) => {
     }),
   );
 
-  /** The plan refuses, the run sends nothing, and the server is as before. */
+  /**
+   * Asserts that the plan rejects the restore, the run fails without leftovers, and the server's streams are unchanged.
+   */
   async function refuses(more: Partial<RestoreRequest>, code: string, text: RegExp, url = server().url): Promise<void> {
     const before = await withClient(url, async (_, jsm) => await jsm.streams.names().next());
     const { plan, result } = await runRestore({ ...request(more), settings: plainSettings(url) });
@@ -61,7 +63,7 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.deepEqual(await withClient(url, async (_, jsm) => await jsm.streams.names().next()), before);
   }
 
-  it('foresees that the stream exists, and skips it where that is asked for', async () => {
+  it('rejects an existing stream, or skips it if requested', async () => {
     await addStream({ name: 'ORDERS' });
     await refuses({}, 'streamExists', /^Stream ORDERS already exist$/);
     const { plan, result } = await runRestore(request({ existing: 'skip' }));
@@ -72,14 +74,14 @@ eachServer('the plan of a restore @full', (server, version) => {
     );
   });
 
-  it('refuses subjects that overlap those of another stream', async () => {
+  it('rejects subjects that overlap those of another stream', async () => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
     await refuses({}, 'serverError', /ORDERS.*overlaps.*OTHER/);
     const { result } = await runRestore(request({ overrides: { config: { subjects: ['ORDERS.2'] } } }));
     assert.equal(result.streams[0]?.outcome, 'restored');
   });
 
-  it('refuses subjects of a stream that is only replaced later', async () => {
+  it('rejects subjects that overlap a stream that is replaced later in the run', async () => {
     await addStream({ name: 'FIRST' });
     await addStream({ name: 'SECOND' });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('swapped')));
@@ -96,11 +98,11 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.match(streams[0]?.error?.message ?? '', /FIRST.*overlaps.*SECOND/);
   });
 
-  it('refuses replicas where there is no cluster', async () => {
+  it('rejects multiple replicas on a standalone server', async () => {
     await refuses({ overrides: { replicas: 3 } }, 'notSupported', /3 replicas.*not in a cluster.*replicas 1/);
   });
 
-  it('refuses an archive V1 into memory, where a server would make it empty', async () => {
+  it('rejects restoring a V1 archive to memory storage, which would yield an empty stream', async () => {
     const more = { overrides: { config: { storage: 'memory' } } };
     if (!hasArchiveV2(version)) return await refuses(more, 'notSupported', /memory.*empty.*storage "file"/);
     const { result } = await runRestore(request(more));
@@ -109,12 +111,12 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.deepEqual(result.streams[0].differences, []);
   });
 
-  it('refuses a max_age that would drop everything, and has nothing to say of one that drops nothing', async () => {
+  it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
     await refuses(aged(1e8), 'archiveMismatch', /max_age is 100 ms .* drop all/);
     const refused = request(aged(1e8));
     const { result: planned } = await finishRun(planRestore(refused, new AbortController().signal));
     await restoreRefused(refused, planned);
-    // From archive V2 they are there for a moment after the server's success reply.
+    // With a V2 archive, the messages exist briefly after the server's success reply.
     await eventually(async () => {
       assert.equal(await client(async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages), 0);
     });
@@ -124,10 +126,10 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.actual?.messages], ['restored', 20]);
   });
 
-  it('warns of a max_age that drops a part', async () => {
+  it('warns about a max_age that drops some messages', async () => {
     const format = hasArchiveV2(version) ? 'v2' : 'v1';
     const config = { name: 'AGED', subjects: ['AGED.*'], storage: 'file', retention: 'limits', num_replicas: 1 };
-    // Its messages are of November 2026; those that come after are of now.
+    // The archived messages are dated November 2026. Those published afterward have the current time.
     const old = await writeStreamFolder(folder('AGED'), { format, config, subjects: ['AGED.1', 'AGED.2'] });
     await runRestore({ ...request(), source: old });
     await client(async (nc, jsm) => {
@@ -144,22 +146,22 @@ eachServer('the plan of a restore @full', (server, version) => {
     );
     assert.equal(plan.streams[0]?.trimmed, true);
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
-    // From 2.15 on it does so right after its answer.
+    // Since 2.15, the server removes expired messages right after it replies.
     await eventually(async () => assert.equal((await readStream(server().url, 'AGED')).messages.length, 3));
   });
 
-  it('leaves out a first_seq above the first message, which would restore an empty stream', async () => {
+  it('omits a first_seq above the first message, which would restore an empty stream', async () => {
     const { result } = await runRestore(request({ overrides: { config: { first_seq: 15 } } }));
     assert.equal(result.streams[0]?.outcome, 'restored');
     assert.equal(result.streams[0].actual?.messages, 20);
   });
 
-  it('refuses an override that only a server would take for a known field', async () => {
+  it('rejects an override that differs from a known field only in case', async () => {
     const overrides = { config: { description: 'restored', MAX_MSGS: 1 } };
     await assert.rejects(runRestore(request({ overrides })), /"config" has "MAX_MSGS", which .* for "max_msgs"/);
   });
 
-  it('takes overrides of the configuration and of tags', async () => {
+  it('accepts configuration and tag overrides', async () => {
     const overrides = { tags: ['fast'], config: { description: 'restored', max_msgs: 1000 } };
     const { result } = await runRestore(request({ overrides }));
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
@@ -170,7 +172,7 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.equal((await readStream(server().url, 'ORDERS')).messages.length, 20);
   });
 
-  it('says that limits will remove a part, and does not call that a failure', async () => {
+  it('warns that limits will remove some messages without reporting a failure', async () => {
     const { plan, result } = await runRestore(request({ overrides: { config: { max_msgs: 10 } } }));
     assert.match(plan.streams[0]?.warnings.join() ?? '', /max_msgs is 10/);
     assert.equal(plan.streams[0]?.trimmed, true);
@@ -180,14 +182,14 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.equal(result.streams[0].explained[0]?.because, 'max_msgs is 10');
   });
 
-  it('refuses what passes the quota of the account', async () => {
+  it('rejects a restore that exceeds the account quota', async () => {
     const config = `accounts { A { users: [{ user: a, password: a }], jetstream: { max_file: 500 } } }\nno_auth_user: a`;
     await withNatsServer({ version, config }, async (small) => {
       await refuses({}, 'serverError', /ORDERS needs .* of 500 B/, small.url);
     });
   });
 
-  it('warns of what is unknown because the manifest is damaged, and restores all the same', async () => {
+  it('warns about missing information but still restores if the manifest is damaged', async () => {
     const unknown = /manifest .* cannot be read.*which consumers.*left out.*SHA-256.*manifest\.json is damaged/;
     writeFileSync(join(set, 'manifest.json'), '{"kind": "jetstream-backup-set", "version": 1, "streams": 7}');
     const planOf = async (source: string) => {
@@ -206,13 +208,13 @@ eachServer('the plan of a restore @full', (server, version) => {
     assert.equal((await planOf(set)).action, 'refused', 'it exists now');
   });
 
-  it('names a stream that the backup does not hold', async () => {
+  it('reports a requested stream that is not in the backup', async () => {
     const { result } = await runRestore(request({ streams: ['NONE'] }));
     assert.equal(result.streams[0]?.error?.code, 'streamNotFound');
     assert.match(result.streams[0].error.message, /NONE is not in .*It holds: ORDERS/);
   });
 
-  it('counts what another backup brings in the same restore', async () => {
+  it('accounts for streams from another backup in the same restore', async () => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
     const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('more')));
     await client((_, jsm) => jsm.streams.delete('OTHER'));
@@ -225,7 +227,7 @@ eachServer('the plan of a restore @full', (server, version) => {
     );
   });
 
-  it('keeps a work queue as it is', async () => {
+  it('restores a work queue unchanged', async () => {
     await addStream({ name: 'WORK', retention: RetentionPolicy.Workqueue });
     const { result } = await runBackup(
       backupRequest(plainSettings(server().url), folder('queue'), { streams: ['WORK'] }),
@@ -238,7 +240,7 @@ eachServer('the plan of a restore @full', (server, version) => {
   });
 
   for (const target of natsServerVersions.filter((other) => other !== version)) {
-    it(`tells before the upload whether nats-server ${target} can restore it`, async () => {
+    it(`determines before the upload whether nats-server ${target} can restore the backup`, async () => {
       await client(async (nc, jsm) => {
         await jsm.streams.add({ name: 'HOLES', subjects: ['HOLES.*'] });
         for (let id = 1; id <= 20; id += 1) await nc.jetstream().publish(`HOLES.${id}`, 'body');
@@ -261,7 +263,7 @@ eachServer('the plan of a restore @full', (server, version) => {
     });
   }
 
-  it('is cancelled before anything is sent', async () => {
+  it('can be canceled before anything is sent', async () => {
     const cancel = new AbortController();
     cancel.abort();
     await assert.rejects(finishRun(planRestore(request(), cancel.signal)), { code: 'cancelled' });

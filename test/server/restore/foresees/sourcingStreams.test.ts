@@ -19,11 +19,11 @@ import { deleteStream, readStream, withClient } from '../../../support/streams/s
 
 const never = new AbortController().signal;
 
-eachServerTiered('a sourcing stream that is restored', (server, version) => {
+eachServerTiered('a restored sourcing stream', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
-  /** Before 2.10 a stream has one source of a name, and no transforms. */
+  /** Before 2.10, a stream can have only one source per name and no subject transforms. */
   const isOld = version.startsWith('2.9.');
 
   const add = (config: Partial<StreamConfig> & { name: string }) =>
@@ -32,12 +32,15 @@ eachServerTiered('a sourcing stream that is restored', (server, version) => {
     client(async (nc) => {
       for (let id = first; id <= last; id += 1) await nc.jetstream().publish(`${subject}.${id % 2}`, `${id}`);
     });
-  /** `subject body` of every message. */
+  /** Returns every message formatted as `subject body`. */
   const messagesOf = async (name: string) => {
     const { messages } = await readStream(server().url, name);
     return messages.map(({ subject, body }) => `${subject} ${Buffer.from(body, 'base64').toString()}`);
   };
-  /** What is copied comes in the order of its origin, so that nothing can be behind the last one. */
+  /**
+   * Waits for the last expected message, then compares all messages. They arrive in the origin's order, so none can
+   * follow it.
+   */
   const holds = async (name: string, expected: string[]) => {
     const last = expected.at(-1) ?? '';
     const messages = await eventually(async () => {
@@ -69,7 +72,7 @@ eachServerTiered('a sourcing stream that is restored', (server, version) => {
   });
   afterEach(deleteAll);
 
-  it('has every message once, with all of its account', async () => {
+  it('has every message once if the entire account is restored', async () => {
     await add({ name: 'OTHERS', subjects: ['others.*'] });
     await publish('others', 1, 2);
     const halves = isOld
@@ -141,7 +144,7 @@ eachServerTiered('a sourcing stream that is restored', (server, version) => {
     );
   });
 
-  it('misses nothing of an origin that was restored before it', async () => {
+  it('receives every message of an origin that was restored earlier', async () => {
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await holds('ALL', orders(1, 5));
     const set = await backUp('ALL');
@@ -154,7 +157,7 @@ eachServerTiered('a sourcing stream that is restored', (server, version) => {
     await holds('ALL', orders(1, 9));
   });
 
-  it('goes on with an origin that was there all the time', async () => {
+  it('resumes from an origin that was never deleted', async () => {
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await holds('ALL', orders(1, 5));
     const set = await backUp('ALL');
@@ -168,7 +171,7 @@ eachServerTiered('a sourcing stream that is restored', (server, version) => {
     await holds('ALL', orders(1, 9));
   });
 
-  it('is backed up before its origin, so that it is never ahead where somebody publishes meanwhile', async () => {
+  it('is backed up before its origin, so that concurrent publishing never puts it ahead', async () => {
     await add({ name: 'ODD', sources: [{ name: 'ORDERS', filter_subject: 'orders.1' }] });
     await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
     let [published, busy] = [0, true];
@@ -186,7 +189,7 @@ eachServerTiered('a sourcing stream that is restored', (server, version) => {
     for (const position of read) assert.ok(position !== undefined && position <= end, `${position} is after ${end}`);
   });
 
-  it('tells which of the two to restore first', async () => {
+  it('warns about the restore order if its origin does not exist yet', async () => {
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
     await holds('ALL', orders(1, 5));
     const set = await backUp('ALL');

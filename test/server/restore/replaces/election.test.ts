@@ -78,7 +78,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal(result.archives[0]?.messages, 100);
     });
 
-    it(`keeps a stream that only does not reply on nats-server ${version} @full`, async () => {
+    it(`keeps a stream that is merely unresponsive on nats-server ${version} @full`, async () => {
       const { leader, url, plan } = await prepare(version, 1);
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();
@@ -120,7 +120,7 @@ describe('replacing a stream that is listed as missing', () => {
     assert.match(planned.error.message, /a running replica still holds 100 messages/);
   });
 
-  it('keeps the origin of a promoted mirror if it only does not reply @full', async () => {
+  it('keeps the origin of a promoted mirror if the origin is merely unresponsive @full', async () => {
     const { cluster, leader, url } = await prepare(newest, 1);
     const placement = { cluster: cluster.name, tags: ['n1'] };
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' }, placement }));

@@ -13,7 +13,7 @@ import { readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
-describe('a stream whose only server is gone', () => {
+describe('a stream whose only server is lost', () => {
   const temp = useTempDir();
   it('is replaced with only its name confirmed if the cluster reports that server offline', async () => {
     await replaceOn(natsServerVersions.at(-1) ?? '', true);
@@ -25,7 +25,11 @@ describe('a stream whose only server is gone', () => {
     await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceOn(version, true)));
   });
 
-  /** @param isTold whether the server shuts down gracefully, so that the others report it offline immediately */
+  /**
+   * Replaces a lost stream in a cluster of the given version.
+   *
+   * @param isTold Whether the server shuts down gracefully, so that the others report it offline immediately.
+   */
   const replaceOn = async (version: string, isTold: boolean) => {
     const folder = (name: string) => temp(`${name}-${version}`);
     const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
@@ -39,7 +43,7 @@ describe('a stream whose only server is gone', () => {
       const before = await readStream(cluster.url, 'LOST');
       const { result: saved } = await runBackup(backupRequest(settings, folder('sets'), { streams: ['LOST'] }));
       await (isTold ? cluster.servers[2]?.end() : cluster.servers[2]?.stop());
-      // It may have led the others.
+      // The stopped server may have been the meta leader, so wait for an election.
       await eventually(() => withClient(cluster.url, (_, jsm) => jsm.getAccountInfo()));
 
       assert.deepEqual(await listed(settings), { streams: [], offline: isTold ? ['LOST'] : [], missing: ['LOST'] });

@@ -28,7 +28,7 @@ const config = `
     { user: no_delete, password: p, permissions: { publish: { deny: ["$JS.API.STREAM.DELETE.>"] } } }
   ] }`;
 
-/** Gives each test a stream of its own, and a relay that can hold one request back while something else happens. */
+/** Gives each test its own stream and a relay that can delay one request while an action runs. */
 function useStream(url: () => string, replicas = 1) {
   const temp = useTempDir();
   let [count, relay]: [number, Relay?] = [0];
@@ -50,7 +50,7 @@ function useStream(url: () => string, replicas = 1) {
     new Promise<T>((resolve) => (held = { text: `STREAM.${request}.${name()}`, action: () => action().then(resolve) }));
   return {
     ...{ name, publish, during, safetyFolder: () => temp('safe'), relayUrl: () => relay?.url ?? '' },
-    /** Publishes while a request is on its way. Resolves to whether the message was acknowledged. */
+    /** Publishes while a request is in flight. Resolves to whether the message was acknowledged. */
     publishDuring: (request: string) => during(request, () => publish('late').then(Boolean, () => false)),
     subjects: () => withClient(url(), async (_, jsm) => (await jsm.streams.info(name())).config.subjects),
     create: async (more: Partial<StreamConfig> = {}) => {

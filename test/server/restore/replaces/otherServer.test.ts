@@ -15,7 +15,7 @@ import { withClient } from '../../../support/streams/sampleStreams';
 const never = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('an operation whose context leads to another server than its plan', () => {
+describe('an operation whose context points to a different server than it was planned for', () => {
   const folder = keptTempDir();
   let planned: NatsServer;
   let other: NatsServer;

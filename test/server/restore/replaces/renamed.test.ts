@@ -17,7 +17,7 @@ import { deleteStream, makeSampleStreams, readStream, withClient } from '../../.
 const never = new AbortController().signal;
 
 for (const version of natsServerVersions) {
-  describe(`a restore under another name on nats-server ${version}`, () => {
+  describe(`a restore under a new name on nats-server ${version}`, () => {
     const temp = keptTempDir();
     let server: NatsServer;
     let source: string;
@@ -26,7 +26,7 @@ for (const version of natsServerVersions) {
     before(async () => {
       server = await startNatsServer({ version, storeDirectory: temp('store') });
       await makeSampleStreams(server.url);
-      // What a limit removed is known to the index alone.
+      // Only the index records which messages a limit removed.
       await withClient(server.url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'LIMITED', subjects: ['limited.*'], max_msgs: 10 });
         for (let id = 0; id < 30; id += 1) await nc.jetstream().publish(`limited.${id % 3}`, `body ${id}`);
@@ -49,25 +49,25 @@ for (const version of natsServerVersions) {
       assert.deepEqual([stream?.compared, stream?.differences], ['equal', []]);
       const restored = await readStream(server.url, copy);
       assert.deepEqual(restored, original);
-      // At its start a server checks each hash of what is on its disk.
+      // On startup, the server verifies every checksum in its store.
       await server.stop();
       server = await server.again();
       assert.deepEqual(await readStream(server.url, copy), restored);
     };
 
-    it('is foreseen to overlap where it keeps its subjects', async () => {
+    it('is rejected by the plan for overlapping subjects if it keeps the original subjects', async () => {
       const { result } = await finishRun(planRestore(request({ streams: ['ORDERS'], renameTo: 'TWIN' }), never));
       const [planned] = result.streams;
       assert.deepEqual([planned?.name, planned?.renamedFrom, planned?.action], ['TWIN', 'ORDERS', 'refused']);
       assert.match(planned?.error?.message ?? '', /Stream TWIN takes subject .* overlaps .* of stream ORDERS/);
     });
 
-    it('has every message, beside the stream itself and after the server has started again', async () => {
+    it('has every message while the original exists, including after a server restart', async () => {
       await restoreAs('LIMITED', 'A_COPY_OF_LIMITED', { overrides: { config: { subjects: ['copied.>'] } } });
       await restoreAs('EVENTS', 'E', { overrides: { config: { subjects: ['e'] } } });
     });
 
-    it('has every consumer with its position, instead of the stream itself', async () => {
+    it('has every consumer and its position if the original was deleted', async () => {
       await restoreAs('ORDERS', 'A_COPY_OF_ORDERS');
     });
   });

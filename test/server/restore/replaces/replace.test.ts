@@ -24,7 +24,7 @@ import { deleteStream, makeSampleStreams, readStream, withClient } from '../../.
 
 const never = new AbortController().signal;
 
-/** Whoever names nobody may do all. */
+/** Server configuration in which a client without credentials has all permissions. */
 const config = `
   no_auth_user: all
   authorization { users: [
@@ -41,7 +41,7 @@ const body = (server: () => NatsServer) => {
     withClient(server().url, async (nc) => {
       for (let id = 1; id <= count; id += 1) await nc.jetstream().publish('orders.new', `after the backup ${id}`);
     });
-  /** A backup of ORDERS, which then gets two messages more. */
+  /** Backs up ORDERS, then publishes two more messages to it. */
   const prepare = async (): Promise<{ source: string; backedUp: Awaited<ReturnType<typeof current>> }> => {
     await withClient(server().url, (_, jsm) => jsm.streams.delete('ORDERS')).catch(() => undefined);
     for (const stream of ['EVENTS', 'KV_settings']) await deleteStream(server().url, stream).catch(() => undefined);
@@ -75,7 +75,7 @@ const body = (server: () => NatsServer) => {
   const stepsOf = ({ replaced }: StreamRestoreResult) =>
     replaced?.steps.map(({ step, error }) => (error === undefined ? step : `${step}: ${error.code}`));
 
-  it('is saved first, and what will be lost is told', async () => {
+  it('gets a safety backup and a warning about the messages that will be lost', async () => {
     const { source, backedUp } = await prepare();
     const grown = await current();
     const { warnings, target, result } = await replace(source);
@@ -92,7 +92,7 @@ const body = (server: () => NatsServer) => {
     assert.deepEqual(await current(), grown, 'the saved backup has all that was there');
   });
 
-  it('stays as it is where its name is not confirmed, or it cannot be saved', async () => {
+  it('is unchanged if its name is not confirmed or the safety backup fails', async () => {
     const { source } = await prepare();
     const before = await current();
     const unconfirmed = await replace(source, { cleanUp: [] });
@@ -108,7 +108,7 @@ const body = (server: () => NatsServer) => {
     assert.deepEqual(await current(), before);
   });
 
-  it('is put back where the backup cannot be restored after all', async () => {
+  it('is rolled back if the backup cannot be restored', async () => {
     const { source } = await prepare();
     const before = await current();
     const { result } = await replace(source, {}, () => rmSync(source, { recursive: true }));
@@ -120,7 +120,7 @@ const body = (server: () => NatsServer) => {
 
   const as = (user: string) => ({ settings: { ...settings(), credentials: { user, password: 'p' } } });
 
-  it('is not deleted where anything of it was changed since it was looked at', async () => {
+  it('is not deleted if it changed after its fingerprint was read', async () => {
     const request = restoreRequest(settings(), temp('none'));
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: 'CHANGING', subjects: ['changing'] });
@@ -142,7 +142,7 @@ const body = (server: () => NatsServer) => {
     });
   });
 
-  it('stays as it is where it cannot be deleted', async () => {
+  it('is unchanged if it cannot be deleted', async () => {
     const { source } = await prepare();
     const before = await current();
     const { result } = await replace(source, as('no_delete'));
@@ -151,7 +151,7 @@ const body = (server: () => NatsServer) => {
     assert.deepEqual(await current(), before);
   });
 
-  it('is whole in the backup that is named where it cannot be put back either', async () => {
+  it('is intact in the reported safety backup if the rollback also fails', async () => {
     const { source } = await prepare();
     const before = await current();
     const { result } = await replace(source, as('no_restore'));

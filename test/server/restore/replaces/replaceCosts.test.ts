@@ -81,7 +81,7 @@ eachServerTiered('the plan of a replace', (server) => {
     assert.equal(hasCosts, true);
   });
 
-  it('does not call an older, longer stream covered by the backup of another one @full', async () => {
+  it('reports a different stream if the backup is of an unrelated stream with the same name @full', async () => {
     const plan = await withNatsServer({ version: server().version }, async ({ url }) => {
       await create(url);
       await publish(url, 10);
@@ -112,13 +112,13 @@ eachCluster('a replace with a placement that does not fit @full', (cluster) => {
     assert.match(planned.error?.message ?? '', /needs 5 replicas, but cluster \S+ has only 3 servers online/);
   });
 
-  it('fails before the deletion if only the cluster can know', async () => {
+  it('fails before the deletion if only the cluster can evaluate the placement', async () => {
     const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
     const { error, replaced } = await (await plan({ overrides: { tags: ['nowhere'] } })).run();
     assert.deepEqual([error?.serverCode, replaced?.now], [10005, 'asItWas']);
   });
 
-  it('leaves no other stream behind if the placement fits after all', async () => {
+  it('leaves no probe stream behind if the placement turns out to fit', async () => {
     const plan = await backUpForReplace(cluster().url, 'ORDERS', temp());
     const { planned, run } = await plan({ overrides: { cluster: cluster().name } });
     assert.equal(planned.needsPlacementProbe, true);

@@ -14,7 +14,7 @@ import { readStream, withClient, type ReadStream } from '../../../support/stream
 
 const version = natsServerVersions.at(-1) ?? '';
 
-describe('a stream to which something happens while it is replaced', () => {
+describe('a stream with concurrent events during a replace', () => {
   const folder = keptTempDir();
   let server: NatsServer;
   let source: string;
@@ -51,7 +51,7 @@ describe('a stream to which something happens while it is replaced', () => {
     return undefined;
   }
 
-  it('stays, and leaves no backup, where somebody publishes to it each time it was saved', async () => {
+  it('is kept without a safety backup if a client publishes after every backup attempt', async () => {
     await withClient(server.url, async (nc) => {
       const result = await replace(server.url, new AbortController().signal, async (event) => {
         const isSaved = event.kind === 'message' && event.text.startsWith('Received');
@@ -67,7 +67,7 @@ describe('a stream to which something happens while it is replaced', () => {
     original = await current();
   });
 
-  it('is put back once the server has started again', async () => {
+  it('is rolled back after the server restarts', async () => {
     let killed = false;
     const result = await replace(server.url, new AbortController().signal, async (event) => {
       if (event.kind === 'progress' && event.progress.phase === 'upload' && !killed) {
@@ -82,7 +82,7 @@ describe('a stream to which something happens while it is replaced', () => {
     assert.deepEqual(await current(), original);
   });
 
-  it('is replaced together with streams of other backups, also after the server has started again', async () => {
+  it('is replaced together with streams from other plans, even after a server restart', async () => {
     const { url } = server;
     const names = ['A', 'B', 'C'];
     const signal = new AbortController().signal;
@@ -108,7 +108,7 @@ describe('a stream to which something happens while it is replaced', () => {
     );
   });
 
-  it('is put back where the answer to its delete is lost, and the run is cancelled then', async () => {
+  it('is rolled back if the reply to its delete is lost and the run is then canceled', async () => {
     const relay = await startRelay({ target: new URL(server.url).host });
     const cancel = new AbortController();
     void relay.holdAnswerTo('STREAM.DELETE.ORDERS').then(() => cancel.abort());

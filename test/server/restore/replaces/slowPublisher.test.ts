@@ -26,7 +26,10 @@ const publishIntervalMs = 2500;
 const oneWayDelayMs = 40;
 /** Number of times that a replace starts again if the stream changed during its safety backup. */
 const maxRetries = 2;
-/** Each runs one replace at a time, because a standalone server restores or deletes only one stream at a time. */
+/**
+ * Number of servers per version. Each runs one replace at a time, because a standalone server restores or deletes only
+ * one stream at a time.
+ */
 const serversPerVersion = 3;
 
 class SlowPublisher {

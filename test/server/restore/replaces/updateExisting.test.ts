@@ -6,11 +6,11 @@ import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } f
 import { deleteStream, makeSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 
-eachServerTiered('a restore that updates the streams that exist', (server) => {
+eachServerTiered('a restore that updates existing streams', (server) => {
   const temp = useTempDir();
   before(() => makeSampleStreams(server().url));
 
-  it('brings configuration to the backup and restores what is missing, messages and all', async () => {
+  it("applies the backup's configuration and restores missing streams with their messages", async () => {
     const settings = plainSettings(server().url);
     const { directory = '' } = (await runBackup(backupRequest(settings, temp()))).result;
     const events = await readStream(server().url, 'EVENTS');
@@ -44,12 +44,12 @@ eachServerTiered('a restore that updates the streams that exist', (server) => {
     assert.ok(existsSync(join(undoFolder, '.gitignore')));
   });
 
-  it('says what could not be updated, and restores the rest', async () => {
+  it('reports streams that could not be updated and restores the rest', async () => {
     const settings = plainSettings(server().url);
     const { directory = '' } = (await runBackup(backupRequest(settings, temp()))).result;
     await withClient(server().url, (_, jsm) => jsm.streams.update('ORDERS', { description: 'changed again' }));
     await deleteStream(server().url, 'EVENTS');
-    // The backup's configuration cannot be saved where a file stands in the way.
+    // The undo folder cannot be created, because its parent is a file.
     const undoFolder = join(directory, 'manifest.json', 'undo');
     const { result } = await runRestore(restoreRequest(settings, directory, { existing: 'update', undoFolder }));
     const outcomes = new Map(result.streams.map(({ name, outcome, error }) => [name, [outcome, error?.code]]));
