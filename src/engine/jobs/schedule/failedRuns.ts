@@ -20,7 +20,10 @@ export const maxFailedRuns = 50;
 const folderName = 'failed-runs';
 const maxRecordBytes = 64 * 1024;
 
-/** Records a failed run in the backup location and deletes the oldest records. Never throws, as the location may be the cause. */
+/**
+ * Records a failed run in the backup location and deletes the oldest records. Never throws, because the location itself
+ * may have caused the failure.
+ */
 export async function recordFailedRun(location: Location, { ended, problem }: FailedRun): Promise<void> {
   const folder = folderOf(location);
   const time = new Date(ended).toISOString();

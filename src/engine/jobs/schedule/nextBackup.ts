@@ -1,13 +1,13 @@
 import type { RetentionRule } from '../../catalog/retentionSlots';
 import { nextScheduledTime } from './timeOfDay';
 
-/** A set of a whole account, every so many hours. */
+/** A schedule that backs up an entire account at a fixed interval. */
 export interface BackupSchedule {
   context: string;
   hours: number;
-  /** Absolute path of the folder that sets are made in. */
+  /** Absolute path of the folder in which backup sets are created. */
   directory: string;
-  /** With the messages, not only the configuration. */
+  /** Whether to back up the messages in addition to the configuration. */
   data: boolean;
   /** Local time such as `02:30`. If undefined, the interval counts from the last backup. */
   timeOfDay?: string;
@@ -15,22 +15,22 @@ export interface BackupSchedule {
   retention?: RetentionRule;
 }
 
-/** The last time that a schedule was carried out. Times are milliseconds since 1970. */
+/** The most recent run of a schedule. Times are in milliseconds since the epoch. */
 export interface Attempt {
   ended: number;
-  /** How many in a row left no set, this one included. */
+  /** Number of consecutive attempts, including this one, that created no backup set. */
   failures: number;
-  /** How many in a row left an incomplete one. */
+  /** Number of consecutive attempts that created an incomplete set. */
   incomplete?: number;
-  /** What went wrong. */
+  /** Error message of the attempt. */
   problem?: string;
 }
 
-/** Where a schedule stands. */
+/** Due time and status of a schedule's next backup. */
 export interface NextBackup {
-  /** Milliseconds since 1970; in the past where it is due. */
+  /** Due time in milliseconds since the epoch. In the past if the backup is due. */
   due: number;
-  /** Unless a set was made since. */
+  /** The last attempt. Undefined if a set was created after it. */
   attempt?: Attempt;
   /** Time at which the missing backup was due. Only set if that was more than an hour ago and an earlier backup exists. */
   overdueSince?: number;
@@ -40,17 +40,18 @@ export interface NextBackup {
 
 const hourMs = 3_600_000;
 
-/** No attempt follows another sooner, whatever the disk says. */
+/** Minimum delay between two attempts, regardless of the state on disk. */
 export const shortestPauseMs = hourMs / 4;
 
 /** Time that a due backup has to finish before it is overdue. */
 const overdueGraceMs = hourMs;
 
 /**
- * A backup is due its hours after the last set, or at the next scheduled time of day. The pause after an attempt doubles with each failure, up to those hours. An
- * incomplete set is followed early by one more at most: each takes the room of a whole one.
+ * Computes when the next backup is due: `hours` after the last set, or at the next scheduled time of day. The retry
+ * delay doubles with each failure, up to that interval. An incomplete set is retried early only once, because each one
+ * uses as much disk space as a complete set.
  *
- * @param lastSet when the last set that counts was finished
+ * @param lastSet Time at which the last successful backup finished.
  */
 export function nextBackup(
   { hours, timeOfDay }: Pick<BackupSchedule, 'hours' | 'timeOfDay'>,
@@ -62,7 +63,7 @@ export function nextBackup(
     timeOfDay === undefined ? time + hours * hourMs : nextScheduledTime(time, hours, timeOfDay);
   const due = lastSet === undefined ? 0 : dueAfter(lastSet);
   const overdue = lastSet !== undefined && now > due + overdueGraceMs ? { overdueSince: due } : {};
-  // One in the future is of a clock that was put back since.
+  // An attempt in the future means that the clock was set back, so ignore it.
   if (attempt === undefined || attempt.ended > now || attempt.ended < (lastSet ?? 0)) return { due, ...overdue };
   const early = (attempt.incomplete ?? 0) > 1 ? Infinity : shortestPauseMs * 2 ** Math.max(0, attempt.failures - 1);
   const pause = Math.max(shortestPauseMs, Math.min(early, dueAfter(attempt.ended) - attempt.ended));

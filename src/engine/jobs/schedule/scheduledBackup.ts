@@ -22,7 +22,9 @@ export type ScheduledReport = RunReport & { prune?: RunReport };
 
 type Prune = (request: PruneRequest) => Promise<PruneBackupsResult>;
 
-/** One schedule as the disk knows it, so that all windows agree on it, also after a restart. It has no timer. */
+/**
+ * A schedule whose state is stored on disk, so that it is shared by all windows and survives restarts. It has no timer.
+ */
 export class ScheduledBackup {
   private readonly turn: string;
   private readonly attemptFile: string;
@@ -30,7 +32,7 @@ export class ScheduledBackup {
   /** Caches manifests, because the catalog is read every minute. */
   private readonly reader = new CatalogReader();
 
-  /** @param stateFolder absolute; the same for all who must not make a backup twice */
+  /** @param stateFolder Absolute path of a folder that all processes share to avoid duplicate backups. */
   constructor(
     readonly schedule: BackupSchedule,
     stateFolder: string,
@@ -41,7 +43,7 @@ export class ScheduledBackup {
     this.contextFolder = join(schedule.directory, contextFolderName(schedule.context));
   }
 
-  /** Never throws: what cannot be read is no backup. */
+  /** Returns when the next backup is due. Never throws: an unreadable backup is treated as missing. */
   async next(): Promise<NextBackup> {
     const lastSet = await this.lastSet();
     const next = nextBackup(this.schedule, lastSet, await this.lastAttempt(), Date.now());
@@ -50,11 +52,11 @@ export class ScheduledBackup {
   }
 
   /**
-   * Waits until nobody else carries this schedule out, and backs up if that is still due.
+   * Acquires the schedule's lock and runs the backup if it is still due.
    *
    * @param prune Runs `pruneSets`. Called after a successful backup if the schedule has a retention rule.
-   * @returns undefined where it was not
-   * @throws BackupError `cancelled` while it waits; `fileAccess`, `diskFull` of the state folder
+   * @returns The report, or undefined if the backup was no longer due.
+   * @throws BackupError `cancelled` while waiting for the lock; `fileAccess` or `diskFull` for the state folder.
    */
   async runIfDue(
     backUp: () => Promise<BackupResult>,
@@ -66,7 +68,7 @@ export class ScheduledBackup {
       const { due, attempt } = await this.next();
       if (due > Date.now()) return undefined;
       throwIfAborted(signal, 'The scheduled backup');
-      // Should this process die of it, the next one does not begin again at once.
+      // Record the attempt first, so that the next process does not retry immediately if this one crashes.
       await this.record(startedAttempt(attempt));
       const started = Date.now();
       const report = await backUp().then(reportBackup, reportError);

@@ -32,7 +32,7 @@ export async function askRule(title: string): Promise<RetentionRule | undefined>
   let isOther = false;
   const which: Step = {
     kind: 'pick',
-    prompt: t('Which backups of each stream are to stay?'),
+    prompt: t('Which backups of each stream do you want to keep?'),
     choices: [...usual, other],
     apply: (value: RetentionRule | undefined) => {
       isOther = value === undefined;
@@ -41,9 +41,9 @@ export async function askRule(title: string): Promise<RetentionRule | undefined>
   };
   const typed: Step = {
     kind: 'text',
-    prompt: t('How many of each stay: the last ones, and the last one of so many days, weeks and months.'),
+    prompt: t('Enter the number of most recent, daily, weekly and monthly backups to keep.'),
     placeholder: examples.year,
-    validate: (text) => (readRule(text) === undefined ? t('Write it like this: {0}', examples.week) : undefined),
+    validate: (text) => (readRule(text) === undefined ? t('Use this format: {0}', examples.week) : undefined),
     apply: (text) => (rule = readRule(text)),
   };
   const isAnswered = await askSteps(title, () => (isOther ? [which, typed] : [which]));

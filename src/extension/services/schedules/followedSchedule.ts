@@ -23,7 +23,7 @@ import type { Runner } from '../runs/runner';
 import type { Transfers } from '../runs/transfers';
 import { writeSchedule } from './scheduleSetting';
 
-/** What a schedule is carried out with. */
+/** Services that are needed to run a schedule. */
 export interface ScheduleServices {
   contexts: Contexts;
   transfers: Transfers;
@@ -36,17 +36,17 @@ export interface ScheduleServices {
 
 const hourMs = 3_600_000;
 
-/** One schedule in this window: backs up when that is due, or asks whether it may, and tells what went wrong. */
+/** Runs one schedule in this window. Starts due backups, prompts for permission if needed, and reports failures. */
 export class FollowedSchedule implements Disposable {
-  /** Undefined until the disk was read. */
+  /** Current state. Undefined until it has been read from disk. */
   state: ScheduleState | undefined;
   private readonly onDisk: ScheduledBackup;
   private readonly looks = new OneAtATime();
   private readonly end = new AbortController();
   private askedAt = 0;
-  /** The person's yes, good for the next look alone. */
+  /** Whether the user has confirmed the backup. Valid only for the next check. */
   private isAllowed = false;
-  /** A failure that the disk could not be told of. */
+  /** A failure that could not be recorded on disk. */
   private unrecorded: { due: number; problem: string } | undefined;
 
   constructor(
@@ -58,12 +58,12 @@ export class FollowedSchedule implements Disposable {
     this.onDisk = new ScheduledBackup(schedule, stateFolder);
   }
 
-  /** Looks at the clock and the disk, and does what is due. */
+  /** Reads the schedule's state from disk and starts the backup if it is due. */
   look(): void {
     this.looks.run(() => this.doWhatIsDue()).catch((error: unknown) => this.services.log.error('schedule', error));
   }
 
-  /** A backup that is under way goes on. */
+  /** Stops the schedule. A backup in progress continues. */
   dispose(): void {
     this.end.abort();
   }
@@ -151,7 +151,7 @@ export class FollowedSchedule implements Disposable {
       this.look();
     };
     this.services.notifier.warn(
-      t('The scheduled backup of {0} is due. This context connects only when you ask for it.', context),
+      t('The scheduled backup of {0} is due. This context connects only on request.', context),
       { title: t('Back Up Now'), run: allow },
       this.endAction(),
     );
@@ -164,7 +164,12 @@ export class FollowedSchedule implements Disposable {
     if (status === 'ok' || status === 'cancelled') return log.info(summary);
     const cause = [...details.slice(0, 1), summary].join(' ');
     notifier.warn(
-      t('The scheduled backup of {0} did not succeed; the next try is at {1}. {2}', context, describeDue(due), cause),
+      t(
+        'The scheduled backup of {0} did not succeed; the next attempt is at {1}. {2}',
+        context,
+        describeDue(due),
+        cause,
+      ),
       notifier.showLog(),
       this.endAction(),
     );

@@ -2,16 +2,19 @@ import { isAbsolute } from 'node:path';
 import { ConfigurationTarget, workspace } from 'vscode';
 import { canHaveTimeOfDay, isObject, isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
 
-/** Its scope is `machine`: no workspace can set it, and it is not synchronized to machines with other contexts and disks. */
+/**
+ * Key of the schedules setting. It has `machine` scope, so a workspace cannot set it and it is not synced to machines
+ * with different contexts and disks.
+ */
 export const scheduleSetting = 'jetstream.schedules';
 
-/** A year. */
+/** Maximum backup interval in hours (one year). */
 export const mostHours = 8760;
 
 /** Largest count in a retention rule. */
 export const maxRetentionCount = 9999;
 
-/** The user's schedules, and the contexts whose entries are none. */
+/** Returns the user's schedules and the names of the contexts whose entries are invalid. */
 export function readSchedules(): { schedules: BackupSchedule[]; invalid: string[] } {
   const schedules: BackupSchedule[] = [];
   const invalid: string[] = [];
@@ -50,7 +53,7 @@ export function isRetentionRule(value: unknown): value is RetentionRule {
   );
 }
 
-/** Keeps the schedule of a context in the user's settings, or takes it out. */
+/** Saves a context's schedule in the user settings, or removes it if `schedule` is undefined. */
 export async function writeSchedule(context: string, schedule?: Omit<BackupSchedule, 'context'>): Promise<void> {
   const all = new Map(entries());
   if (schedule === undefined) all.delete(context);
@@ -59,7 +62,7 @@ export async function writeSchedule(context: string, schedule?: Omit<BackupSched
   await workspace.getConfiguration().update(scheduleSetting, value, ConfigurationTarget.Global);
 }
 
-/** Whether so many hours can lie between two backups. */
+/** Returns whether a value is a valid backup interval in hours. */
 export function isHours(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= mostHours;
 }

@@ -8,19 +8,22 @@ import type { RefreshRequests } from '../refreshRequests';
 import { FollowedSchedule, type ScheduleServices } from './followedSchedule';
 import { mostHours, readSchedules, scheduleSetting } from './scheduleSetting';
 
-/** Timers stand still while a machine sleeps. So none runs until a backup is due: the clock is looked at this often. */
+/**
+ * Interval between checks for due backups. Polling is used instead of one long timer, because timers pause while the
+ * machine sleeps.
+ */
 const lookMs = 60_000;
 
-/** Carries out the schedules of the user's settings while this window is open. Without any it reads nothing. */
+/** Runs the schedules in the user settings while this window is open. Does not access the disk if there are none. */
 export class Schedules implements Disposable {
   private readonly owned = new Disposables();
   private readonly changes = this.owned.add(new EventEmitter<string>());
-  /** There is something else to say of this context's schedule. */
+  /** Fires with the context name when the state of its schedule changes. */
   readonly onDidChange: Event<string> = this.changes.event;
   private readonly followed = new Map<string, FollowedSchedule>();
   private readonly timer = setInterval(() => this.lookAtAll(), lookMs);
 
-  /** @param stateFolder absolute; the same in all windows */
+  /** @param stateFolder Absolute path of the state folder, which all windows share. */
   constructor(
     private readonly services: ScheduleServices,
     requests: RefreshRequests,
@@ -35,7 +38,7 @@ export class Schedules implements Disposable {
     this.followSetting();
   }
 
-  /** Undefined without a schedule, and until the disk was read. */
+  /** Returns the state of a context's schedule. Undefined if it has no schedule or the state has not been read yet. */
   stateOf(context: string): ScheduleState | undefined {
     return this.followed.get(context)?.state;
   }
@@ -74,7 +77,7 @@ export class Schedules implements Disposable {
 
 function describeInvalid(contexts: readonly string[]): string {
   return t(
-    'No backups of {0} are scheduled: an entry of the setting "{1}" needs whole "hours" from 1 to {2} and an absolute "directory". The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly".',
+    'No backups of {0} are scheduled because the setting "{1}" is invalid. In each entry, "hours" must be an integer from 1 to {2} and "directory" must be an absolute path. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly".',
     joinNames(contexts),
     scheduleSetting,
     mostHours,

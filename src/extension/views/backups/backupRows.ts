@@ -14,7 +14,7 @@ import { PartialRow } from './partialRow';
 import { streamRows } from './backupStreamRows';
 import { safetyLabel } from '../../ui/safetyLabel';
 
-/** The rows of what a folder holds. A folder that is itself a backup is one row, as if it were found there. */
+/** Returns the rows for the contents of a folder. A folder that is itself a backup yields a single row. */
 export async function backupRows(sets: BackupSets, folder: BackupFolder, parent?: Row): Promise<Row[]> {
   const listed = await sets.list(folder.path);
   const undos = new Map(listed.flatMap((each) => (each.kind === 'undoFolder' ? [[dirname(each.path), each]] : [])));
@@ -39,12 +39,12 @@ export async function backupRows(sets: BackupSets, folder: BackupFolder, parent?
 
 type WholeBackup = Exclude<ListedBackup, { kind: 'partial' | 'configurationFolder' | 'undoFolder' }>;
 
-/** A backup with streams below. */
+/** A backup, with its streams as children. */
 abstract class BackupRow<Backup extends WholeBackup> extends Row {
   override readonly source: string;
   override readonly path: string;
 
-  /** @param opened whether it is what the user opened, and can be taken off the list */
+  /** @param opened Whether the user opened this backup directly and can therefore close it. */
   constructor(
     parent: Row | undefined,
     private readonly sets: BackupSets,
@@ -94,7 +94,7 @@ class SetRow extends BackupRow<Extract<ListedBackup, { kind: 'set' }>> {
             ? [icons.configuration, t('configuration only')]
             : [icons[condition.state], stateNames[condition.state]];
     const size = backedUp === 0 ? '' : formatBytes(summary.bytes);
-    // A narrow view cuts what stands last.
+    // A narrow view truncates the end of the description, so the least important part goes last.
     const more = added > 0 ? t('{0} added', countOf(added, 'file')) : '';
     const label = nameOfSet(this.backup);
     const of = label === summary.context ? '' : summary.context;
@@ -129,7 +129,7 @@ const writtenBy: Readonly<Record<OtherKind, string>> = {
   damaged: '',
 };
 
-/** A folder of the `nats` command line, or what cannot be read. */
+/** A backup folder written by the NATS CLI, or an unreadable backup. */
 class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
@@ -149,7 +149,7 @@ class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
     const { backup } = this;
     if (backup.kind === 'accountFolder') return countOf(backup.streamFolders, 'stream');
     if (backup.kind === 'flatFolder') {
-      // `nats backup --data` left the data of the last stream only.
+      // `nats backup --data` kept only the data of the last stream.
       const { archives, configurations } = backup;
       const more = configurations > archives ? t('configuration of {0}', groupDigits(configurations)) : '';
       return more === '' ? countOf(archives, 'stream') : t('data of {0}, {1}', countOf(archives, 'stream'), more);

@@ -26,7 +26,10 @@ import { Row } from '../row';
 import { describeFigures } from './describeBackup';
 import { icons, stateNames, treeItem } from './treeItem';
 
-/** The streams of a backup, those among them that could not be backed up, and what is wrong with the whole. */
+/**
+ * Returns the rows of a backup: its streams, including those that could not be backed up, and any error that affects
+ * the entire backup.
+ */
 export async function streamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
   const { source, conditions, whole, changes } = await sets.open(backup.path);
   const held = await inTurns(
@@ -45,7 +48,7 @@ export async function streamRows(sets: BackupSets, backup: ListedBackup, parent:
   return rows.length > 0 ? rows : [new InfoRow(parent, t('No streams'))];
 }
 
-/** A stream with data. */
+/** A stream whose data is in the backup. */
 class StreamWithDataRow extends Row {
   override readonly source: string;
   override readonly stream: string;
@@ -60,7 +63,8 @@ class StreamWithDataRow extends Row {
     private readonly changes: SetChanges | undefined,
   ) {
     super(parent);
-    // Of two archives of one stream the name does not say which is meant; the row does.
+    // If two archives contain the same stream, the name is ambiguous, so the row identifies the archive by its
+    // location.
     const isDouble = (each: SourceStream) => each !== content && each.name === content.name;
     this.source = content.problem !== undefined && backup.streams.some(isDouble) ? placeOf(content) : backup.path;
     this.stream = content.name;
@@ -123,7 +127,7 @@ class StreamWithDataRow extends Row {
   }
 }
 
-/** A stream that the backup was asked for, of which it has the configuration at most: nothing to restore from. */
+/** A requested stream for which the backup has at most the configuration, so there is no data to restore. */
 class StreamWithoutDataRow extends Row {
   override readonly source: string;
   override readonly path: string;
@@ -189,7 +193,11 @@ const outcomeNames: Readonly<Record<ManifestStream['outcome'], string>> = {
   cancelled: t('canceled'),
 };
 
-/** @param stream `place` tells it from another of the same name, which may have the same files */
+/**
+ * Returns the rows for a stream's files.
+ *
+ * @param stream The stream. `place` distinguishes it from another stream that has the same name and may share files.
+ */
 async function fileRows(
   parent: Row,
   backup: BackupSource,
@@ -207,8 +215,8 @@ export class FileRow extends Row {
   override readonly path: string;
 
   /**
-   * @param problem why it is not the file that was backed up
-   * @param of what tells the row from another of the same file
+   * @param problem How the file differs from the one that was backed up.
+   * @param of Key that distinguishes this row from other rows for the same file.
    */
   constructor(
     parent: Row,
@@ -241,7 +249,7 @@ export class FileRow extends Row {
   }
 }
 
-/** A file that somebody put into a set. */
+/** A file that was added to a set after the backup. */
 class AddedRow extends Row {
   constructor(
     parent: Row,

@@ -11,32 +11,36 @@ import { BackupsTree } from './backupsTree';
 import { FolderRow } from './folderRow';
 import { followListed } from './followListed';
 
-/** Ages go on, and the owner of a temporary folder may die without a sign. */
+/**
+ * Refresh interval. Backup ages change over time, and the owner of a temporary folder can exit without causing a file
+ * event.
+ */
 const readAgainMs = 60_000;
 
-/** Backup sets and other backups, their streams, and the files of these. */
+/** Creates the tree of backup sets and other backups, with their streams and files. */
 export function createBackupsTree(sets: BackupSets): RowTree {
   return new BackupsTree(() => rootRows(sets));
 }
 
-/** The Backups view. */
+/** Creates the Backups view. */
 export function createBackupsView(sets: BackupSets): Disposable {
   const owned = new Disposables();
   const tree = owned.add(createBackupsTree(sets));
   const view = owned.add(createRowView(viewIds.backups, tree));
   owned.add(sets.onDidChange(() => (view.visible ? void tree.renew() : tree.redraw())));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
-  // What is in a folder is listed anyway, and VS Code reveals only what it was told of.
+  // Folder rows are never marked as closed: their contents are listed anyway, and VS Code can reveal only rows it has
+  // received.
   owned.add(view.onDidCollapseElement(({ element }) => (element.isClosed = !(element instanceof FolderRow))));
   owned.add(
     view.onDidExpandElement(({ element }) => {
       if (!element.isClosed) return;
-      // VS Code shows what it had of it, which nobody has read since.
+      // VS Code shows its cached children, which were not refreshed while the row was collapsed.
       element.isClosed = false;
       void tree.renew();
     }),
   );
-  // Rows that are all read again are no longer selected: nobody who selects several is disturbed for an age.
+  // A full refresh clears the selection, so do not interrupt a multiple selection just to update ages.
   const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), readAgainMs);
   owned.add({ dispose: () => clearInterval(timer) });
   owned.add(sets.onDidAskToShow((path) => void show(view, tree, sets, path)));
@@ -44,10 +48,10 @@ export function createBackupsView(sets: BackupSets): Disposable {
   return owned;
 }
 
-/** Opens the view with the row selected; only the view where the row is gone meanwhile. */
+/** Opens the view and selects the row for a path, if that row still exists. */
 async function show(view: TreeView<Row>, tree: RowTree, sets: BackupSets, path: string): Promise<void> {
   await commands.executeCommand(`${viewIds.backups}.focus`);
-  // VS Code reveals only what it was told of, and the row may be new.
+  // Refresh first, because the row may be new and VS Code can reveal only rows it has received.
   await tree.renew();
   const row = await findRow(await rootRows(sets), path);
   if (row === undefined) return;
@@ -70,7 +74,10 @@ function badgeOf(listed: readonly ListedBackup[]): ViewBadge | undefined {
   return { value: damaged.size, tooltip: t('{0} damaged', countOf(damaged.size, 'backup')) };
 }
 
-/** A single folder of the workspace needs no row of its own, nor does what the user opened if it is one backup. */
+/**
+ * Returns the top-level rows. Omits the folder row for a single workspace folder, and for a folder that is itself a
+ * backup.
+ */
 async function rootRows(sets: BackupSets): Promise<Row[]> {
   const folders = sets.folders();
   const only = folders.length === 1 ? folders[0] : undefined;

@@ -15,12 +15,12 @@ import { FileRow } from './backupStreamRows';
 type ConfigurationFolder = Extract<ListedBackup, { kind: 'configurationFolder' }>;
 type UndoFolder = Extract<ListedBackup, { kind: 'undoFolder' }>;
 
-/** A folder of configuration files that is in no set, its files, and below them what was before changes. */
+/** A configuration folder outside any set. Its children are its files, followed by the undo history. */
 export class ConfigurationFolderRow extends Row {
   override readonly source: string;
   override readonly path: string;
 
-  /** @param opened whether it is what the user opened, and can be taken off the list */
+  /** @param opened Whether the user opened this folder directly and can therefore close it. */
   constructor(
     parent: Row | undefined,
     private readonly folder: ConfigurationFolder,
@@ -62,7 +62,7 @@ export class ConfigurationFolderRow extends Row {
     return new ErrorRow(this, error);
   }
 
-  /** `configuration of 4 streams, 6 consumers` */
+  /** Summary of the contents, such as `configuration of 4 streams, 6 consumers`. */
   private get holds(): string {
     const { streams, consumers } = this.folder;
     const text = t('configuration of {0}', countOf(streams, 'stream'));
@@ -70,7 +70,7 @@ export class ConfigurationFolderRow extends Row {
   }
 }
 
-/** What configurations were before changes that were applied; below it each time. */
+/** The configurations that were saved before changes were applied, with one child for each change. */
 export class UndoRow extends Row {
   override readonly path: string;
 
@@ -108,7 +108,7 @@ export class UndoRow extends Row {
   }
 }
 
-/** What was before one change. Restoring it undoes the change. */
+/** The configuration that was saved before one change. Restoring it undoes the change. */
 class SavedRow extends Row {
   override readonly source: string;
   override readonly path: string;

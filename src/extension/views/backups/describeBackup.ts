@@ -11,26 +11,26 @@ import type { ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeAge, describeTime, phrase, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
-/** `3 streams`, or of how many it has them: `498 of 500 streams`. */
+/** Formats the stream count of a set: `3 streams`, or `498 of 500 streams` if some are missing. */
 export function describeStreams({ outcomes }: SetSummary): string {
   const { backedUp, configurationOnly, failed, cancelled } = outcomes;
   const held = backedUp + configurationOnly;
   return streamsOf(held, held + failed + cancelled);
 }
 
-/** `3 streams · 560 messages · 1.2 MiB`; of a set without data `configuration of 3 streams`. */
+/** Summarizes a set: `3 streams · 560 messages · 1.2 MiB`, or `configuration of 3 streams` if it has no data. */
 export function describeSet(summary: SetSummary): string {
   const streams = describeStreams(summary);
   if (summary.outcomes.backedUp === 0) return t('configuration of {0}', streams);
   return phrase(streams, countOf(summary.messages, 'message'), formatBytes(summary.bytes));
 }
 
-/** A set is named for its context; one whose folder a person has named, as they did. */
+/** Returns the display name of a set: its context, or its folder name if the user chose that name. */
 export function nameOfSet({ path, summary }: Extract<ListedBackup, { kind: 'set' }>): string {
   return isSetFolderName(basename(path)) ? summary.context : basename(path);
 }
 
-/** How old each backup is. Where two would be told alike, with the time of day: `3 days ago, 14:05`. */
+/** Formats the age of each backup. Adds the time of day if two would otherwise look the same: `3 days ago, 14:05`. */
 export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
   const now = Date.now();
   const told = await inTurns(listed, (backup) => {
@@ -52,19 +52,23 @@ export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyM
   );
 }
 
-/** Messages and bytes of a stream's backup: the archive's as the manifest has them, else what the server announced. */
+/**
+ * Returns the message and byte counts of a stream backup from the manifest, or else from the state that the server
+ * reported.
+ */
 export function figuresOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
   if (manifestEntry !== undefined) return manifestEntry;
   const [messages, bytes] = [state?.['messages'], state?.['bytes']];
   return typeof messages === 'number' && typeof bytes === 'number' ? { messages, bytes } : undefined;
 }
 
-/** `500 messages · 44 KiB`, or how large the archive is where nothing else is known. */
+/** Formats a stream's counts as `500 messages · 44 KiB`. Falls back to the archive size if they are unknown. */
 export function describeFigures(stream: SourceStream): string {
   const figures = figuresOf(stream);
   if (figures === undefined) return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
   const { announced = 0, compared, error } = stream.manifestEntry ?? {};
-  // What was published while it was read is no loss.
+  // Messages published during the backup can make the count exceed the announced one. Show both counts only for a
+  // shortfall.
   const messages =
     announced > figures.messages
       ? t('{0} of {1}', groupDigits(figures.messages), countOf(announced, 'message'))

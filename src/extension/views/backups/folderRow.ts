@@ -9,7 +9,7 @@ import { Row } from '../row';
 import { backupRows } from './backupRows';
 import { icons, treeItem } from './treeItem';
 
-/** A folder of backups, where there is more than one of them. */
+/** A folder of backups. Shown if there are several folders or the user opened this one. */
 export class FolderRow extends Row {
   override readonly path: string;
 

@@ -4,7 +4,10 @@ import { OneAtATime } from '../../../engine';
 import { contextKeys } from '../../ids';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
 
-/** Tells what is listed whenever that may have changed, also while the view is hidden; so the Explorer's menu knows it. */
+/**
+ * Calls a listener with the listed backups whenever they may have changed, and updates the context keys for the
+ * Explorer menu. Also runs while the view is hidden.
+ */
 export function followListed(sets: BackupSets, tell: (listed: readonly ListedBackup[]) => void): Disposable {
   const reads = new OneAtATime();
   const read = async () => {
@@ -14,7 +17,7 @@ export function followListed(sets: BackupSets, tell: (listed: readonly ListedBac
     await commands.executeCommand('setContext', contextKeys.backupFolders, withData);
     await commands.executeCommand('setContext', contextKeys.configurationFolders, listed.flatMap(configurationsOf));
   };
-  // Why a folder cannot be read stands in the view. It is read again when something changes there.
+  // The view already shows read errors. The folder is read again when its contents change.
   const follow = () => void reads.run(read).catch(() => undefined);
   follow();
   return sets.onDidChange(follow);
@@ -22,7 +25,7 @@ export function followListed(sets: BackupSets, tell: (listed: readonly ListedBac
 
 const withoutData: ReadonlySet<ListedBackup['kind']> = new Set(['configurationFolder', 'undoFolder', 'partial']);
 
-/** The folders of a backup that hold `stream_*.json`. */
+/** Returns the folders of a backup that contain `stream_*.json` files. */
 function configurationsOf(backup: ListedBackup): string[] {
   if (backup.kind === 'set') return [join(backup.path, 'config')];
   if (backup.kind === 'undoFolder') return backup.saved.map((name) => join(backup.path, name));

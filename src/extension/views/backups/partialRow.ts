@@ -8,7 +8,7 @@ import { linesOf } from '../linesOf';
 import { Row } from '../row';
 import { icons, treeItem } from './treeItem';
 
-/** A set that is being written, or that nobody writes any more. */
+/** A set that is being written or was abandoned. */
 export class PartialRow extends Row {
   override readonly path: string;
 
@@ -45,7 +45,7 @@ export class PartialRow extends Row {
   }
 }
 
-/** The time in the name of a temporary folder: `2026-11-23T12-00-00Z.partial-…`. */
+/** Parses the start time from the name of a temporary folder, such as `2026-11-23T12-00-00Z.partial-…`. */
 function startOf(path: string): number {
   return Date.parse(
     basename(path)

@@ -3,23 +3,25 @@ import { t } from '../../ui/l10n';
 import { shown } from '../../ui/shown';
 import type { Row } from '../row';
 
-/** What a row of the Backups view shows. */
+/** Display properties of a row in the Backups view. */
 export interface RowItem {
-  /** The same row has the same id after the disk was read again, so that it stays open. Unique in one folder of the view. */
+  /** ID that is stable across refreshes, so that the row stays expanded. Unique within a top-level folder. */
   id: string;
   label: string;
   description?: string;
   icon: ThemeIcon;
-  /** What the icon says, for those who hear it. */
+  /** Text equivalent of the icon, for screen readers. */
   state?: string;
-  /** Told from others by the `when` clauses of menus, to the first space; what follows are flags. */
+  /** Value for the `when` clauses of menus: the row type, followed by space-separated flags. */
   contextValue: string;
   open?: 'collapsed' | 'expanded';
 }
 
 const states = { collapsed: TreeItemCollapsibleState.Collapsed, expanded: TreeItemCollapsibleState.Expanded };
 
-/** Of a row that stands for something on the disk; menus ask whether the Explorer shows that. */
+/**
+ * Creates the tree item for a file or folder on disk. Adds the `inside` flag for menus if the path is in the workspace.
+ */
 export function treeItem(of: Row & { readonly path: string }, row: RowItem): TreeItem {
   const item = new TreeItem(row.label, row.open === undefined ? TreeItemCollapsibleState.None : states[row.open]);
   item.id = `${topmost(of).path}\0${row.id}`;
@@ -32,7 +34,7 @@ export function treeItem(of: Row & { readonly path: string }, row: RowItem): Tre
   return item;
 }
 
-/** The same backup may be in two folders of the view, one of which is in the other. */
+/** Returns a row's top-level ancestor. It is part of the ID because nested folders can list the same backup twice. */
 function topmost(row: Row): Row {
   return row.parent === undefined ? row : topmost(row.parent);
 }
@@ -54,5 +56,5 @@ export const icons = {
   added: new ThemeIcon('new-file'),
 } as const;
 
-/** What is known of data, in words. */
+/** Display names of the verification states. */
 export const stateNames = { verified: t('verified'), notVerified: t('not verified'), damaged: t('damaged') } as const;

@@ -5,7 +5,7 @@ import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { accountTooltip } from './tooltips';
 
-/** The account line: what it uses, against its limits. */
+/** The account row, which shows usage and limits. */
 export class AccountRow extends Row {
   constructor(
     parent: Row,
@@ -15,7 +15,7 @@ export class AccountRow extends Row {
     super(parent);
   }
 
-  /** @returns whether it is to be drawn again */
+  /** Updates the account information and returns whether the row must be rendered again. */
   learn(account: AccountInfo): boolean {
     return this.hasChangedBy(() => (this.account = account));
   }

@@ -18,21 +18,21 @@ import { AccountRow } from './accountRow';
 import { StreamRow } from './streamRow';
 import { mostSingleRows, type RowServices } from './rowServices';
 
-/** Up to so many streams are listed soon enough to be drawn once. */
+/** Maximum number of streams that can be listed quickly enough to be rendered in a single step. */
 const listedSoon = 1000;
 
-/** The account and the streams of a context, as rows below it: read once, and again as long as they are shown. */
+/** The account and stream rows of a context. They are loaded once and refreshed while they are visible. */
 export class AccountRows {
   private showFirst: (rows: readonly Row[]) => void = () => undefined;
-  /** What can be shown of a large account while the rest is listed. Of another one it never resolves. */
+  /** Rows to show for a large account while the rest is being listed. Never resolves for a small account. */
   readonly firstRows = new Promise<readonly Row[]>((resolve) => (this.showFirst = resolve));
-  /** Whether it has resolved. */
+  /** Whether `firstRows` has resolved. */
   hasFirstRows = false;
   private readonly reader = new AccountReader();
   private account: Row | undefined;
-  /** By name, in order. */
+  /** Stream rows by name, in sorted order. */
   private streams: ReadonlyMap<string, StreamRow> = new Map();
-  /** Why the streams are not known. */
+  /** Error row that explains why the streams could not be listed. */
   private refusal: Row | undefined;
   private ended = false;
 
@@ -41,7 +41,7 @@ export class AccountRows {
     private readonly services: RowServices,
   ) {}
 
-  /** None until they were read. */
+  /** The current rows. Empty until they have been loaded. */
   get rows(): readonly Row[] {
     if (this.account === undefined) return [];
     if (this.refusal !== undefined) return [this.account, this.refusal];
@@ -55,15 +55,15 @@ export class AccountRows {
     return this.streams.get(stream);
   }
 
-  /** What is read from now on is about something else. */
+  /** Marks these rows as obsolete, so that pending results are discarded. */
   end(): void {
     this.ended = true;
   }
 
   /**
-   * The account and the streams are asked for side by side; one may be refused without the other.
+   * Requests the account and the streams concurrently. Either request can fail independently.
    *
-   * @throws BackupError where both are
+   * @throws BackupError if both fail.
    */
   async read(api: JetStreamApi): Promise<void> {
     const { context } = this.parent;
@@ -77,11 +77,11 @@ export class AccountRows {
   }
 
   /**
-   * Reads them again. Rows that stay are the same objects.
+   * Refreshes the rows, reusing the objects of rows that still exist.
    *
-   * @param told whether the servers said that streams changed
-   * @returns the rows to be drawn again; the one above all where others are below it now
-   * @throws BackupError where it cannot be known now how they are
+   * @param told Whether the servers reported stream changes.
+   * @returns The rows to render again, including the parent if its children changed.
+   * @throws BackupError if the current state cannot be read.
    */
   async readAgain(api: JetStreamApi, told: boolean): Promise<Row[]> {
     const { account, listing } = await this.reader.readAgain(api, told);
@@ -92,7 +92,7 @@ export class AccountRows {
     return [...this.learnAccount(account, api), ...streams];
   }
 
-  /** The note stands where the account will. */
+  /** Shows the first streams of a large account, with a progress row in place of the account row. */
   private learnFirst({ streams, total }: FirstStreams): void {
     if (this.ended || total <= listedSoon) return;
     this.hasFirstRows = true;
@@ -134,7 +134,7 @@ export class AccountRows {
     drift.streamsListed(context, listing, { version: rules.version, clustered }, known);
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.refusal === undefined) {
-      // Ages of backups go on in all rows at once: never are all drawn for that, but some each time.
+      // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.
       return [...changed, ...outdated.slice(0, Math.max(0, mostSingleRows / 2 - changed.length))];
     }
     this.streams = new Map(rows);
@@ -148,7 +148,7 @@ export class AccountRows {
   }
 }
 
-/** By name, in order; without an answer for those that are missing. */
+/** Returns name and info pairs sorted by name. The info is undefined for streams that did not respond. */
 function infosOf({ streams, missing }: StreamListing): [string, StreamInfo | undefined][] {
   const infos = streams.map((info): [string, StreamInfo | undefined] => [info.config.name, info]);
   if (missing.length === 0) return infos;
@@ -156,7 +156,7 @@ function infosOf({ streams, missing }: StreamListing): [string, StreamInfo | und
   return [...infos, ...silent].sort(([a], [b]) => compareNames(a, b));
 }
 
-/** Why it could not be read; what the user may not see is no problem. */
+/** Returns the error of a failed request, ignoring permission errors. */
 function problemOf(result: PromiseSettledResult<unknown> | undefined): BackupError | undefined {
   if (result?.status !== 'rejected') return undefined;
   const error = toBackupError(result.reason);

@@ -3,7 +3,7 @@ import type { Protection } from '../../services/contexts/contextGuard';
 import type { ConnectionState } from '../../services/contexts/sharedConnection';
 import { t } from '../../ui/l10n';
 
-/** What the row of a context shows of its connection, or of a file that cannot be read. */
+/** Icon and text that a context row shows for its connection state or for an unreadable context file. */
 export interface ConnectionLook {
   icon: ThemeIcon;
   text: string;
@@ -14,7 +14,10 @@ const failure = new ThemeColor('list.errorForeground');
 
 export const damagedFile: ConnectionLook = { icon: new ThemeIcon('error', failure), text: t('damaged file') };
 
-/** A protected context has a lock instead. That tells a connection by its colour alone, so it is said too. */
+/**
+ * Returns the icon and text for a connection state. A protected context has a lock icon, which shows the state only by
+ * color, so its text includes the state.
+ */
 export function lookOf(state: ConnectionState, protection: Protection): ConnectionLook {
   const { icon, text } = plainLooks[state.kind];
   if (protection === 'none' || state.kind === 'connecting') return { icon, text };

@@ -26,7 +26,7 @@ export class ConsumerRow extends Row {
     this.consumer = info.name;
   }
 
-  /** @returns whether it is to be drawn again */
+  /** Updates the consumer information and returns whether the row must be rendered again. */
   learn(info: ConsumerInfo): boolean {
     return this.hasChangedBy(() => (this.info = info));
   }

@@ -7,10 +7,13 @@ import type { Row } from '../row';
 import { ConsumerRow } from './consumerRow';
 import { ReplicasRow } from './replicaRows';
 
-/** What is below a stream: its replicas and its consumers. Read when it opens, and again as long as it is open. */
+/**
+ * The replica and consumer rows of a stream. They are loaded when the stream is expanded and refreshed until it is
+ * collapsed.
+ */
 export class ConsumerRows {
   private replicas: ReplicasRow | undefined;
-  /** By name, in order; undefined until they were listed. */
+  /** Consumer rows by name, in sorted order. Undefined until they have been listed. */
   private consumers: ReadonlyMap<string, ConsumerRow> | undefined;
   private readonly pace = new Pace();
 
@@ -25,7 +28,10 @@ export class ConsumerRows {
     return [...(this.replicas === undefined ? [] : [this.replicas]), ...rows];
   }
 
-  /** Asks for the consumers too, unless there are so many that it is too early to ask again. */
+  /**
+   * Requests the stream info and the consumers. Skips the consumers if there are so many that listing them is
+   * throttled.
+   */
   async ask(api: JetStreamApi): Promise<{ info: StreamInfo; consumers: ConsumerInfo[] | undefined }> {
     const { stream } = this.parent;
     const [info, consumers] = await Promise.all([
@@ -37,7 +43,11 @@ export class ConsumerRows {
     return { info, consumers };
   }
 
-  /** Rows that stay are the same objects. @returns those to be drawn again; the stream's own where others are below it now */
+  /**
+   * Updates the rows, reusing the objects of rows that still exist.
+   *
+   * @returns The rows to render again, or the stream's row if its children changed.
+   */
   learn({ info, consumers }: Awaited<ReturnType<ConsumerRows['ask']>>): Row[] {
     const replicas = this.learnReplicas(info);
     if (consumers === undefined) return replicas;

@@ -17,21 +17,24 @@ import { mostSingleRows, type RowServices } from './rowServices';
 
 const warningIcon = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
 
-/** One context: its account and its streams. The same object stands for it as long as it exists. */
+/** A context, with its account and streams as children. The same object is reused as long as the context exists. */
 export class ContextRow extends Row {
   override readonly context: string;
   selected = false;
-  /** Whether nothing is listed for want of a connection: it failed, or a protected context waits to be asked. */
+  /** Whether the row is empty because the connection failed or a protected context has not been connected yet. */
   lacksConnection = false;
-  /** How its streams stand to the files in the workspace, where there are some. */
+  /** Row that compares the streams with the configuration files in the workspace, if there are any. */
   readonly files: FilesRow;
   private readonly connections: Connections;
   private account: AccountRows | undefined;
-  /** Why nothing is listed. */
+  /** Error that prevented listing. */
   private error: BackupError | undefined;
-  /** Why what is listed may be old. */
+  /** Error of the last refresh, which means that the rows may be out of date. */
   private problem: BackupError | undefined;
-  /** From then on VS Code keeps the rows that it has until all are read again: with fewer it would lose the person's place. */
+  /**
+   * Whether the streams were listed before. If so, a reload shows no partial list, which would lose the user's
+   * position; VS Code keeps the old rows until it finishes.
+   */
   private wasListed = false;
 
   constructor(
@@ -101,12 +104,12 @@ export class ContextRow extends Row {
     return this.files.isThere ? [first, this.files, ...others] : [first, ...others];
   }
 
-  /** Resolves when all of its streams are listed, or cannot be: {@link children} may give the first ones before. */
+  /** Resolves when all streams are listed or listing fails. {@link children} may return the first streams earlier. */
   async listed(): Promise<void> {
     await super.children();
   }
 
-  /** The row of one of its streams, if they were listed. */
+  /** Returns the row of a stream, if the streams have been listed. */
   streamRow(stream: string): StreamRow | undefined {
     return this.account?.streamRow(stream);
   }
@@ -119,10 +122,10 @@ export class ContextRow extends Row {
   }
 
   /**
-   * Reads again what is below it, and draws what is other than before.
+   * Refreshes the children and renders those that changed.
    *
-   * @param told whether the servers said that streams changed
-   * @param open the streams whose consumers are shown
+   * @param told Whether the servers reported stream changes.
+   * @param open Names of the expanded streams.
    */
   async update(api: JetStreamApi, told: boolean, open: ReadonlySet<string>): Promise<void> {
     const { account } = this;
@@ -143,7 +146,7 @@ export class ContextRow extends Row {
     const account = (this.account = new AccountRows(this, this.services));
     const read = this.connections.useUnasked(this.context, (api) => account.read(api));
     await read.finally(() => {
-      // VS Code has no more than the first rows until it is told to ask again.
+      // VS Code has only the first rows until a change event makes it fetch them again.
       if (!this.wasListed && account.hasFirstRows) this.services.redraw(this);
     });
     this.wasListed ||= account.rows.length > 0;
@@ -157,7 +160,7 @@ export class ContextRow extends Row {
     return new ErrorRow(this, error, { context: this.context });
   }
 
-  /** What could not be had is asked for anew once the account answers. What the user may not see stays so. */
+  /** Reloads the row after an error once the account responds. Permission errors are not retried. */
   private async tryAgain(api: JetStreamApi, error: BackupError): Promise<void> {
     if (error.code === 'permissionDenied') return;
     await api.accountInfo();
@@ -171,7 +174,7 @@ export class ContextRow extends Row {
   }
 }
 
-/** Below a protected context that is not connected: a click connects it. */
+/** The child row of a disconnected protected context. Clicking it connects the context. */
 class ConnectRow extends Row {
   constructor(
     parent: ContextRow,
@@ -182,7 +185,7 @@ class ConnectRow extends Row {
 
   override item(): TreeItem {
     const item = new TreeItem(t('Connect'));
-    item.description = t('a protected context connects only when asked');
+    item.description = t('a protected context connects only on request');
     item.iconPath = new ThemeIcon('plug');
     item.contextValue = 'connect';
     item.command = { command: commandId('connectContext'), title: t('Connect'), arguments: [this] };
@@ -192,11 +195,11 @@ class ConnectRow extends Row {
 
 const protectionTexts: Readonly<Record<Protection, string | undefined>> = {
   none: undefined,
-  protected: t('Connects only when asked, and its name is typed for every write.'),
-  readOnly: t('Connects only when asked, and is never written to.'),
+  protected: t('Connects only on request. You must type its name to confirm every write.'),
+  readOnly: t('Connects only on request and does not allow writes.'),
 };
 
-/** What the lock says is not repeated. */
+/** Protection labels for the row description. `protected` has none because the lock icon already shows it. */
 const protectionNames: Readonly<Record<Protection, string>> = { none: '', protected: '', readOnly: t('read-only') };
 
 const connectionNames = { closed: t('closed'), connecting: t('connecting'), connected: t('connected') };

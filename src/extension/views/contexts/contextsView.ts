@@ -17,7 +17,7 @@ import { OpenRows, type UpdateContext } from './openRows';
 import { mostSingleRows, type AskedServices } from './rowServices';
 import { StreamDragging } from './streamDragging';
 
-/** What the Contexts view shows, kept up to date by the events of the services. */
+/** The tree of the Contexts view, which service events keep up to date. */
 export class ContextsTree extends RowTree {
   private readonly rows = new Map<string, ContextRow>();
   private readonly listeners = new Disposables();
@@ -38,7 +38,7 @@ export class ContextsTree extends RowTree {
     this.listeners.add(requests.onDidRequest((request) => void this.refresh(request)));
   }
 
-  /** Reads again what stands below a context that was listed. */
+  /** Refreshes the children of a context that has been listed. */
   readonly update: UpdateContext = async (context, streams, api, told) =>
     await this.rows.get(context)?.update(api, told, streams);
 
@@ -64,14 +64,14 @@ export class ContextsTree extends RowTree {
     });
   }
 
-  /** What was known of it is not true of another server. */
+  /** Discards the cached state of a context, which may no longer refer to the same server. */
   private forgetContext(name: string): void {
     this.rows.get(name)?.forget();
     this.services.drift.forget(name);
     this.services.lastBackups.forget(name);
   }
 
-  /** Nothing is asked for again: rows that are there say something else now. */
+  /** Renders the rows affected by a drift change, without querying the server. */
   private async driftChanged({ context, names, folder }: DriftChange): Promise<void> {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
@@ -80,7 +80,7 @@ export class ContextsTree extends RowTree {
     for (const { stream, consumer } of names) {
       const streamRow = row.streamRow(stream);
       const consumerRow = consumer === undefined ? undefined : await streamRow?.consumerRow(consumer);
-      // Of a consumer that is in files only a row appears below its stream, or goes.
+      // The row of a consumer that exists only in files is added or removed, so render its stream instead.
       const inPlace = consumerRow !== undefined && !(consumerRow instanceof FileOnlyRow);
       const changed = inPlace ? consumerRow : streamRow;
       if (changed !== undefined) this.redraw(changed);
@@ -107,10 +107,10 @@ export class ContextsTree extends RowTree {
     this.redraw();
   }
 
-  /** What was listed before a connection was cut may be old, and what says that there is none is not true any more. */
+  /** Reloads a context after it connects, because its rows may be stale or may still show a connection error. */
   private connectionChanged({ context, state, before }: ConnectionChange): void {
     const row = this.rows.get(context);
-    // While it connects its row stays: drawing that draws all below it again, and VS Code shows that it waits.
+    // Skip rendering while connecting: it would render all children again, and VS Code already shows progress.
     if (row === undefined || state.kind === 'connecting') return;
     if (state.kind === 'connected' && (before.kind === 'disconnected' || row.lacksConnection)) row.forget();
     this.redraw(row);
@@ -127,12 +127,12 @@ export class ContextsTree extends RowTree {
 
   private async refreshAll(): Promise<void> {
     for (const row of this.rows.values()) row.forget();
-    // What cannot be read is a row then.
+    // Read errors are shown as a row.
     await this.contexts.reload().catch(() => undefined);
     this.redraw();
   }
 
-  /** What a stream's row itself shows comes from the same question as what is below it. */
+  /** Refreshes a stream. The request that loads its children also updates the stream's own row. */
   private async refreshStream(parent: ContextRow, stream: string): Promise<void> {
     await parent.listed();
     const row = parent.streamRow(stream);
@@ -143,7 +143,7 @@ export class ContextsTree extends RowTree {
   }
 }
 
-/** The Contexts view. */
+/** Creates the Contexts view. */
 export function createContextsView(
   contexts: Contexts,
   services: AskedServices & { live: LiveUpdates },

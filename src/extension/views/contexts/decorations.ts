@@ -4,10 +4,10 @@ import type { DriftMarkKind } from './driftMarks';
 
 const scheme = 'jetstream-row';
 
-/** What a row is marked with. */
+/** A decoration on a row. */
 export interface Mark {
   kind: ReplicaTroubleKind | DriftMarkKind | 'reset';
-  /** In one sentence, for a tooltip. */
+  /** One-sentence explanation for the tooltip. */
   text: string;
 }
 
@@ -24,14 +24,14 @@ const badges: Readonly<Record<Mark['kind'], { badge: string; color: string }>> =
 };
 
 /**
- * The address of a row with a mark. Only such rows have one, so that all others cost nothing. The id is one segment of
- * the path: VS Code loses marks now and then where one address continues the path of another that has a query.
+ * Returns the URI of a decorated row. Other rows have no URI, which avoids decoration overhead. The ID is a single path
+ * segment, because VS Code sometimes loses decorations if one URI extends the path of another that has a query.
  */
 export function markUri({ kind, text }: Mark, id: string): Uri {
   return Uri.from({ scheme, path: `/${encodeURIComponent(id)}`, query: kind, fragment: text });
 }
 
-/** Marks rows with a badge and a colour. All that it needs is in the row's address. */
+/** Registers the provider that decorates rows with a badge and a color, using only the row's URI. */
 export function registerMarkDecorations(): Disposable {
   return window.registerFileDecorationProvider({
     provideFileDecoration: (uri) => {

@@ -8,7 +8,7 @@ import type { Line, Note } from '../linesOf';
 /** How a row differs from the files in the workspace. */
 export type DriftMarkKind = 'differs' | 'withoutFile' | 'onlyInFiles' | 'unreadable';
 
-/** What a row says of it: a mark, a line in its tooltip, and the fields. */
+/** Drift decoration of a row, with its tooltip text. */
 export interface DriftMark {
   kind: DriftMarkKind;
   text: string;
@@ -17,7 +17,7 @@ export interface DriftMark {
 const fieldsShown = 6;
 const longestValue = 80;
 
-/** Undefined where all is as in the file, or where nothing is known. */
+/** Returns the decoration for a drift state. Undefined if the state is unknown or matches the file. */
 export function markOf(state: DriftState | undefined): DriftMark | undefined {
   switch (state?.kind) {
     case undefined:
@@ -26,7 +26,7 @@ export function markOf(state: DriftState | undefined): DriftMark | undefined {
     case 'withoutFile':
       return { kind: 'withoutFile', text: t('Not in the configuration files') };
     case 'unreadable':
-      return { kind: 'unreadable', text: t('Its file {0} cannot be used', basename(state.file)) };
+      return { kind: 'unreadable', text: t('The file {0} cannot be used', basename(state.file)) };
     case 'differs':
       return {
         kind: 'differs',
@@ -35,7 +35,7 @@ export function markOf(state: DriftState | undefined): DriftMark | undefined {
   }
 }
 
-/** The same with what to do, for a tooltip. */
+/** Returns a tooltip note that describes the drift and how to resolve it. */
 export function noteOf(state: DriftState | undefined): Note | undefined {
   const mark = markOf(state);
   return mark && { icon: 'git-compare', text: `${mark.text}. ${nextStepOf(mark)}` };
@@ -47,18 +47,18 @@ export const goneMark: DriftMark = {
 };
 
 const nextSteps: Readonly<Record<DriftMarkKind, string>> = {
-  differs: t('Compare with Live shows it; Back Up Configuration for Git writes what is live.'),
-  withoutFile: t('Back Up Configuration for Git writes it.'),
-  onlyInFiles: t('Restore Configuration creates it.'),
-  unreadable: t('Correct it, or write it anew with Back Up Configuration for Git.'),
+  differs: t('Run Compare with Server to see the differences, or Back Up Configuration to update the file.'),
+  withoutFile: t('Run Back Up Configuration to create the file.'),
+  onlyInFiles: t('Run Restore Configuration to create it.'),
+  unreadable: t('Fix the file, or run Back Up Configuration to recreate it.'),
 };
 
-/** What a person can do about it: a sentence. */
+/** Returns a sentence that explains how to resolve the drift. */
 export function nextStepOf({ kind }: DriftMark): string {
   return nextSteps[kind];
 }
 
-/** The first fields that differ: `max_age: 0 → 3600000000000`, the file's value first. */
+/** Formats the first differing fields, with the file's value first: `max_age: 0 → 3600000000000`. */
 export function changeLines(state: DriftState | undefined): Line[] {
   if (state?.kind !== 'differs') return [];
   const lines = state.changes.slice(0, fieldsShown).map(lineOf);
@@ -72,7 +72,7 @@ function lineOf({ field, from, to }: FieldChange): Line {
 
 function shown(value: PlainValue): string {
   if (value === null) return t('not set');
-  // An integer beyond 2^53 comes as a text of digits.
+  // Integers above 2^53 arrive as decimal strings.
   const text = typeof value === 'string' && /^-?\d{16,}$/.test(value) ? value : JSON.stringify(value);
   return text.length > longestValue ? `${text.slice(0, longestValue)}…` : text;
 }

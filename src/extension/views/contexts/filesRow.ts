@@ -15,9 +15,9 @@ import { changeLines, goneMark, markOf, nextStepOf, noteOf } from './driftMarks'
 
 type Differing = Extract<DriftState, { kind: 'differs' }>;
 
-/** The configuration files of a context: how many of what is live differ from them, and below it which. */
+/** The configuration files of a context. Shows the number of differences from the server and lists them as children. */
 export class FilesRow extends Row {
-  /** The folder; the first, where several roots of the workspace have one. */
+  /** The configuration folder, or the first one if several workspace roots have one. */
   declare source?: string;
   declare path?: string;
 
@@ -29,7 +29,7 @@ export class FilesRow extends Row {
     super(parent);
   }
 
-  /** Whether the workspace has a folder of such files. */
+  /** Whether the workspace has a configuration folder for this context. */
   get isThere(): boolean {
     return this.report !== undefined;
   }
@@ -50,12 +50,12 @@ export class FilesRow extends Row {
     return linesOf(t('Configuration files'), [
       [t('State'), report && summaryOf(report)],
       [t('Without a file'), report && listed(withoutFile(report))],
-      [t('Compared'), t('all streams, and the consumers of those that were opened')],
+      [t('Compared'), t('all streams, and the consumers of streams that you have expanded')],
       [t('Folder'), report?.folders.join(', ')],
     ]);
   }
 
-  /** Made anew each time from what is known. */
+  /** Builds the children from the current drift report on every call. */
   override children(): Promise<readonly Row[]> {
     const { report } = this;
     if (report === undefined) return Promise.resolve([]);
@@ -69,7 +69,7 @@ export class FilesRow extends Row {
     ];
     const without = withoutFile(report);
     if (without.length > 0) rows.push(new InfoRow(this, t('Without a file: {0}', listed(without))));
-    return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from what is live'))]);
+    return Promise.resolve(rows.length > 0 ? rows : [new InfoRow(this, t('No file differs from the server'))]);
   }
 
   private get report(): DriftReport | undefined {
@@ -77,7 +77,7 @@ export class FilesRow extends Row {
   }
 }
 
-/** A stream or consumer that its file has otherwise; a click shows the difference. */
+/** A stream or consumer that differs from its file. Clicking the row opens the diff. */
 class DifferenceRow extends Row {
   override readonly stream: string;
   override readonly source: string;
@@ -104,7 +104,7 @@ class DifferenceRow extends Row {
     item.description = phrase(consumer === undefined ? '' : t('consumer of {0}', stream), fields);
     item.iconPath = new ThemeIcon('diff');
     item.contextValue = 'file differs';
-    item.command = { command: commandId('compareWithLive'), title: t('Compare with Live'), arguments: [this] };
+    item.command = { command: commandId('compareWithLive'), title: t('Compare with Server'), arguments: [this] };
     const mark = markOf(state);
     if (mark !== undefined) item.resourceUri = markUri(mark, item.id);
     return item;
@@ -131,7 +131,7 @@ export class FileOnlyRow extends Row {
     super(parent);
     this.stream = file.stream;
     if (file.kind === 'consumer') Object.assign(this, { consumer: file.consumer });
-    // With a stream its consumers are restored, too.
+    // Use the folder for a stream, so that its consumers are restored too.
     this.source = file.kind === 'stream' ? dirname(file.file) : file.file;
     this.path = file.file;
   }
@@ -186,7 +186,10 @@ class ProblemRow extends Row {
   }
 }
 
-/** `3 differ · 2 without a file · 1 not on the server`: what the rows below show. Or that all is the same. */
+/**
+ * Summarizes the child rows, as in `3 differ · 2 without a file · 1 not on the server`, or reports that everything
+ * matches.
+ */
 function summaryOf(report: DriftReport): string {
   const states = [...report.states.values()];
   const differing = states.filter(({ kind }) => kind === 'differs').length;
@@ -199,16 +202,19 @@ function summaryOf(report: DriftReport): string {
     gone > 0 ? t('{0} not on the server', groupDigits(gone)) : '',
     unusable > 0 ? t('{0} unusable', countOf(unusable, 'file')) : '',
   );
-  return text === '' ? t('as on the server') : text;
+  return text === '' ? t('in sync') : text;
 }
 
-/** A consumer of such a stream comes with it. */
+/** Returns the configurations that exist only in files, omitting consumers whose stream is also in the result. */
 function onlyStreams({ onlyInFiles }: DriftReport): SourceConfiguration[] {
   const streams = new Set(onlyInFiles.flatMap((file) => (file.kind === 'stream' ? [file.stream] : [])));
   return onlyInFiles.filter((file) => file.kind === 'stream' || !streams.has(file.stream));
 }
 
-/** `EVENTS`, and `DISPATCH of ORDERS` where the stream has one. */
+/**
+ * Returns the names that have no file, such as `EVENTS`. A consumer (`DISPATCH of ORDERS`) is listed only if its stream
+ * has a file.
+ */
 function withoutFile({ states }: DriftReport): string[] {
   const names = [...states].flatMap(([key, { kind }]) => (kind === 'withoutFile' ? [nameOfKey(key)] : []));
   const streams = new Set(names.flatMap(({ stream, consumer }) => (consumer === undefined ? [stream] : [])));

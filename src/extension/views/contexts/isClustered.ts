@@ -1,6 +1,9 @@
 import type { ClusterInfo } from '../../../engine';
 
-/** Newer servers without a cluster name themselves as the leader of a group without a name. */
+/**
+ * Returns whether a stream or consumer is in a cluster. Newer standalone servers report themselves as the leader of an
+ * unnamed group.
+ */
 export function isClustered({ cluster }: { cluster?: ClusterInfo }): boolean {
   return cluster !== undefined && cluster.name !== '';
 }

@@ -6,7 +6,11 @@ import type { Row } from '../row';
 import { ContextRow } from './contextRow';
 import { StreamRow } from './streamRow';
 
-/** Reads again what stands below a context. @param streams those that are open */
+/**
+ * Refreshes the children of a context.
+ *
+ * @param streams Names of the expanded streams.
+ */
 export type UpdateContext = (
   context: string,
   streams: ReadonlySet<string>,
@@ -14,17 +18,16 @@ export type UpdateContext = (
 ) => Promise<void>;
 
 interface OpenContext {
-  /** Names of the streams that are open below it, also while it is closed itself. */
+  /** Names of the expanded streams. Kept while the context itself is collapsed. */
   streams: Set<string>;
-  /** Has it read again while it is open. */
+  /** Subscription that refreshes the context while it is expanded. */
   following?: Disposable | undefined;
-  /** Keeps its connection open while it is open and in sight. */
+  /** Hold that keeps the connection open while the context is expanded and visible. */
   hold?: Disposable | undefined;
 }
 
 /**
- * What is open in the view. VS Code tells it of each row once, also where other objects stand for the same rows later: so it
- * is kept by name.
+ * Tracks the expanded rows by name. VS Code reports an expansion only once, even if the row object is replaced later.
  */
 export class OpenRows implements Disposable {
   private readonly contexts = new Map<string, OpenContext>();
@@ -37,7 +40,7 @@ export class OpenRows implements Disposable {
     private readonly live: LiveUpdates,
     private readonly update: UpdateContext,
   ) {
-    // VS Code does not say that a row closes that is gone.
+    // VS Code fires no collapse event for a removed row.
     this.listener = contexts.onDidChange(({ gone }) => gone.forEach((context) => this.forget(context)));
   }
 

@@ -6,7 +6,7 @@ import { Row } from '../row';
 import { markUri } from './decorations';
 import { replicaTooltip } from './tooltips';
 
-/** The servers that hold a stream; what is below is known already. */
+/** The servers that store a stream. Its children require no additional request. */
 export class ReplicasRow extends Row {
   constructor(
     parent: Row,
@@ -16,7 +16,7 @@ export class ReplicasRow extends Row {
     super(parent);
   }
 
-  /** @returns whether it is to be drawn again, with the rows below it */
+  /** Updates the cluster information and returns whether the row and its children must be rendered again. */
   learn(cluster: ClusterInfo, count = 1): boolean {
     return this.hasChangedBy(() => Object.assign(this, { cluster, count }));
   }
@@ -36,7 +36,7 @@ export class ReplicasRow extends Row {
     return [this.trouble?.text];
   }
 
-  /** Made anew each time from what is known. */
+  /** Builds the children from the current cluster information on every call. */
   override children(): Promise<readonly Row[]> {
     return Promise.resolve(this.replicaRows());
   }
@@ -58,7 +58,7 @@ export class ReplicasRow extends Row {
 }
 
 class ReplicaRow extends Row {
-  /** @param replica with nothing but its name it is the leader */
+  /** @param replica The replica, or only a name for the leader. */
   constructor(
     parent: Row,
     private readonly replica: ReplicaInfo | { name: string },

@@ -4,20 +4,20 @@ import type { Drift } from '../../services/configuration/drift';
 import type { Schedules } from '../../services/schedules/schedules';
 import type { Row } from '../row';
 
-/** As many rows are drawn one by one; where more have changed, their context is drawn as a whole. */
+/** Maximum number of rows to render individually. If more have changed, the entire context is rendered. */
 export const mostSingleRows = 50;
 
-/** What the rows of the Contexts view ask. */
+/** Services that the rows of the Contexts view query. */
 export interface AskedServices {
   connections: Connections;
   drift: Drift;
   lastBackups: LastBackups;
-  /** Without it the rows tell of no schedule. */
+  /** Backup schedules. If undefined, rows show no schedule information. */
   schedules?: Schedules;
 }
 
-/** The same, and how rows say that they look different now. */
+/** Services for the rows, including a callback to request rendering. */
 export interface RowServices extends AskedServices {
-  /** Draws a row again that has learned something while it opened. */
+  /** Renders a row again after its data has changed. */
   redraw(row: Row): void;
 }

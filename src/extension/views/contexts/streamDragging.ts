@@ -2,10 +2,13 @@ import { commands, DataTransferItem, type DataTransfer, type TreeDragAndDropCont
 import { commandId, type CommandTarget } from '../../ids';
 import type { Row } from '../row';
 
-/** What VS Code itself calls rows of the Contexts view that are dragged. */
+/** MIME type that VS Code assigns to rows dragged from the Contexts view. */
 const rowsOfContexts = 'application/vnd.code.tree.jetstream.contexts';
 
-/** A dragged stream, or the context that it was dropped on. A class, so that it is told from an options object. */
+/**
+ * A dragged stream or the context it was dropped on. It is a class so that it can be distinguished from an options
+ * object.
+ */
 class DragTarget implements CommandTarget {
   declare readonly stream?: string;
 
@@ -17,7 +20,7 @@ class DragTarget implements CommandTarget {
   }
 }
 
-/** Copies streams that are dragged onto another context; nothing is sent before a person has seen the plan. */
+/** Copies streams that are dragged onto another context. Nothing is copied until the user has reviewed the plan. */
 export class StreamDragging implements TreeDragAndDropController<Row> {
   readonly dragMimeTypes = [rowsOfContexts];
   readonly dropMimeTypes = [rowsOfContexts];
@@ -27,7 +30,7 @@ export class StreamDragging implements TreeDragAndDropController<Row> {
     this.dragged = rows.flatMap(({ context, stream, consumer }) =>
       context === undefined || stream === undefined || consumer !== undefined ? [] : [new DragTarget(context, stream)],
     );
-    // VS Code wants something that it can write down; rows are no such thing.
+    // VS Code requires a serializable value, and rows are not serializable.
     data.set(rowsOfContexts, new DataTransferItem(String(this.dragged.length)));
   }
 

@@ -36,15 +36,15 @@ const kindIcons: Readonly<Record<StreamKind, ThemeIcon>> = {
 };
 const sealedIcon = new ThemeIcon('lock');
 
-/** One stream. Nothing is asked for it alone until it opens. */
+/** A stream. No per-stream request is sent until the row is expanded. */
 export class StreamRow extends Row {
-  /** Known once it was opened, and something is there. */
+  /** Child rows. Set once the row has been expanded and loaded successfully. */
   private below: ConsumerRows | undefined;
   private hasFailed = false;
   /** When {@link info} was read, in milliseconds since 1970. */
   private readAt = Date.now();
 
-  /** @param info as it was read last; undefined where no server answered for it */
+  /** @param info Latest stream info. Undefined if no server responded for the stream. */
   constructor(
     parent: Row,
     private readonly services: RowServices,
@@ -60,8 +60,8 @@ export class StreamRow extends Row {
     const item = new TreeItem(stream, TreeItemCollapsibleState.Collapsed);
     item.id = `${this.context}/${stream}`;
     const backup = this.backupAge;
-    const description = info === undefined ? t('no answer') : describeStream(info);
-    // A narrow view cuts what stands last.
+    const description = info === undefined ? t('no reply') : describeStream(info);
+    // A narrow view truncates the end of the description, so warnings go first.
     const isReset = this.backup?.reset !== undefined;
     const parts = this.isOverdue ? [backup, description] : [description, backup];
     item.description = phrase(isReset ? t('reset') : '', ...parts);
@@ -90,14 +90,17 @@ export class StreamRow extends Row {
         });
   }
 
-  /** What stands in files only is known when they were read, and may change while the stream is open. */
+  /**
+   * Returns the children. Consumers that exist only in files are added on each call, because the files can change while
+   * the stream is expanded.
+   */
   override async children(): Promise<readonly Row[]> {
     const notes = await super.children();
     const gone = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
     return [...(this.below?.rows ?? notes), ...gone.map((file) => new FileOnlyRow(this, this.context, file))];
   }
 
-  /** The row of one of its consumers, if it was listed. */
+  /** Returns the row of a consumer, if the consumers have been listed. */
   async consumerRow(consumer: string): Promise<Row | undefined> {
     if (!this.isLoaded) return undefined;
     return (await this.children()).find((row) => row.consumer === consumer);
@@ -110,12 +113,12 @@ export class StreamRow extends Row {
   }
 
   /**
-   * What a listing has that is newer.
+   * Updates the row with newer stream info.
    *
-   * @returns whether the row is to be drawn again
+   * @returns Whether the row must be rendered again.
    */
   learn(info: StreamInfo | undefined): boolean {
-    // With an answer there are other rows below it than without.
+    // The children depend on whether the stream responded.
     if ((info === undefined) !== (this.info === undefined)) this.forget();
     return this.hasChangedBy(() => {
       this.info = info;
@@ -123,7 +126,7 @@ export class StreamRow extends Row {
     });
   }
 
-  /** Reads it again while it is open, and draws what is other than before. */
+  /** Refreshes an expanded stream and renders the rows that changed. */
   async update(api: JetStreamApi): Promise<void> {
     const { below } = this;
     if (this.hasFailed) return await this.tryAgain(api);
@@ -136,7 +139,7 @@ export class StreamRow extends Row {
 
   private get mark(): Mark | undefined {
     const trouble = this.info === undefined ? unansweredStream : troubleOfStream(this.info);
-    // What is broken matters more than what differs.
+    // Failures take precedence over drift.
     return resetMark(this.backup) ?? trouble ?? markOf(this.drift);
   }
 
@@ -163,23 +166,23 @@ export class StreamRow extends Row {
   protected override async load(): Promise<readonly Row[]> {
     const below = new ConsumerRows(this, this.services.drift);
     const found = await this.services.connections.use(this.context, (api) => below.ask(api));
-    // One that answers for itself and in no listing is a part of a restore, which failed or goes on.
+    // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
     if (this.info === undefined && (await this.isStillMissing())) return [new InfoRow(this, partial(found.info))];
     below.learn(found);
-    // The row above must not say otherwise than those below it.
+    // Keep the stream's row consistent with its children.
     if (this.hasChangedBy(() => (this.info = found.info))) this.services.redraw(this);
     this.below = below;
     return below.rows;
   }
 
   protected override failure(error: BackupError): Row {
-    // It was listed, so that somebody has the name.
+    // The stream was listed, so its name is in use.
     if (this.info === undefined && error.code === 'streamNotFound') return new InfoRow(this, nameOnly);
     this.hasFailed = true;
     return new ErrorRow(this, error, { context: this.context, stream: this.stream });
   }
 
-  /** What could not be had is asked for anew once the stream answers. */
+  /** Reloads the row after an error once the stream responds. */
   private async tryAgain(api: JetStreamApi): Promise<void> {
     await api.streamInfo(this.stream);
     if (!this.hasFailed) return;
@@ -193,13 +196,16 @@ export class StreamRow extends Row {
   }
 }
 
-const nameOnly = t('The name is taken, and nothing is there: a restore of it failed, or goes on');
+const nameOnly = t('The name is in use, but the stream does not exist: a restore failed or is in progress');
 
 function partial({ state }: StreamInfo): string {
-  return t('{0}, and it takes no others: a restore of it failed, or goes on', countOf(state.messages, 'message'));
+  return t(
+    'Contains {0} and accepts no new ones: a restore failed or is in progress',
+    countOf(state.messages, 'message'),
+  );
 }
 
-/** What the conditions of the manifest's menus ask for. */
+/** Returns the context value for the menu `when` clauses in `package.json`. */
 function contextValueOf(info: StreamInfo, isReset: boolean): string {
   const { storage = 'file', mirror } = info.config;
   return `stream ${storage}${isReset ? ' reset' : ''}${mayBeLeftByRestore(info) ? ' left' : ''}${isClustered(info) ? ' clustered' : ''}${mirror === undefined ? '' : ' mirror'}`;

@@ -14,22 +14,22 @@ import { t } from '../../ui/l10n';
 import { linesOf, type Line, type Note } from '../linesOf';
 import type { Mark } from './decorations';
 
-/** What is to be said above what a row is. */
+/** Warnings and drift details that are shown at the top of a tooltip. */
 export interface Remarks {
   notes: readonly (Note | undefined)[];
   /** The fields that differ from the files. */
   changes: readonly Line[];
 }
 
-/** Of a stream's last verified backup, when, what and where. */
+/** Returns the tooltip lines for the time, message count and location of a stream's last verified backup. */
 export function backupLines(backup: VerifiedBackup | undefined): Line[] {
-  if (backup === undefined) return [[t('Last verified backup'), t('none in the workspace and in opened folders')]];
+  if (backup === undefined) return [[t('Last verified backup'), t('none in the workspace or in opened folders')]];
   const { takenAt, messages, directory } = backup;
   const time = Date.parse(takenAt);
   const when = `${describeTime(time)}, ${describeAge(time, Date.now())}, ${countOf(messages, 'message')}`;
   return [
     [t('Last verified backup'), when],
-    [t('In'), directory],
+    [t('Location'), directory],
   ];
 }
 
@@ -46,9 +46,13 @@ export function resetMark(backup: VerifiedBackup | undefined): Mark | undefined 
   return { kind: 'reset', text };
 }
 
-/** @param days after which the user wants to be reminded */
+/**
+ * Returns the tooltip note for an overdue backup.
+ *
+ * @param days The user's reminder threshold in days.
+ */
 export function overdueNote(days: number): Note {
-  return { text: t('It has no verified backup of the last {0}. Back Up Streams makes one.', countOf(days, 'day')) };
+  return { text: t('No verified backup in the last {0}. Run Back Up Streams to create one.', countOf(days, 'day')) };
 }
 
 export function streamTooltip(
@@ -68,7 +72,7 @@ export function streamTooltip(
       [t('Messages'), groupDigits(state.messages)],
       [t('Bytes'), formatBytes(state.bytes)],
       [t('Sequences'), state.lastSeq === 0n ? '' : t('{0} to {1}', state.firstSeq, state.lastSeq)],
-      [t('Deleted inside'), state.numDeleted > 0 ? groupDigits(state.numDeleted) : ''],
+      [t('Interior deletes'), state.numDeleted > 0 ? groupDigits(state.numDeleted) : ''],
       [t('Last message'), state.messages > 0 ? timeOf(state.lastTime) : ''],
       [t('Consumers'), groupDigits(state.consumerCount)],
       [t('Storage'), config.storage],
@@ -98,7 +102,7 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): Markd
         t('Ack floor'),
         t('stream sequence {0}, consumer sequence {1}', position.ackFloor.stream, position.ackFloor.consumer),
       ],
-      [t('Replicas'), config.num_replicas ? String(config.num_replicas) : t("as the stream's")],
+      [t('Replicas'), config.num_replicas ? String(config.num_replicas) : t('same as the stream')],
       [t('Leader'), consumer.cluster?.leader],
       [t('Created'), timeOf(consumer.created)],
     ],
@@ -123,11 +127,11 @@ export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
   return linesOf(replica.name, [
     [t('State'), replica.offline ? t('offline') : replica.current ? t('current') : t('not current')],
     [t('Behind the leader'), replica.lag > 0 ? t('{0} operations', groupDigits(replica.lag)) : ''],
-    [t('Last heard'), replica.active === 0 ? '' : t('{0} s before this was read', seconds.toFixed(1))],
+    [t('Last seen'), replica.active === 0 ? '' : t('{0} s before the last refresh', seconds.toFixed(1))],
   ]);
 }
 
-/** A server's time as the rest of VS Code shows times. */
+/** Formats a server timestamp like the other times in the interface. */
 function timeOf(time: string | undefined): string {
   const ms = Date.parse(time ?? '');
   return Number.isNaN(ms) ? '' : describeTime(ms);

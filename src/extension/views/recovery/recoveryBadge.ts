@@ -24,13 +24,13 @@ export function recoveryBadge(
   const counted = new Set(waiting.map(({ name }) => name));
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },
-    { count: waiting.length, text: t('{0} of {1} to see to', countOf(waiting.length, 'stream'), assessed) },
+    { count: waiting.length, text: t('{0} in {1} needing attention', countOf(waiting.length, 'stream'), assessed) },
   ];
   for (const [context, names] of overdue) {
     const isAssessed = context === assessed && counted.size > 0;
     const count = isAssessed ? [...names].filter((name) => !counted.has(name)).length : names.size;
     const what = countOf(count, isAssessed ? 'other stream' : 'stream');
-    counts.push({ count, text: t('{0} of {1} overdue for a backup', what, context) });
+    counts.push({ count, text: t('{0} in {1} overdue for a backup', what, context) });
   }
   const told = counts.filter(({ count }) => count > 0);
   const value = told.reduce((sum, { count }) => sum + count, 0);
