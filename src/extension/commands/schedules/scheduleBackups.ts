@@ -41,7 +41,7 @@ export function scheduleBackups(
       const hours = requiredInteger(raw, 'hours', { min: 0, max: mostHours });
       if (hours === 0) return await writeSchedule(context);
       const optional = { ...readTimeOfDay(raw, hours), ...readRetention(raw) };
-      // A context that is not there is refused now, rather than at every backup.
+      // Reject an unknown context here, instead of failing at every backup.
       await contexts.store.read(context);
       const directory = transfers.backupFolder(optionalText(raw, 'directory'));
       await writeSchedule(context, { hours, directory, data: flag(raw, 'data', true), ...optional });
@@ -65,9 +65,9 @@ export function scheduleBackups(
       await writeSchedule(context, { hours, directory, data, ...time, ...kept });
       notifier.info(
         kept.retention === undefined
-          ? t('Backups of {0} are scheduled. They go to {1} and stay until you prune them.', context, directory)
+          ? t('Backups of {0} are scheduled. They are saved in {1} and kept until you prune them.', context, directory)
           : t(
-              'Backups of {0} are scheduled. They go to {1} and are pruned by the rule "{2}".',
+              'Backups of {0} are scheduled. They are saved in {1} and pruned with the rule "{2}".',
               context,
               directory,
               describeRetention(kept.retention),
