@@ -7,7 +7,7 @@ import { askRule } from '../sets/retentionRule';
 
 const usualHours = [1, 6, 12, 24];
 
-/** @returns 0 to end the schedule; undefined where the person gave up */
+/** Prompts for the interval in hours. Returns 0 to end the schedule, or undefined if the user cancels. */
 export async function askHours(title: string, before: BackupSchedule | undefined): Promise<number | undefined> {
   const offered = [...new Set([...usualHours, ...(before ? [before.hours] : [])])].sort((a, b) => a - b);
   const choices = [
@@ -17,9 +17,9 @@ export async function askHours(title: string, before: BackupSchedule | undefined
       value,
     })),
     { label: t('Another number of hours…'), value: 'other' as const },
-    ...(before ? [{ label: t('End the schedule'), description: t('the backups stay'), value: 0 }] : []),
+    ...(before ? [{ label: t('End the schedule'), description: t('existing backups are kept'), value: 0 }] : []),
   ];
-  const prompt = t('How often, while VS Code is open?');
+  const prompt = t('How often should backups run while VS Code is open?');
   const picked = await pickOne<number | 'other'>(title, prompt, choices, before?.hours ?? 24);
   return picked === 'other' ? await typeHours(title) : picked;
 }
@@ -29,7 +29,7 @@ async function typeHours(title: string): Promise<number | undefined> {
   await askSteps(title, () => [
     {
       kind: 'text',
-      prompt: t('Hours between two backups'),
+      prompt: t('Hours between backups'),
       validate: (text) => (isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', mostHours)),
       apply: (text) => (hours = Number(text)),
     },
@@ -50,7 +50,7 @@ export async function askTimeOfDay(
       kind: 'text',
       prompt:
         hours < 24
-          ? t('Local time of one of the backups of each day. Leave it empty to count from the previous backup.')
+          ? t('Local time of one of the daily backups. Leave it empty to count from the previous backup.')
           : t('Local time of day. Leave it empty to count from the previous backup.'),
       placeholder: '02:30',
       value: current ?? '',
