@@ -14,7 +14,7 @@ async function main(args: string[]): Promise<RunStatus> {
       process.stdout.write(invocation === 'help' ? help : `${readVersion()}\n`);
       return 'ok';
     }
-    outcome = await runCommand(invocation, cancelledBySignals());
+    outcome = await runCommand(invocation, createTerminationSignal());
   } catch (error) {
     outcome = { ...reportError(error), error: toPlainError(error) };
   }
@@ -27,7 +27,7 @@ async function main(args: string[]): Promise<RunStatus> {
  * Returns a signal that aborts on SIGINT or SIGTERM. A second signal has no further effect, because `timeout` and npm
  * send each signal twice.
  */
-function cancelledBySignals(): AbortSignal {
+function createTerminationSignal(): AbortSignal {
   const controller = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => controller.abort());
   return controller.signal;

@@ -4,7 +4,7 @@ import {
   formatBytes,
   redact,
   redactedJson,
-  visible,
+  escapeInvisible,
   type PlainError,
   type RunEvent,
   type RunProgress,
@@ -15,7 +15,7 @@ import {
 export type Outcome = RunReport & ({ result: object } | { error: PlainError });
 
 /** Minimum interval between progress lines. It is long because a CI log keeps every line. */
-const progressMs = 5000;
+const progressIntervalMs = 5000;
 
 /** Prints a result to standard output. An error goes to standard error, unless JSON output is requested. */
 export function printOutcome(outcome: Outcome, asJson: boolean): void {
@@ -33,7 +33,7 @@ export function createLog(quiet: boolean): (event: RunEvent<never>) => void {
   return (event) => {
     if (quiet) return;
     if (event.kind === 'message') printLine(process.stderr, `${event.level}: ${event.text}`);
-    if (event.kind === 'progress' && performance.now() - lastProgress >= progressMs) {
+    if (event.kind === 'progress' && performance.now() - lastProgress >= progressIntervalMs) {
       lastProgress = performance.now();
       printLine(process.stderr, `progress: ${describeProgress(event.progress)}`);
     }
@@ -50,5 +50,5 @@ function describeProgress({ streamsDone, streamsTotal, bytes, total }: RunProgre
  * and must not control the terminal.
  */
 function printLine(output: NodeJS.WriteStream, text: string): void {
-  output.write(`${visible(redact(text))}\n`);
+  output.write(`${escapeInvisible(redact(text))}\n`);
 }

@@ -16,16 +16,16 @@ const options = {
   help: { type: 'boolean', short: 'h' },
 } as const;
 
-const common = ['context', 'directory', 'json', 'quiet'];
-const optionsOf = {
-  backup: [...common, 'stream', 'no-data', 'no-consumers', 'parallel', 'allow-programs'],
-  verify: [...common, 'parallel'],
-  drift: [...common, 'stream', 'allow-programs'],
+const commonOptions = ['context', 'directory', 'json', 'quiet'];
+const optionsByCommand = {
+  backup: [...commonOptions, 'stream', 'no-data', 'no-consumers', 'parallel', 'allow-programs'],
+  verify: [...commonOptions, 'parallel'],
+  drift: [...commonOptions, 'stream', 'allow-programs'],
 };
 
 /** A parsed command line. Paths are absolute. */
 export interface Invocation {
-  command: keyof typeof optionsOf;
+  command: keyof typeof optionsByCommand;
   context: string | undefined;
   source: string | undefined;
   streams: string[] | undefined;
@@ -48,21 +48,21 @@ export function readArguments(args: string[]): Invocation | 'help' | 'version' {
   if (values.help) return 'help';
   if (values.version) return 'version';
   const [command = '', ...sources] = positionals;
-  if (!isCommand(command)) throw invalid('The command must be backup, verify or drift.');
+  if (!isCommand(command)) throw usageError('The command must be backup, verify or drift.');
   const seen = new Set<string>();
   for (const { name, value } of tokens.filter((token) => token.kind === 'option')) {
-    if (!optionsOf[command].includes(name)) throw invalid(`The ${command} command has no option --${name}.`);
-    if (value === '') throw invalid(`--${name} must not be empty.`);
-    if (seen.has(name) && name !== 'stream') throw invalid(`--${name} was specified more than once.`);
+    if (!optionsByCommand[command].includes(name)) throw usageError(`The ${command} command has no option --${name}.`);
+    if (value === '') throw usageError(`--${name} must not be empty.`);
+    if (seen.has(name) && name !== 'stream') throw usageError(`--${name} was specified more than once.`);
     seen.add(name);
   }
   const [source] = sources;
   if (command === 'backup' && source !== undefined)
-    throw invalid('The backup command accepts only options, such as --stream.');
+    throw usageError('The backup command accepts only options, such as --stream.');
   if (sources.length > 1 || source === '')
-    throw invalid(`The ${command} command accepts only one source, which must not be empty.`);
+    throw usageError(`The ${command} command accepts only one source, which must not be empty.`);
   const { parallel = '2' } = values;
-  if (!/^[1-8]$/.test(parallel)) throw invalid('--parallel must be a number from 1 to 8.');
+  if (!/^[1-8]$/.test(parallel)) throw usageError('--parallel must be a number from 1 to 8.');
   checkStreamNames(values.stream, '--stream');
   return {
     command,
@@ -84,14 +84,14 @@ function parse(args: string[]) {
   } catch (error) {
     // Keep only the first sentence. The rest of Node's message explains how to pass an argument that starts with a
     // dash.
-    throw invalid(`${messageOf(error).split(/\.\s/)[0]}.`);
+    throw usageError(`${messageOf(error).split(/\.\s/)[0]}.`);
   }
 }
 
 function isCommand(word: string): word is Invocation['command'] {
-  return Object.hasOwn(optionsOf, word);
+  return Object.hasOwn(optionsByCommand, word);
 }
 
-function invalid(problem: string): BackupError {
+function usageError(problem: string): BackupError {
   return new BackupError('invalidOption', `${problem} See --help.`);
 }

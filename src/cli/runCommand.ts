@@ -2,14 +2,14 @@ import {
   backup,
   compareConfiguration,
   configurationFolderOf,
-  follow,
+  forwardRunEvents,
   newestSetOf,
   reportBackup,
   reportDrift,
   reportVerification,
   verifyBackup,
 } from '../engine';
-import { contextOf, settingsOf } from './chosenContext';
+import { resolveContextName, resolveReadOnlySettings } from './resolveContextName';
 import { readVersion, workerFile } from './installation';
 import { createLog, type Outcome } from './output';
 import type { Invocation } from './readArguments';
@@ -26,7 +26,7 @@ export function runCommand(invocation: Invocation, signal: AbortSignal): Promise
 async function backUp(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, streams, data, consumers, parallel, quiet } = invocation;
   const request = {
-    settings: await settingsOf(invocation, signal),
+    settings: await resolveReadOnlySettings(invocation, signal),
     backupFolder: directory,
     ...(streams && { streams }),
     data,
@@ -37,23 +37,23 @@ async function backUp(invocation: Invocation, signal: AbortSignal): Promise<Outc
     workerFile,
     toolVersion: readVersion(),
   };
-  const result = await follow(backup(request, signal), createLog(quiet));
+  const result = await forwardRunEvents(backup(request, signal), createLog(quiet));
   return { ...reportBackup(result), result };
 }
 
 async function verify(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, parallel, quiet } = invocation;
-  const source = invocation.source ?? (await newestSetOf(directory, await contextOf(invocation)));
-  const result = await follow(verifyBackup({ source, parallel, workerFile }, signal), createLog(quiet));
+  const source = invocation.source ?? (await newestSetOf(directory, await resolveContextName(invocation)));
+  const result = await forwardRunEvents(verifyBackup({ source, parallel, workerFile }, signal), createLog(quiet));
   return { ...reportVerification(result), result };
 }
 
 async function checkDrift(invocation: Invocation, signal: AbortSignal): Promise<Outcome> {
   const { directory, streams, quiet } = invocation;
-  const settings = await settingsOf(invocation, signal);
+  const settings = await resolveReadOnlySettings(invocation, signal);
   const source = invocation.source ?? configurationFolderOf(directory, settings.context);
   const request = { settings, source, ...(streams && { streams }), workerFile };
-  const { pairs, problems } = await follow(compareConfiguration(request, signal), createLog(quiet));
+  const { pairs, problems } = await forwardRunEvents(compareConfiguration(request, signal), createLog(quiet));
   const result = { compared: pairs.map(({ compared }) => compared), problems };
   return { ...reportDrift(result, streams), result };
 }

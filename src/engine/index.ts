@@ -9,8 +9,8 @@ export * from './recoveryResults';
 export * from './results';
 export { removeAbandoned } from './backupSet/read/abandonedSets';
 export { configurationFilesIn } from './backupSet/read/configurationFiles';
-export { configurationFolderOf } from './backupSet/configuration/folder';
-export { ConfigurationReader, type FolderContent } from './backupSet/sources/reader';
+export { configurationFolderOf } from './backupSet/configuration/configurationFolder';
+export { ConfigurationReader, type FolderContent } from './backupSet/sources/configurationReader';
 export type {
   ConfigurationProblem,
   ConfigurationSource,
@@ -21,15 +21,15 @@ export { findBackups, type FoundBackup } from './backupSet/read/findBackups';
 export { outlineSet } from './backupSet/read/outlineSet';
 export { readListedStreams } from './backupSet/read/readSet';
 export { newestSetOf } from './backupSet/read/setsOfContext';
-export { KnownSummaries } from './backupSet/read/knownSummaries';
+export { SetSummaryCache } from './backupSet/read/setSummaryCache';
 export { inspectSource } from './backupSet/read/inspectSource';
 export { changesOfSet, type ChangedFile, type SetChanges } from './backupSet/manifest/changesOfSet';
 export { knownSource, type KnownSource } from './backupSet/manifest/knownSource';
 export type { Manifest, ManifestStream } from './backupSet/manifest/manifest';
 export { removeSet } from './backupSet/write/removeSet';
 export { isSetFolderName } from './backupSet/layout/layout';
-export { undoFolderOf } from './backupSet/configuration/saved';
-export { findUndoPlace } from './backupSet/configuration/undoPlace';
+export { undoFolderOf } from './backupSet/configuration/saveConfigurations';
+export { findUndoFolder } from './backupSet/configuration/findUndoFolder';
 export { configurationFileName, contextFolderName } from './backupSet/layout/names';
 export { readConfigurations } from './backupSet/sources/readConfigurations';
 export { setFolderOf, type BackupSource, type SourceStream } from './backupSet/read/source';
@@ -53,7 +53,7 @@ export { describeChange } from './config/fields/describeField';
 export { differencesOf } from './config/fields/differences';
 export { entityNameProblem } from './config/names/entityName';
 export { relatedStreamName } from './config/names/feeds';
-export { changesBetween, inFormOf, newestServer, type ServerOfDefaults } from './config/verdict/inFormOf';
+export { changesBetween, formatToMatch, newestServer, type ServerDefaults } from './config/verdict/formatToMatch';
 export { kindOfText } from './config/text/kindOfText';
 export { quantityAt, type QuantityAt } from './config/text/quantityAt';
 export { applyConfiguration } from './jobs/configuration/apply';
@@ -73,11 +73,11 @@ export {
 export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
 export { planConfiguration } from './jobs/configuration/plan/planSource';
 export { assertSameAsPlanned, describeKnownServer, type KnownServer } from './jobs/run/knownServer';
-export { describeLeft } from './jobs/restore/leftOvers';
+export { describeLeftBehind } from './jobs/restore/cleanUpFailedRestore';
 export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export { extractToStore } from './jobs/extract/extractToStore';
-export { onNoDisk } from './jobs/extract/storedForm';
+export { v2NotExtractableReason } from './jobs/extract/storedForm';
 export { planRestore } from './jobs/restore/planRestore';
 export { planStreamChange, type StreamChangeRequest } from './jobs/configuration/plan/planStreamChange';
 export { readConfigurationSource, type ConfigurationSourceRequest } from './jobs/configuration/read/readSource';
@@ -91,28 +91,28 @@ export { describeLeftByRestore } from './jobs/recovery/leftByRestores';
 export { failBackSteps, mirrorInReport, promotionSteps } from './jobs/recovery/promotionSteps';
 export { extentOf } from './jobs/recovery/seenStreams';
 export { withoutServers } from './jobs/recovery/withoutServers';
-export { lookAtMirror, type MirrorOnServer, type MirrorRequest } from './jobs/replace/lookAtMirror';
+export { inspectMirror, type MirrorOnServer, type MirrorRequest } from './jobs/replace/inspectMirror';
 export { promoteInPlace } from './jobs/replace/promoteInPlace';
 export {
   assertStillLost,
   decidePromotion,
-  namesToGoOn,
+  promotedNameChoices,
   type Promotion,
-  type WantedPromotion,
+  type MirrorPromotionOptions,
 } from './jobs/replace/promotion';
 export { awaitReplicas } from './jobs/peers/awaitReplicas';
 export { planServerRemoval } from './jobs/peers/planServerRemoval';
 export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRemoval';
 export { removePeer } from './jobs/peers/removePeer';
 export { removeServer } from './jobs/peers/removeServer';
-export { serverAccounts } from './jobs/peers/serverAccounts';
+export { readServerAccounts } from './jobs/peers/readServerAccounts';
 export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
 export { replaceStreams, type ReplaceRequest } from './jobs/replace/replaceStreams';
 export { restore } from './jobs/restore/restore';
 export type { PlannedStream, RestorePlan, RestoreRequest } from './jobs/restore/restorePlan';
 export { copySet, type CopySetRequest } from './jobs/sets/copySet';
 export { deleteSet } from './jobs/sets/deleteSet';
-export { assertFreeSet, lookAtSets, type SetAtStake } from './jobs/sets/lookAtSets';
+export { assertSetNotInUse, assessSetDeletion, type SetDeletionImpact } from './jobs/sets/assessSetDeletion';
 export { renamedSet, setNameProblem } from './jobs/sets/nameOfSet';
 export { planPruning, type PruneRequest } from './jobs/sets/planPruning';
 export { pruneSets, type PruneSetsRequest } from './jobs/sets/pruneSets';
@@ -120,8 +120,8 @@ export { exitCodes, reportError, type RunReport, type RunStatus } from './jobs/r
 export { reportBackup } from './jobs/report/reportBackup';
 export { reportDrift } from './jobs/report/reportDrift';
 export { reportVerification } from './jobs/report/reportVerification';
-export { follow } from './jobs/run/follow';
-export { shortestPauseMs, type BackupSchedule } from './jobs/schedule/nextBackup';
+export { forwardRunEvents } from './jobs/run/forwardRunEvents';
+export { minRetryDelayMs, type BackupSchedule } from './jobs/schedule/nextBackup';
 export { canHaveTimeOfDay, isTimeOfDay } from './jobs/schedule/timeOfDay';
 export { ScheduledBackup, type ScheduledReport } from './jobs/schedule/scheduledBackup';
 export { verifyBackup } from './jobs/verify/verify';
@@ -135,19 +135,19 @@ export {
   type CompareConfigurationRequest,
   type LiveComparison,
 } from './jobs/configuration/compare/compareLive';
-export type { ComparedPair, LiveConfigurationOf } from './jobs/configuration/compare/comparison';
-export { serverOfDefaults } from './jobs/configuration/compare/serverOfDefaults';
+export type { ComparedPair, NamedConfiguration } from './jobs/configuration/compare/comparison';
+export { readServerDefaults } from './jobs/configuration/compare/readServerDefaults';
 export { connectServer } from './nats/connection/connect';
-export { compareNames, JetStreamApi, type FirstStreams } from './nats/api/jetstreamApi';
+export { compareNames, JetStreamApi, type FirstStreamPage } from './nats/api/jetstreamApi';
 export {
   mayBeLeftByRestore,
-  troubleOfGroup,
-  troubleOfStream,
-  unansweredStream,
-  type ReplicaTrouble,
-  type ReplicaTroubleKind,
-} from './nats/api/replicaTrouble';
-export { hearStreams } from './nats/api/streamAdvisories';
+  findGroupReplicaProblem,
+  findStreamReplicaProblem,
+  unavailableStreamProblem,
+  type ReplicaProblem,
+  type ReplicaProblemKind,
+} from './nats/api/replicaProblem';
+export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
 export { readOnlyContext } from './nats/connection/readOnly';
 export type { ConnectionStatus, ServerConnection, ServerFacts } from './nats/connection/serverConnection';
 export { mostShownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from './messageResults';
@@ -164,10 +164,10 @@ export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } f
 export { resolveOperation, type ResolutionResult } from './jobs/replace/resolveOperation';
 export { isInside } from './util/isInside';
 export { fileStamp } from './disk/fileStamp';
-export { makePrivateFolder } from './disk/privateFile';
+export { createPrivateFolder } from './disk/privateFile';
 export { replaceFile } from './disk/replaceFile';
 export { findStore, type ServerStore } from './serverStore/findStore';
-export { stoppedWord, whoUses } from './serverStore/assertStopped';
+export { stoppedWord, findFolderUsers } from './serverStore/assertStopped';
 export { prepareThread } from './transfer/threads/spareThread';
 export { onAbort } from './util/abort';
 export { countOf } from './util/countOf';
@@ -176,15 +176,15 @@ export { groupDigits } from './util/groupDigits';
 export { formatBytes } from './util/formatBytes';
 export { formatDuration } from './util/formatDuration';
 export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
-export { checkStreamNames } from './util/heldName';
+export { checkStreamNames } from './util/existingName';
 export { inParallel } from './util/inParallel';
 export { isObject } from './util/isObject';
 export { joinNames } from './util/joinNames';
 export { parseJson, stringifyJson } from './util/json/losslessJson';
 export { redactedJson } from './util/json/redactedJson';
 export { RepeatedNameError } from './util/json/repeatedName';
-export { OneAtATime } from './util/oneAtATime';
-export { inTurns, Turns } from './util/turns';
-export { visible } from './util/visible';
+export { CoalescingRunner } from './util/coalescingRunner';
+export { mapYielding, EventLoopYielder } from './util/eventLoopYielder';
+export { escapeInvisible } from './util/escapeInvisible';
 export type { BackupRequest } from './jobs/backup/backupRequest';
 export type { VerifyRequest } from './jobs/verify/verifyRequest';

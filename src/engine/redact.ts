@@ -7,7 +7,7 @@
  */
 export function redact(text: string): string {
   let clean = text;
-  for (const { value, pattern } of known()) {
+  for (const { value, pattern } of knownSecrets()) {
     if (clean.includes(value)) clean = clean.replace(pattern, '…');
   }
   clean = redactName(clean);
@@ -27,12 +27,12 @@ export function redactName(name: string): string {
 }
 
 /** Returns whether a field name indicates a secret value, such as `password` or `metadata.api_token`. */
-export function namesSecret(name: string): boolean {
+export function isSecretFieldName(name: string): boolean {
   return /passw|secret|token|credential|user_(seed|jwt)|(api|access|private)[_-]?key/i.test(name);
 }
 
 /** Returns whether the text contains an NKEY seed, a JWT, a PEM block or a credentials file at any position. */
-export function holdsKey(text: string): boolean {
+export function containsKey(text: string): boolean {
   return keyShapes.some(({ shape }) => text.search(shape) >= 0);
 }
 
@@ -62,25 +62,25 @@ export function rememberSecrets(values: readonly (string | undefined)[], shown: 
   ordered = undefined;
 }
 
-interface Known {
+interface KnownSecret {
   value: string;
   pattern: RegExp;
 }
 
 const secrets = new Map<string, (form: string) => RegExp>();
 const names = new Set<string>();
-let ordered: readonly Known[] | undefined;
+let ordered: readonly KnownSecret[] | undefined;
 
 /** Returns every encoding of every registered secret, longest first because one may contain another. */
-function known(): readonly Known[] {
+function knownSecrets(): readonly KnownSecret[] {
   ordered ??= [...secrets]
     .filter(([value]) => !names.has(value.toLowerCase()))
-    .flatMap(([value, patternFor]) => formsOf(value).map((form) => ({ value: form, pattern: patternFor(form) })))
+    .flatMap(([value, patternFor]) => encodingsOf(value).map((form) => ({ value: form, pattern: patternFor(form) })))
     .sort((a, b) => b.value.length - a.value.length);
   return ordered;
 }
 
-function formsOf(value: string): string[] {
+function encodingsOf(value: string): string[] {
   // Round-trip through bytes, because a lone surrogate cannot be URL-encoded.
   const encoded = encodeURIComponent(Buffer.from(value).toString());
   const strict = encoded.replace(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
@@ -92,11 +92,11 @@ function formsOf(value: string): string[] {
  * good.
  */
 function patternOf(value: string): ((form: string) => RegExp) | undefined {
-  const anywhere = (form: string) => new RegExp(escaped(form), 'g');
-  const alone = (form: string) => new RegExp(`(?<![\\p{L}\\p{N}])${escaped(form)}(?![\\p{L}\\p{N}])`, 'gu');
+  const anywhere = (form: string) => new RegExp(escapeRegExp(form), 'g');
+  const alone = (form: string) => new RegExp(`(?<![\\p{L}\\p{N}])${escapeRegExp(form)}(?![\\p{L}\\p{N}])`, 'gu');
   if (isPlain(value)) {
-    const least = /^\d/.test(value) ? 6 : 4;
-    return value.length < least || commonWords.has(value.toLowerCase()) ? undefined : alone;
+    const minLength = /^\d/.test(value) ? 6 : 4;
+    return value.length < minLength || commonWords.has(value.toLowerCase()) ? undefined : alone;
   }
   if (value.length < 3) return undefined;
   return value.length < 6 ? alone : anywhere;
@@ -111,7 +111,7 @@ function isLineOfKey(line: string): boolean {
   return line.length >= 16 && !line.startsWith('-----');
 }
 
-function escaped(text: string): string {
+function escapeRegExp(text: string): string {
   return text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 }
 
@@ -154,13 +154,13 @@ const namedValue =
   /((?:password|passwd|token|user_seed|user_jwt|secret)["']?\s*[:=]\s*)("(?:[^"\\]|\\.)*"|'[^']*'|[^\s,;}]+)/gi;
 
 /** Maximum length of a word that is searched for addresses. The search can take quadratic time. */
-const longestSearched = 2048;
+const maxSearchedLength = 2048;
 
 function redactAddresses(word: string): string {
   const last = word.lastIndexOf('@');
   if (last < 0) return word;
-  if (word.length > longestSearched) return `…${word.slice(last)}`;
-  const clean = word.replace(addresses, (_, scheme: string, rest: string) => scheme + withoutUsers(rest));
+  if (word.length > maxSearchedLength) return `…${word.slice(last)}`;
+  const clean = word.replace(addresses, (_, scheme: string, rest: string) => scheme + redactUserInfo(rest));
   return clean.replace(bareAddress, '…@');
 }
 
@@ -168,7 +168,7 @@ function redactAddresses(word: string): string {
  * Removes everything before the last @ of each URL, because the start of user information with unusual characters is
  * ambiguous.
  */
-function withoutUsers(text: string): string {
+function redactUserInfo(text: string): string {
   if (!text.includes('@')) return text;
   return text
     .split(/,(?=[a-z][a-z0-9+.-]*:\/\/)/i)

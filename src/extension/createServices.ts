@@ -24,7 +24,7 @@ import { ContextSecrets } from './services/contexts/secrets';
 import { ProgramConsent } from './services/contexts/programConsent';
 import { BackupDocuments } from './services/documents/backupDocuments';
 import { Drafts } from './services/documents/drafts';
-import { KeptText } from './services/documents/keptText';
+import { PersistentText } from './services/documents/persistentText';
 import { LiveDocuments } from './services/documents/liveDocuments';
 import { MessagePages } from './services/documents/messagePages';
 import { PlanPages } from './services/documents/planPages';
@@ -41,7 +41,7 @@ import { Promotions } from './services/runs/promotions';
 import { Runner } from './services/runs/runner';
 import { Removals } from './services/runs/removals';
 import { Transfers } from './services/runs/transfers';
-import { UndoPlaces } from './services/runs/undoPlaces';
+import { UndoFolders } from './services/runs/undoFolders';
 import { Schedules } from './services/schedules/schedules';
 import { Settings } from './services/settings';
 import { t } from './ui/l10n';
@@ -82,7 +82,7 @@ export function createServices(context: ExtensionContext): Services {
   const live = new LiveUpdates(contexts, connections, settings, log);
   const access = new ContextAccess(contexts, connections);
 
-  const undoPlaces = new UndoPlaces(settings, context.globalStorageUri.fsPath);
+  const undoPlaces = new UndoFolders(settings, context.globalStorageUri.fsPath);
   const failedRestores = new FailedRestores(context.globalState);
   const transfers = new Transfers(settings, runner, requests, settingsOf, installation, undoPlaces, failedRestores);
   const removals = new Removals(settings, runner, requests, settingsOf, installation, undoPlaces, connections);
@@ -121,9 +121,9 @@ export function createServices(context: ExtensionContext): Services {
     settings,
   );
   // Windows without a folder share one storage location.
-  const { fsPath: memory } = context.storageUri ?? context.globalStorageUri;
+  const { fsPath: storagePath } = context.storageUri ?? context.globalStorageUri;
   const drafts = new Drafts(
-    new KeptText(join(memory, 'drafts.json'), (error) => log.error(t('Could not save drafts'), error)),
+    new PersistentText(join(storagePath, 'drafts.json'), (error) => log.error(t('Could not save drafts'), error)),
   );
   const comparisons = new Comparisons(runner, settingsOf, liveDocuments, backupDocuments, workerFile);
   const fileContexts = new FileContexts(contexts, backupSets);

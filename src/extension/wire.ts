@@ -4,7 +4,7 @@ import type { JetStreamBackupApi } from './api';
 import { registerTools } from './agents/registerTools';
 import { createCommands } from './commands';
 import { OperationPrompts } from './commands/operations/operationPrompts';
-import { createVerbs, registerCommands } from './commands/register';
+import { createApi, registerCommands } from './commands/register';
 import { createServices } from './createServices';
 import { registerDraftLenses } from './editors/draftLenses';
 import { registerConfigurationDocuments } from './editors/configurationDocuments';
@@ -14,7 +14,7 @@ import { registerMessagePages } from './editors/messagesPage';
 import { registerPlanPages } from './editors/planPage';
 import { registerResultPages } from './editors/resultPage';
 import { registerRunbookPages } from './editors/runbookPage';
-import { keepSavedFiles } from './editors/savedFiles';
+import { protectBackupFiles } from './editors/protectBackupFiles';
 import { registerTasks } from './tasks/registerTasks';
 import { createBackupsView } from './views/backups/backupsView';
 import { createRecoveryView } from './views/recovery/recoveryView';
@@ -31,7 +31,7 @@ export interface Wired {
 export function wire(context: ExtensionContext): Wired {
   const services = createServices(context);
   const { table, rows } = createCommands(services);
-  const verbs = createVerbs(table, services.log);
+  const verbs = createApi(table, services.log);
   const operations = new OperationPrompts(services);
   context.subscriptions.push(
     registerCommands(table, { ...rows, resolveOperation: (selection) => operations.choose(selection) }, services),
@@ -42,7 +42,7 @@ export function wire(context: ExtensionContext): Wired {
     createRecoveryView(services),
 
     registerConfigurationDocuments(services.liveDocuments, services.backupDocuments),
-    keepSavedFiles(services.fileContexts),
+    protectBackupFiles(services.fileContexts),
     registerConfigurationLenses(services.fileContexts),
     registerConfigurationHovers(),
     registerDraftLenses(services.drafts),
@@ -53,5 +53,5 @@ export function wire(context: ExtensionContext): Wired {
     registerTools(verbs, services),
     registerTasks(verbs, services),
   );
-  return { api: verbs, end: () => Promise.all([services.runner.end(), services.drafts.kept()]) };
+  return { api: verbs, end: () => Promise.all([services.runner.cancelAllAndWait(), services.drafts.kept()]) };
 }

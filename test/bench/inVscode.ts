@@ -14,7 +14,7 @@ import { backupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
 import { printMarked } from '../support/vscode/printMarked';
-import { Steps, untilIdle } from './steps';
+import { Steps, waitUntilIdle } from './steps';
 
 const setsInFolder = 1000;
 
@@ -38,15 +38,15 @@ export async function run(): Promise<void> {
     const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
     assert.ok(extension?.isActive === false, 'the extension is active although nobody needed it');
     await extensions.getExtension('vscode.emmet')?.activate();
-    await untilIdle();
+    await waitUntilIdle();
     await steps.measure('before activation', () => Promise.resolve());
     await steps.measure('activation', () => extension.activate());
-    await bigStream(steps, other, join(folder, 'big'));
-    await manySets(steps, folder);
-    const drift = await listAccount(steps, owned);
-    await copyAccount(steps, drift, join(folder, 'account'));
-    await largeSet(steps, join(folder, 'account'));
-    await bareRows(steps, owned);
+    await measureBigStream(steps, other, join(folder, 'big'));
+    await measureManySets(steps, folder);
+    const drift = await measureAccountListing(steps, owned);
+    await measureAccountCopy(steps, drift, join(folder, 'account'));
+    await measureLargeSet(steps, join(folder, 'account'));
+    await measurePlainRows(steps, owned);
   } catch (error) {
     printMarked(error);
     throw error;
@@ -56,7 +56,7 @@ export async function run(): Promise<void> {
   }
 }
 
-async function bigStream(steps: Steps, url: string, directory: string): Promise<void> {
+async function measureBigStream(steps: Steps, url: string, directory: string): Promise<void> {
   const { directory: source, streams } = await steps.measure('big stream: backup', () => backUp('other', directory));
   const verify = () => commands.executeCommand<VerifyResult>('jetstream.verifyBackup', { source });
   assert.ok((await steps.measure('big stream: verify', verify)).whole);
@@ -66,7 +66,7 @@ async function bigStream(steps: Steps, url: string, directory: string): Promise<
   await deleteStream(url, name);
 }
 
-async function manySets(steps: Steps, folder: string): Promise<void> {
+async function measureManySets(steps: Steps, folder: string): Promise<void> {
   const options = { context: 'bench', streams: ['STREAM_0'], directory: join(folder, 'one') };
   const { directory: set = '' } = await commands.executeCommand<BackupResult>('jetstream.backupStream', options);
   const many = join(folder, 'many');
@@ -87,16 +87,16 @@ async function manySets(steps: Steps, folder: string): Promise<void> {
  * Measures opening and refreshing a large backup set. Every change on disk refreshes the view, including all expanded
  * rows.
  */
-async function largeSet(steps: Steps, folder: string): Promise<void> {
+async function measureLargeSet(steps: Steps, folder: string): Promise<void> {
   const owned = new Disposables();
   const { sets, tree } = await backupsTree(owned, folder);
   const [set] = await tree.getChildren((await tree.getChildren()).find((row) => row.path === folder));
   assert.ok(set);
-  await untilIdle();
+  await waitUntilIdle();
   await steps.measure('its backup: opened', () => tree.getChildren(set));
   await steps.measure('its backup: renewed', () => {
     sets.refresh();
-    return tree.renew();
+    return tree.reload();
   });
   owned.dispose();
 }
@@ -105,7 +105,7 @@ async function largeSet(steps: Steps, folder: string): Promise<void> {
  * Measures listing the account in a real tree view, which stays open. The benchmark needs its own rows to detect when
  * VS Code has received them.
  */
-async function listAccount(steps: Steps, owned: Disposables): Promise<Drift> {
+async function measureAccountListing(steps: Steps, owned: Disposables): Promise<Drift> {
   const { tree, drift } = createContextsTree(owned);
   const view = owned.add(createRowView(viewIds.contexts, tree));
   const context = (await tree.getChildren()).find((row) => row.context === 'bench');
@@ -113,7 +113,7 @@ async function listAccount(steps: Steps, owned: Disposables): Promise<Drift> {
   // Preload the client library. Test code loads it as many files, whereas the bundle has only one.
   await import('../../src/engine/nats/connection/dial.js');
   await view.reveal(context);
-  await untilIdle();
+  await waitUntilIdle();
   await steps.measure('account: first rows', () => view.reveal(context, { expand: true }));
   context.forget();
   await steps.measure('account: all rows, anew', async () => {
@@ -123,14 +123,14 @@ async function listAccount(steps: Steps, owned: Disposables): Promise<Drift> {
   return drift;
 }
 
-async function copyAccount(steps: Steps, drift: Drift, directory: string): Promise<void> {
+async function measureAccountCopy(steps: Steps, drift: Drift, directory: string): Promise<void> {
   const { directory: source = '' } = await steps.measure('account: backup', () => backUp('bench', directory));
   const compare = () => commands.executeCommand('jetstream.compareWithLive', { context: 'bench', source });
   await steps.measure('account: comparison', compare);
   const files = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups', 'bench', 'config');
   drift.show(false);
   cpSync(join(source, 'config'), files, { recursive: true });
-  await untilIdle();
+  await waitUntilIdle();
   await steps.measure('account: drift', () => {
     drift.show(true);
     return eventually(() => assert.ok(drift.reportOf('bench')));
@@ -139,7 +139,7 @@ async function copyAccount(steps: Steps, drift: Drift, directory: string): Promi
 }
 
 /** Measures VS Code's own overhead for a tree with many rows. */
-async function bareRows(steps: Steps, owned: Disposables): Promise<void> {
+async function measurePlainRows(steps: Steps, owned: Disposables): Promise<void> {
   const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}`);
   const treeDataProvider = {
     getChildren: () => names,
@@ -152,13 +152,13 @@ async function bareRows(steps: Steps, owned: Disposables): Promise<void> {
 }
 
 async function backUp(context: string, directory: string): Promise<BackupResult> {
-  const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
+  const result = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
     context,
     data: true,
     directory,
   });
-  assert.ok(made.streams.every(({ outcome }) => outcome === 'backedUp'));
-  return made;
+  assert.ok(result.streams.every(({ outcome }) => outcome === 'backedUp'));
+  return result;
 }
 
 async function restore(source: string | undefined): Promise<void> {

@@ -2,13 +2,13 @@ import { writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { measureThread, slowness } from '../support/vscode/threadLoad';
+import { measureThread, measureCpuSlowdown } from '../support/vscode/threadLoad';
 
 /** Idle threshold: the thread counts as idle if it uses less than `mostMs` of CPU time within `forMs`. */
 const idle = { forMs: 2000, mostMs: 200 };
 
 /** One measurement from VS Code's extension host. */
-export interface InVscode {
+export interface HostMeasurement {
   what: string;
   seconds: number;
   /** Longest event loop stall of the extension host, in milliseconds. */
@@ -25,7 +25,7 @@ export interface InVscode {
 
 /** Runs measurements in sequence, and writes all results to a file after each one. */
 export class Steps {
-  private readonly measured: InVscode[] = [];
+  private readonly measured: HostMeasurement[] = [];
 
   constructor(private readonly file: string) {}
 
@@ -36,7 +36,7 @@ export class Steps {
   async measure<T>(what: string, body: () => PromiseLike<T>): Promise<T> {
     let seconds = 0;
     let peak = { memory: 0, young: 0 };
-    const looks = setInterval(() => {
+    const sampler = setInterval(() => {
       const memory = process.memoryUsage.rss();
       if (memory > peak.memory) peak = { memory, young: youngBytes() };
     }, 50);
@@ -44,18 +44,18 @@ export class Steps {
       const begin = performance.now();
       const result = await body();
       seconds = (performance.now() - begin) / 1000;
-      await untilIdle();
+      await waitUntilIdle();
       return result;
     };
-    const { result, longestBlock } = await measureThread(timed).finally(() => clearInterval(looks));
-    this.measured.push({ what, seconds, longestBlock, ...peak, kept: heapInUse(), slowness: slowness() });
+    const { result, longestBlock } = await measureThread(timed).finally(() => clearInterval(sampler));
+    this.measured.push({ what, seconds, longestBlock, ...peak, kept: heapInUse(), slowness: measureCpuSlowdown() });
     writeFileSync(this.file, JSON.stringify(this.measured));
     return result;
   }
 }
 
 /** Waits until the thread is idle. VS Code's built-in extensions start on the same thread. */
-export async function untilIdle(): Promise<void> {
+export async function waitUntilIdle(): Promise<void> {
   for (;;) if ((await measureThread(() => delay(idle.forMs))).total < idle.mostMs) return;
 }
 

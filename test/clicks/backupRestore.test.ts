@@ -7,8 +7,8 @@ import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/relay';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeBigStream } from '../support/streams/bigStream';
-import { deleteStream, makeSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
+import { createBigStream } from '../support/streams/bigStream';
+import { deleteStream, createSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('backup and restore in the workbench', () => {
@@ -23,14 +23,14 @@ describe('backup and restore in the workbench', () => {
 
   it('backs up an account, restores a deleted stream, and replaces a stream after its name is typed', async () => {
     const { url } = server;
-    await makeSampleStreams(url);
+    await createSampleStreams(url);
     const [orders, events] = [await readStream(url, 'ORDERS'), await readStream(url, 'EVENTS')];
     const vscode = cleanUp(await openWithContexts(temp(), { local: { url }, other: { url } }), (each) => each.close());
     const beginRestore = async (stream: string) => {
       await vscode.runCommand('JetStream: Restore Streams…');
       await vscode.pickNewestBackup();
       await vscode.quickPickRow(stream).waitFor();
-      await vscode.untickAll();
+      await vscode.uncheckAll();
       await vscode.pickMany([stream]);
     };
 
@@ -75,7 +75,7 @@ describe('backup and restore in the workbench', () => {
 
   it('keeps nothing of a backup that is canceled from the status bar, by a reload, or from its notification @full', async () => {
     // Each backup would take over 90 seconds through the relay.
-    for (const name of ['BIG', 'OTHER']) await makeBigStream(server.url, { name, megabytes: 48 });
+    for (const name of ['BIG', 'OTHER']) await createBigStream(server.url, { name, megabytes: 48 });
     const relay = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 512 * 1024 });
     cleanUp(relay, (each) => each.cut());
     const backupFolder = temp('workspace', 'jetstream-backups');

@@ -14,7 +14,7 @@ import { eventually } from '../support/eventually';
 import { natsCliOk, oldNatsBackup } from '../support/servers/natsCli';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 import { newSet } from '../unit/backupSet/sampleSet';
@@ -33,7 +33,7 @@ describe('the Backups view in the workbench @full', () => {
 
   async function startSampleServer(): Promise<string> {
     const { url } = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
-    await makeSampleStreams(url);
+    await createSampleStreams(url);
     return url;
   }
 
@@ -69,7 +69,7 @@ describe('the Backups view in the workbench @full', () => {
     assert.deepEqual(await menuOf(setRow), [...backupMenu, ...fileMenu, ...setMenu]);
     assert.deepEqual(await menuOf(/^localbeing written$/), fileMenu);
     await writing.discard();
-    await vscode.treeRowGone('Backups', /being written/);
+    await vscode.waitForTreeRowRemoval('Backups', /being written/);
     assert.deepEqual(await menuOf(oldRow), [...backupMenu, ...fileMenu]);
     await vscode.expandTreeRow('Backups', oldRow);
     assert.deepEqual(await menuOf(/^EVENTSconfiguration only/), [...configurationMenu, ...fileMenu]);
@@ -98,7 +98,7 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.contextMenu('Backups', accountRow, 'Copy Path');
     await eventually(async () => assert.equal(await vscode.clipboard(), account));
     await vscode.rowButton('Backups', accountRow, 'Remove from List');
-    await vscode.treeRowGone('Backups', accountRow);
+    await vscode.waitForTreeRowRemoval('Backups', accountRow);
     assert.ok(existsSync(account));
 
     await vscode.contextMenu('Backups', setRow, 'Reveal in Explorer View');
@@ -141,7 +141,7 @@ describe('the Backups view in the workbench @full', () => {
     await vscode.rowButton('Backups', /^localabandoned, can be removed$/, 'Remove Abandoned Backup…');
     await vscode.dialog('Remove this abandoned backup?');
     await vscode.answerDialog('Remove');
-    await vscode.treeRowGone('Backups', /abandoned/);
+    await vscode.waitForTreeRowRemoval('Backups', /abandoned/);
     assert.ok(!existsSync(abandoned));
 
     await (await vscode.treeRow('Backups', damagedRow)).click();
@@ -152,7 +152,7 @@ describe('the Backups view in the workbench @full', () => {
     // VS Code on a server has no trash.
     await vscode.inputPrompt(/nothing brings back what is deleted\. Type delete to confirm/);
     await vscode.typeInput('delete');
-    await vscode.treeRowGone('Backups', damagedRow);
+    await vscode.waitForTreeRowRemoval('Backups', damagedRow);
     assert.ok(!existsSync(damaged));
     assert.ok(existsSync(kept));
 

@@ -5,7 +5,7 @@ import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -17,7 +17,7 @@ describe('a draft of a stream change @full', () => {
 
   beforeEach(async () => {
     const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     vscode = cleanUp(await openWithContexts(folder(), { local: { url: server.url } }), (each) => each.close());
   });
 

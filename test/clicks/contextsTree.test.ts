@@ -6,7 +6,7 @@ import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
-import { makeManyStreams, makeStreamsOfEveryKind } from '../support/streams/streamsOfEveryKind';
+import { createManyStreams, createStreamsOfEveryKind } from '../support/streams/streamsOfEveryKind';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -138,11 +138,11 @@ describe('Contexts view in the workbench', () => {
     await vscode.dialog('Remove context "clicked"?');
     await vscode.screenshot('contexts-remove');
     await vscode.answerDialog('Remove');
-    await vscode.treeRowGone('Contexts', /^clicked/);
+    await vscode.waitForTreeRowRemoval('Contexts', /^clicked/);
   });
 
   it('inspects a stream, then deletes its data after typed confirmations @full', async () => {
-    await makeStreamsOfEveryKind(server.url, shopUser);
+    await createStreamsOfEveryKind(server.url, shopUser);
     const vscode = await openWorkbench();
     const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
     const expectInEditor = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
@@ -206,7 +206,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.inputPrompt(/This deletes consumer DISPATCH of ORDERS in shop\./);
     await vscode.screenshot('delete-consumer-question');
     await vscode.typeInput('DISPATCH');
-    await vscode.treeRowGone('Contexts', /^DISPATCH/);
+    await vscode.waitForTreeRowRemoval('Contexts', /^DISPATCH/);
 
     await vscode.contextMenu('Contexts', /^ORDERS1/, 'Delete All Messages…');
     await vscode.pickQuickPick('Back up first, then delete');
@@ -221,11 +221,11 @@ describe('Contexts view in the workbench', () => {
     await vscode.inputPrompt(/This deletes stream ORDERS in shop.* No backup is made\. Type ORDERS to confirm/);
     await vscode.typeInput('ORDERS');
     await vscode.notification(/Deleted stream ORDERS\./);
-    await vscode.treeRowGone('Contexts', /^ORDERS0/);
+    await vscode.waitForTreeRowRemoval('Contexts', /^ORDERS0/);
   });
 
   it('keeps the selection and tooltip during live updates of an account with 2,000 streams @full', async () => {
-    await makeManyStreams(server.url, 2_000, shopUser);
+    await createManyStreams(server.url, 2_000, shopUser);
     const vscode = await openWorkbench();
     await vscode.expandTreeRow('Contexts', /^shop/);
     await vscode.treeRow('Contexts', /^Account.*2,000 streams/);
@@ -241,7 +241,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.treeRow('Contexts', /^S1999/);
     await vscode.screenshot('contexts-large');
     await vscode.page.keyboard.press('Home');
-    await vscode.treeRowGone('Contexts', /^S1999/);
+    await vscode.waitForTreeRowRemoval('Contexts', /^S1999/);
     // The find widget must reach rows that are scrolled out of view.
     await vscode.page.keyboard.press('Control+Alt+F');
     await vscode.page.keyboard.type('S1234');

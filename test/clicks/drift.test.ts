@@ -6,7 +6,7 @@ import { useTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
@@ -22,7 +22,7 @@ describe('configuration drift @full', () => {
     mkdirSync(folder('workspace'));
     execFileSync('git', ['init', '--quiet'], { cwd: folder('workspace') });
     server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     vscode = cleanUp(await openWithContexts(folder(), { local: { url: server.url } }), (each) => each.close());
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(560);

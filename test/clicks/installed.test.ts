@@ -5,10 +5,10 @@ import { eventually } from '../support/eventually';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
-import { planLimitOfOrders, restoreOrdersBeside } from '../support/vscode/firstSteps';
+import { planOrdersLimitChange, restoreOrdersUnderNewName } from '../support/vscode/firstSteps';
 import { openVscode } from '../support/vscode/servedVscode';
-import { untilTaken } from '../support/vscode/untilTaken';
-import { inputTimeout } from '../support/vscode/vscodeWindow';
+import { retryInputUntil } from '../support/vscode/retryInputUntil';
+import { inputTimeoutMs } from '../support/vscode/vscodeWindow';
 
 describe('a new installation @full', () => {
   // Hooks run in this order, so VS Code closes before its folder is removed.
@@ -34,18 +34,18 @@ describe('a new installation @full', () => {
 
     const { page } = vscode;
     const steps = page.locator('.getting-started-step');
-    const ticks = steps.locator('.codicon.complete:visible');
-    const ticked = (count: number) => eventually(async () => assert.equal(await ticks.count(), count));
+    const checkmarks = steps.locator('.codicon.complete:visible');
+    const expectCompletedSteps = (count: number) => eventually(async () => assert.equal(await checkmarks.count(), count));
     // An editor that is still opening can come to the front again.
-    const returnWithTicks = (count: number) =>
-      untilTaken(
-        () => page.getByRole('tab', { name: 'Welcome' }).click({ timeout: inputTimeout }),
-        async () => (await ticks.count()) === count,
+    const returnToWalkthrough = (count: number) =>
+      retryInputUntil(
+        () => page.getByRole('tab', { name: 'Welcome' }).click({ timeout: inputTimeoutMs }),
+        async () => (await checkmarks.count()) === count,
       );
-    const begin = async (title: string) => {
+    const startStep = async (title: string) => {
       const step = steps.filter({ has: page.getByText(title, { exact: true }) });
-      await untilTaken(
-        () => step.locator('.step-title').click({ timeout: inputTimeout }),
+      await retryInputUntil(
+        () => step.locator('.step-title').click({ timeout: inputTimeoutMs }),
         async () => (await step.getAttribute('aria-expanded')) === 'true',
       );
       await step.locator('.monaco-button').click();
@@ -53,36 +53,36 @@ describe('a new installation @full', () => {
     await vscode.openContainer('JetStream');
     await vscode.view('Contexts').getByText('Open the walkthrough').click();
 
-    await begin('Add a context');
+    await startStep('Add a context');
     await vscode.inputPrompt(/^Name of the context/);
     await vscode.typeInput('shop');
     await vscode.inputPrompt(/^Addresses/);
     await vscode.typeInput(server.url);
     await vscode.pickQuickPick('None');
     await vscode.quickPickRow('Inbox prefix').waitFor();
-    await ticked(0);
+    await expectCompletedSteps(0);
     await vscode.pickMany([]);
     await vscode.notification('Context "shop" is saved');
 
-    await begin('Back up the account');
+    await startStep('Back up the account');
     await vscode.quickPickRow('Configuration and data').waitFor();
-    await ticked(1);
+    await expectCompletedSteps(1);
     await vscode.pickQuickPick('Configuration and data');
-    await ticked(2);
+    await expectCompletedSteps(2);
 
-    await begin('Change a file and review the plan');
-    await planLimitOfOrders(vscode, workspace);
-    await returnWithTicks(3);
+    await startStep('Change a file and review the plan');
+    await planOrdersLimitChange(vscode, workspace);
+    await returnToWalkthrough(3);
 
-    await begin('Restore a stream');
+    await startStep('Restore a stream');
     await vscode.pickNewestBackup();
-    await ticked(3);
-    await restoreOrdersBeside(vscode);
+    await expectCompletedSteps(3);
+    await restoreOrdersUnderNewName(vscode);
     await page.getByRole('tab', { name: 'Information for Stream' }).waitFor();
-    await returnWithTicks(4);
+    await returnToWalkthrough(4);
 
-    await begin('Look at recovery');
-    await ticked(5);
+    await startStep('Look at recovery');
+    await expectCompletedSteps(5);
 
     // With a single server, the simulation does not prompt for one.
     await vscode.runCommand('JetStream Recovery: What If Servers Were Lost…');

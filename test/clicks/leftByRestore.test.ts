@@ -3,7 +3,7 @@ import { connect } from 'nats';
 import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { startCluster } from '../support/servers/cluster';
-import { untilLedWithoutOne } from '../support/servers/ledWithoutOne';
+import { waitForLeaderWithMissingPeer } from '../support/servers/waitForLeaderWithMissingPeer';
 import { natsServerVersions } from '../support/servers/tools';
 import { createInterruptedRestores } from '../support/streams/interruptedRestores';
 import { withClient } from '../support/streams/sampleStreams';
@@ -23,7 +23,7 @@ describe('Leftovers of failed restores in the workbench', () => {
     await vscode.openContainer('JetStream');
     await vscode.widenSideBar(640);
 
-    await untilLedWithoutOne(restoring, 'EMPTY');
+    await waitForLeaderWithMissingPeer(restoring, 'EMPTY');
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^shop3 perhaps left by a failed restore · 1 healthy/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');

@@ -5,9 +5,9 @@ import { useTempDir } from '../support/disk/tempDir';
 import { startNatsServer } from '../support/servers/natsServer';
 import { startRelay, type Relay } from '../support/servers/relay';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import { untilTaken } from '../support/vscode/untilTaken';
+import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
 describe('protected and read-only contexts @full', () => {
@@ -22,7 +22,7 @@ describe('protected and read-only contexts @full', () => {
 
   beforeEach(async () => {
     const server = cleanUp(await startNatsServer({ version: natsServerVersions.at(-1) ?? '' }), (each) => each.stop());
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     prodRelay = cleanUp(await startRelay({ target: `127.0.0.1:${server.port}` }), (each) => each.cut());
     archiveRelay = cleanUp(await startRelay({ target: `127.0.0.1:${server.port}` }), (each) => each.cut());
     const settings = {
@@ -47,7 +47,7 @@ describe('protected and read-only contexts @full', () => {
     await (await vscode.treeRow('Contexts', /^Connect/)).click();
     await vscode.treeRow('Contexts', /^ORDERS/);
 
-    await untilTaken(
+    await retryInputUntil(
       () => vscode.runCommand('Tasks: Run Task'),
       () => vscode.quickPickRow('Save the archive').isVisible(),
     );

@@ -14,9 +14,9 @@ describe('Removing a lost server in the workbench', () => {
 
   it('removes it from a replicated stream, then from the cluster after confirming the data loss @full', async () => {
     const cluster = cleanUp(await AccountCluster.start(natsServerVersions.at(-1) ?? ''), (each) => each.stop());
-    await cluster.make('PAIR', ['n3', 'another']);
-    await cluster.make('SAVED', ['n3']);
-    await cluster.make('UNSAVED', ['n3']);
+    await cluster.createStream('PAIR', ['n3', 'another']);
+    await cluster.createStream('SAVED', ['n3']);
+    await cluster.createStream('UNSAVED', ['n3']);
     const url = cluster.cluster.servers.map((server) => server.url).join(',');
     const sets = temp('workspace', 'jetstream-backups');
     await runBackup(backupRequest(plainSettings(cluster.cluster.url, 'shop'), sets, { streams: ['SAVED'] }));

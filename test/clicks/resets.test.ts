@@ -70,7 +70,7 @@ describe('The catalog in the workbench', () => {
     await vscode.screenshot('reset-accept');
     await vscode.answerDialog('Accept Reset');
     await vscode.treeRow('Recovery', /^EVENTS.*healthy/);
-    await vscode.treeRowGone('Contexts', /reset/);
+    await vscode.waitForTreeRowRemoval('Contexts', /reset/);
 
     await vscode.contextMenu('Contexts', /^ORDERS/, 'Restore Streams…');
     await eventually(async () => {

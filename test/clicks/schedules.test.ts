@@ -2,7 +2,7 @@ import { useCleanUp } from '../support/disk/cleanUp';
 import { useTempDir } from '../support/disk/tempDir';
 import { startNatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { openWithContexts } from '../support/vscode/openWithContexts';
 
 describe('a failed scheduled backup @full', () => {
@@ -40,7 +40,7 @@ describe('a failed scheduled backup @full', () => {
     await icon.waitFor();
     await vscode.rowTooltip('Contexts', /^prod/, 'schedule-failed');
 
-    await makeSampleStreams(url);
+    await createSampleStreams(url);
     await vscode.contextMenu('Contexts', /^prod/, 'Back Up Account…');
     await vscode.pickQuickPick('Configuration and data');
     await vscode.treeRow('Contexts', /^prod.*next backup .*02:30/);

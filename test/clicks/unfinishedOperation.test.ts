@@ -31,7 +31,7 @@ describe('Replace operations whose process was killed', () => {
           const names = await jsm.streams.names(request === 'UPDATE' ? name : undefined).next();
           assert.ok(!names.includes(name));
         });
-      const held = relay.holdAnswerTo(`STREAM.${request}.${name}`);
+      const held = relay.dropRepliesAfter(`STREAM.${request}.${name}`);
       await killDuring(
         planned,
         held.then(() => eventually(hasNoIntake)),
@@ -51,7 +51,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.screenshot('unfinished-roll-back');
     await vscode.answerDialog('Roll Back');
     await vscode.notification(/Restored ORDERS into shop: 2 messages/);
-    await vscode.treeRowGone('Recovery', /^Unfinished replace of ORDERS/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replace of ORDERS/);
     assert.deepEqual(await readPayloads(url, 'ORDERS'), ['old', 'new']);
 
     await vscode.rowButton('Recovery', /^Unfinished replace of EVENTS/, 'Resolve Unfinished Operation…');
@@ -62,7 +62,7 @@ describe('Replace operations whose process was killed', () => {
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('EVENTS');
     await vscode.notification(/Restored EVENTS into shop: 1 message/);
-    await vscode.treeRowGone('Recovery', /^Unfinished replace of EVENTS/);
+    await vscode.waitForTreeRowRemoval('Recovery', /^Unfinished replace of EVENTS/);
     await publish('EVENTS', 'next');
     assert.deepEqual(await readPayloads(url, 'EVENTS'), ['old', 'next']);
 

@@ -2,28 +2,28 @@ import assert from 'node:assert/strict';
 import { symlinkSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { commands, LanguageModelTextPart, lm, window, workspace } from 'vscode';
-import { keptTempDir } from '../support/disk/tempDir';
+import { useSuiteTempDir } from '../support/disk/tempDir';
 import { startRelay } from '../support/servers/relay';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
 const context = 'agents-host';
 
 describe('language model tools', () => {
-  const elsewhere = keptTempDir();
+  const elsewhere = useSuiteTempDir();
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext(context, { url: server.url.replace('//', '//joe:s3cret@') });
     await commands.executeCommand('jetstream.refresh', {});
   });
   after(() => server.stop());
 
-  async function ask<T>(tool: string, input: object): Promise<T> {
+  async function invokeTool<T>(tool: string, input: object): Promise<T> {
     const { content } = await lm.invokeTool(`jetstream_${tool}`, { input, toolInvocationToken: undefined });
     const [part] = content;
     assert.ok(part instanceof LanguageModelTextPart);
@@ -33,7 +33,7 @@ describe('language model tools', () => {
 
   it('return data without changing the server or opening an editor', async () => {
     await eventually(async () => {
-      const contexts = await ask<{ name: string }[]>('contexts', {});
+      const contexts = await invokeTool<{ name: string }[]>('contexts', {});
       assert.ok(contexts.some(({ name }) => name === context));
     });
     const backup = await commands.executeCommand<{ directory: string }>('jetstream.backupStream', {
@@ -41,26 +41,26 @@ describe('language model tools', () => {
       streams: 'ORDERS',
     });
     const source = backup.directory;
-    const found = await ask<{ path: string; state: string }[]>('backups', { context });
+    const found = await invokeTool<{ path: string; state: string }[]>('backups', { context });
     assert.deepEqual(
       found.filter(({ path }) => path === source).map(({ state }) => state),
       ['verified'],
     );
-    assert.equal((await ask<{ whole: boolean }>('verify', { source })).whole, true);
+    assert.equal((await invokeTool<{ whole: boolean }>('verify', { source })).whole, true);
     await withClient(server.url, (_, jsm) => jsm.streams.update('ORDERS', { description: 'token=abc' }));
-    const { plan } = await ask<{ plan: { action: string }[] }>('plan', { context, source, dryRun: false });
+    const { plan } = await invokeTool<{ plan: { action: string }[] }>('plan', { context, source, dryRun: false });
     assert.deepEqual(
       plan.map(({ action }) => action),
       ['update'],
     );
     await commands.executeCommand('workbench.action.closeAllEditors');
-    const { same, notSame } = await ask<{ same: number; notSame: unknown[] }>('compare', { context, source });
+    const { same, notSame } = await invokeTool<{ same: number; notSame: unknown[] }>('compare', { context, source });
     assert.deepEqual([same, notSame.length], [2, 1]);
     assert.deepEqual(
       window.tabGroups.all.flatMap(({ tabs }) => tabs.map(({ label }) => label)),
       [],
     );
-    const report = await ask<{ healthy: number; notHealthy: unknown[] }>('recovery', { context });
+    const report = await invokeTool<{ healthy: number; notHealthy: unknown[] }>('recovery', { context });
     assert.ok(report.healthy + report.notHealthy.length >= 3);
   });
 
@@ -69,7 +69,7 @@ describe('language model tools', () => {
     symlinkSync(elsewhere(), link, 'junction');
     try {
       for (const source of [elsewhere(), link, '..']) {
-        await assert.rejects(ask('compare', { context, source }), /is not in the workspace/);
+        await assert.rejects(invokeTool('compare', { context, source }), /is not in the workspace/);
       }
     } finally {
       unlinkSync(link);
@@ -86,9 +86,9 @@ describe('language model tools', () => {
       await settings.update('systemContexts', { [context]: locked }, true);
       const refusal = /agents-locked connects only when a person asks/;
       for (const tool of ['compare', 'plan', 'recovery']) {
-        await assert.rejects(ask(tool, { context: locked, source: '.' }), refusal);
+        await assert.rejects(invokeTool(tool, { context: locked, source: '.' }), refusal);
       }
-      await assert.rejects(ask('recovery', { context }), refusal);
+      await assert.rejects(invokeTool('recovery', { context }), refusal);
       assert.equal(link.sent + link.received, 0);
     } finally {
       await settings.update('protectedContexts', undefined, true);
@@ -98,6 +98,6 @@ describe('language model tools', () => {
   });
 
   it('name the invalid input in their error', async () => {
-    await assert.rejects(ask('verify', { source: '/nothing/here' }), /nothing/);
+    await assert.rejects(invokeTool('verify', { source: '/nothing/here' }), /nothing/);
   });
 });

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { commands, ConfigurationTarget, tasks, window, workspace } from 'vscode';
 import { newestSetOf } from '../../src/engine';
-import { keptTempDir } from '../support/disk/tempDir';
+import { useSuiteTempDir } from '../support/disk/tempDir';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { startRelay } from '../support/servers/relay';
@@ -14,7 +14,7 @@ import { writeContext } from '../support/vscode/hostContext';
 const context = 'automation-host';
 
 describe('automation', () => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
   const sets = join(workspace.workspaceFolders?.[0]?.uri.fsPath ?? '', 'jetstream-backups', context);
   let server: NatsServer;
   before(async () => {
@@ -93,7 +93,7 @@ describe('automation', () => {
       try {
         writeContext(context, { url: link.url });
         const before = readdirSync(sets);
-        const asked = link.holdAnswerTo('STREAM.SNAPSHOT');
+        const asked = link.dropRepliesAfter('STREAM.SNAPSHOT');
         const code = exitCodeOf('backup');
         await Promise.race([asked, code]);
         for (const terminal of window.terminals) terminal.sendText('\x03', false);

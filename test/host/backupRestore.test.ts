@@ -5,7 +5,7 @@ import { CancellationTokenSource, commands, workspace } from 'vscode';
 import type { BackupResult, RestoreResult } from '../../src/extension/api';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -14,7 +14,7 @@ describe('the backup and restore commands', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('host', { url: server.url });
   });
   after(() => server.stop());

@@ -9,7 +9,7 @@ import { eventually } from '../support/eventually';
 import { natsCliOk } from '../support/servers/natsCli';
 import { startNatsServer, withNatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
-import { makeSampleStreams, readStream } from '../support/streams/sampleStreams';
+import { createSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 import { readLensTitles, useScriptedPrompts } from '../support/vscode/scriptedPrompts';
 
@@ -31,7 +31,7 @@ describe('commands on the rows of the Backups view', () => {
   /** Starts a server with the sample streams and backs it up as the context `rows`. */
   async function backUpSampleServer(version = newestVersion): Promise<{ url: string; set: string }> {
     const { url } = cleanUp(await startNatsServer({ version }), (each) => each.stop());
-    await makeSampleStreams(url);
+    await createSampleStreams(url);
     return { url, set: await createBackup(url, 'rows', backups) };
   }
 

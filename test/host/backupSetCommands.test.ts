@@ -15,7 +15,7 @@ import { backupRequest, plainSettings, runBackup } from '../support/engine/engin
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 import { readLensTitles } from '../support/vscode/scriptedPrompts';
 
@@ -31,7 +31,7 @@ describe('the backup set commands', () => {
     elsewhere = realpathSync(mkdtempSync(join(tmpdir(), 'sets-')));
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
     writeContext('sets', { url: server.url });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     for (const streams of [['ORDERS', 'EVENTS'], ['ORDERS'], ['ORDERS']]) {
       const request = backupRequest(plainSettings(server.url, 'sets'), backups, { streams });
       sets.push((await runBackup(request)).result.directory ?? '');
@@ -121,14 +121,14 @@ describe('the backup set commands', () => {
     assert.ok(source.every((set) => !existsSync(set)));
   });
 
-  const refusals: [name: string, verb: string, options: object, code: string, option?: string][] = [
+  const invalidCalls: [name: string, verb: string, options: object, code: string, option?: string][] = [
     ['a rule without a number', 'pruneBackups', { dryRun: true }, 'invalidOption', 'keepLast'],
     ['to keep none', 'pruneBackups', { keepLast: 0 }, 'invalidOption', 'keepLast'],
     ['a name that is a path', 'renameBackup', { source: '/tmp', name: '../x' }, 'notABackup'],
     ['to copy nowhere', 'copyBackup', { source: '/tmp' }, 'invalidOption', 'target'],
     ['what is not named', 'deleteBackup', { source: '/tmp' }, 'confirmationRequired', 'confirm'],
   ];
-  for (const [name, verb, options, code, option] of refusals) {
+  for (const [name, verb, options, code, option] of invalidCalls) {
     it(`reject invalid input: ${name}`, async () => {
       await assert.rejects(run(verb, options), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);

@@ -6,7 +6,7 @@ import { CancellationTokenSource, commands } from 'vscode';
 import type { BackupResult, VerifyResult } from '../../src/extension/api';
 import { hasArchiveV2, natsServerVersions } from '../support/servers/tools';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -20,7 +20,7 @@ describe('jetstream.verifyBackup', () => {
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'verify-'));
     server = await startNatsServer({ version });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('verify', { url: server.url });
     const options = { context: 'verify', data: true, directory: join(folder, 'backups') };
     set = (await commands.executeCommand<BackupResult>('jetstream.backupAccount', options)).directory ?? '';
@@ -69,14 +69,14 @@ describe('jetstream.verifyBackup', () => {
     );
   });
 
-  const refusals: [name: string, options: object, code: string, option?: string][] = [
+  const invalidCalls: [name: string, options: object, code: string, option?: string][] = [
     ['no source', {}, 'invalidOption', 'source'],
     ['a relative source', { source: 'backups' }, 'invalidOption', 'source'],
     ['an option that it does not know', { source: '/x', streams: ['ORDERS'] }, 'invalidOption', 'streams'],
     ['a folder without a backup', { source: __dirname }, 'notABackup'],
     ['a folder that does not exist', { source: join(tmpdir(), 'nowhere') }, 'fileAccess'],
   ];
-  for (const [name, options, code, option] of refusals) {
+  for (const [name, options, code, option] of invalidCalls) {
     it(`rejects ${name}`, async () => {
       await assert.rejects(Promise.resolve(verify(options)), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);

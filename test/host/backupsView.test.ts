@@ -27,7 +27,7 @@ import { eventually } from '../support/eventually';
 import { newMemento } from '../support/vscode/extensionState';
 import { natsCliOk, oldNatsBackup } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 import { archiveBytes, content, newSet, writeData } from '../unit/backupSet/sampleSet';
 
@@ -53,7 +53,7 @@ function textOf(each: Row): string {
 }
 
 /** Returns the screen reader label of a row, such as `local, verified, 3 streams`. */
-function spoken(each: Row): string {
+function accessibleLabelOf(each: Row): string {
   return each.item().accessibilityInformation?.label ?? '';
 }
 
@@ -107,7 +107,7 @@ describe('the rows of the Backups view', () => {
     });
     assert.deepEqual(await read(tree, /local/), ['ORDERS | 3 messages · 120 B', 'EVENTS | The server sent nothing.']);
     assert.match(
-      spoken(row(await tree.getChildren(), /local/)),
+      accessibleLabelOf(row(await tree.getChildren(), /local/)),
       /^local, incomplete, verified, \d+ (h|days) ago · 1 of 2 streams · /,
     );
     assert.deepEqual(await read(tree, /local/, /ORDERS/), [
@@ -141,7 +141,7 @@ describe('the rows of the Backups view', () => {
     writeFileSync(join(path, 'data', folder, 'backup.json'), '{"config":{"name":"A\\r\\nPUB b"},"state":{}}');
     await eventually(async () => {
       const [damaged] = await below();
-      assert.match(spoken(damaged!), /, damaged/);
+      assert.match(accessibleLabelOf(damaged!), /, damaged/);
       assert.match(damaged!.tooltip()?.value ?? '', /no stream can be called so/);
     });
   });
@@ -153,22 +153,22 @@ describe('the rows of the Backups view', () => {
       await writeData(set, stream);
     }
     const path = await set.finish(content(['ORDERS', 'EVENTS']));
-    const said = async (...of: RegExp[]) => {
+    const readLabels = async (...of: RegExp[]) => {
       let rows = await tree.getChildren();
       for (const wanted of of) rows = await tree.getChildren(row(rows, wanted));
-      return rows.map((each) => withoutAge(spoken(each)));
+      return rows.map((each) => withoutAge(accessibleLabelOf(each)));
     };
     const show = async (whole: string, ...streams: string[]) =>
       await eventually(async () => {
-        assert.deepEqual(await said(), [whole]);
-        assert.deepEqual(await said(/local/), streams);
+        assert.deepEqual(await readLabels(), [whole]);
+        assert.deepEqual(await readLabels(/local/), streams);
       });
     const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
     await show('local, verified, 2 streams · 240 B', orders, events);
 
     // The damage must show without the set being expanded or verified.
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes.subarray(1));
-    await eventually(async () => assert.deepEqual(await said(), ['local, damaged, 2 streams · 240 B']));
+    await eventually(async () => assert.deepEqual(await readLabels(), ['local, damaged, 2 streams · 240 B']));
     await show('local, damaged, 2 streams · 240 B', 'ORDERS, damaged, 3 messages · 120 B', events);
     assert.match((await read(tree, /local/, /ORDERS/)).join(), /stream\.tar\.s2 \| changed · 9 B/);
     writeFileSync(join(path, 'data', 'ORDERS', 'stream.tar.s2'), archiveBytes);
@@ -181,7 +181,7 @@ describe('the rows of the Backups view', () => {
 
     writeFileSync(join(path, 'manifest.json'), '{');
     await eventually(async () => {
-      assert.match((await said()).join(), /^2026-11-23T12-00-00Z, damaged/);
+      assert.match((await readLabels()).join(), /^2026-11-23T12-00-00Z, damaged/);
       const [problem, stream] = await read(tree, /2026/);
       assert.match(problem ?? '', /manifest\.json is damaged/);
       assert.match(stream ?? '', /^EVENTS \| /);
@@ -219,27 +219,27 @@ describe('the rows of the Backups view', () => {
   it('do not load the children of a collapsed set, but keep reporting its damage', async () => {
     const path = await setOfOrders();
     const file = join(path, 'data', 'ORDERS', 'backup.json');
-    const asItWas = readFileSync(file);
+    const original = readFileSync(file);
     alterBackupJson(path);
-    const said = async () => (await tree.getChildren()).map((each) => withoutAge(spoken(each))).sort();
+    const readLabels = async () => (await tree.getChildren()).map((each) => withoutAge(accessibleLabelOf(each))).sort();
     await eventually(async () => {
       await read(tree, /local/);
-      assert.deepEqual(await said(), ['local, damaged, 1 stream · 120 B']);
+      assert.deepEqual(await readLabels(), ['local, damaged, 1 stream · 120 B']);
     });
     const closed = row(await tree.getChildren(), /local/);
     await closed.children();
     closed.isClosed = true;
     await setOfOrders();
     await eventually(async () => assert.equal((await sets.listAll()).filter(({ kind }) => kind === 'set').length, 2));
-    await tree.renew();
+    await tree.reload();
     assert.ok(!(await tree.getChildren()).some(({ isLoaded }) => isLoaded));
 
     writeFileSync(join(path, 'notes.txt'), 'before the upgrade');
     await eventually(async () =>
-      assert.match((await said()).join(), /local, damaged, [^·]*· 1 stream · 120 B · 1 file added/),
+      assert.match((await readLabels()).join(), /local, damaged, [^·]*· 1 stream · 120 B · 1 file added/),
     );
-    writeFileSync(file, asItWas);
-    await eventually(async () => assert.doesNotMatch((await said()).join(), /damaged/));
+    writeFileSync(file, original);
+    await eventually(async () => assert.doesNotMatch((await readLabels()).join(), /damaged/));
   });
 
   it('report an unreadable manifest even if its size and modification time are unchanged', async () => {
@@ -377,7 +377,7 @@ describe('the rows of the Backups view', () => {
     assert.match(row.item().contextValue ?? '', / opened/);
     assert.equal(row.item().collapsibleState, TreeItemCollapsibleState.Collapsed);
     const streams = await tree.getChildren(row);
-    assert.deepEqual(streams.map(spoken), [
+    assert.deepEqual(streams.map(accessibleLabelOf), [
       'A, not verified, 1 message · 40 B',
       'B, not verified, 1 message · 40 B',
       'MEMORY, damaged',
@@ -392,7 +392,7 @@ describe('the rows of the Backups view', () => {
     mkdirSync(backupFolder);
     const old = join(backupFolder, 'old');
     await withNatsServer({ version: natsServerVersions[0] ?? '' }, async ({ url }) => {
-      await makeSampleStreams(url);
+      await createSampleStreams(url);
       await oldNatsBackup(url, old);
     });
     await eventually(async () => {
@@ -410,7 +410,7 @@ describe('the rows of the Backups view', () => {
 
   it('show the statistics of a backup set and of a NATS CLI stream backup', async () => {
     await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
-      await makeSampleStreams(url);
+      await createSampleStreams(url);
       await createBackup(url, 'local', backupFolder);
       await natsCliOk(['--server', url, 'stream', 'backup', 'ORDERS', join(backupFolder, 'by-cli')]);
     });
@@ -433,7 +433,7 @@ describe('the rows of the Backups view', () => {
     truncateSync(join(await setOfOrders(), 'data', 'ORDERS', 'stream.tar.s2'), 5);
     await eventually(async () => {
       const orders = row(await tree.getChildren(row(await tree.getChildren(), /^local/)), /^ORDERS/);
-      assert.match(spoken(orders), /^ORDERS, damaged, 3 messages/);
+      assert.match(accessibleLabelOf(orders), /^ORDERS, damaged, 3 messages/);
       assert.match(tooltipOf(orders), /5 bytes long, but the manifest says 10\./);
     });
   });

@@ -12,7 +12,7 @@ import type {
 import { eventually } from '../support/eventually';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { deleteStream, makeSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -26,7 +26,7 @@ describe('the configuration comparison commands', () => {
     writeContext(context, { url: server.url });
   });
   beforeEach(async () => {
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'compared-')));
     await commands.executeCommand<BackupConfigurationResult>('jetstream.backupConfiguration', {
       context,

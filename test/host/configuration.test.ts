@@ -7,7 +7,7 @@ import type { BackupConfigurationResult, RestoreConfigurationResult } from '../.
 import { useTempDir } from '../support/disk/tempDir';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { deleteStream, makeSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -16,7 +16,7 @@ describe('the configuration file commands', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('files', { url: server.url });
   });
   after(() => server.stop());

@@ -58,7 +58,7 @@ describe('the editor for configuration files', () => {
       return `${document.getText(range)}: ${message}`;
     });
   /** Waits until a document has exactly the expected diagnostics. */
-  const diagnosed = async (document: TextDocument, expected: RegExp[]) => {
+  const expectDiagnostics = async (document: TextDocument, expected: RegExp[]) => {
     await eventually(() => {
       const all = found(document);
       assert.equal(all.length, expected.length, all.join('\n') || 'no diagnostics');
@@ -80,7 +80,7 @@ describe('the editor for configuration files', () => {
       max_age: '24h',
       max_mesages: 5,
     });
-    await diagnosed(document, [
+    await expectDiagnostics(document, [
       /^"forever": Value is not accepted\. Valid values: "limits", "interest", "workqueue"\./,
       /^"24h": Incorrect type\. Expected "integer"\./,
       /^"max_mesages": 5: No nats-server up to 2\.15 knows this field\./,
@@ -90,7 +90,7 @@ describe('the editor for configuration files', () => {
   it('validates a consumer file against the consumer schema', async () => {
     const wrong = { ...consumer, ack_policy: 'some', subjects: ['a'] };
     const document = await open('stream_WRONG_consumer_NEW.json', wrong);
-    await diagnosed(document, [
+    await expectDiagnostics(document, [
       /^"some": Value is not accepted\. Valid values: "none", "all", "explicit", "flow_control"\./,
       /^"subjects": \[\s*"a"\s*\]: No nats-server up to 2\.15 knows this field\./,
     ]);
@@ -106,7 +106,7 @@ describe('the editor for configuration files', () => {
       await open('data/ORDERS/backup.json', { config: stream, state: {} }),
     ];
     // This file is validated last. When its warning appears, the earlier files have been validated too.
-    await diagnosed(await open('stream_LAST.json', { ...stream, storage: 'disk' }), [/^"disk"/]);
+    await expectDiagnostics(await open('stream_LAST.json', { ...stream, storage: 'disk' }), [/^"disk"/]);
     for (const document of documents) assert.deepEqual(found(document), [], document.fileName);
   });
 
@@ -143,7 +143,7 @@ describe('the editor for configuration files', () => {
     await workspace.fs.writeFile(uri, Buffer.from(text));
     const document = await workspace.openTextDocument(uri);
     await window.showTextDocument(document, { preview: false });
-    await diagnosed(document, [/^"max_mesages": 5: No nats-server up to 2\.15 knows this field\./]);
+    await expectDiagnostics(document, [/^"max_mesages": 5: No nats-server up to 2\.15 knows this field\./]);
     assert.ok((await hoverTexts(document, '86400000000000')).includes('**24 h**'));
   });
 

@@ -18,7 +18,7 @@ import { eventually } from '../support/eventually';
 import { writeContext } from '../support/vscode/hostContext';
 import { readLenses } from '../support/vscode/scriptedPrompts';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { makeSampleStreams } from '../support/streams/sampleStreams';
+import { createSampleStreams } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 
 const stream = { name: 'ORDERS', subjects: ['orders.>'], retention: 'limits', storage: 'file', max_msgs: 700 };
@@ -29,7 +29,7 @@ describe('the CodeLenses of configuration files', () => {
 
   before(async () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('lens one', { url: server.url });
     writeContext('lens-two', { url: server.url });
     await commands.executeCommand('jetstream.refresh', {});

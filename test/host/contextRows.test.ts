@@ -9,7 +9,7 @@ import { natsCliOk } from '../support/servers/natsCli';
 import { startNatsServer, type NatsServerOptions } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
 import { withClient } from '../support/streams/sampleStreams';
-import { makeStreamsOfEveryKind } from '../support/streams/streamsOfEveryKind';
+import { createStreamsOfEveryKind } from '../support/streams/streamsOfEveryKind';
 import { writeContextFiles } from '../support/vscode/contextFiles';
 import { ContextsTreeDriver } from '../support/vscode/contextsTreeDriver';
 
@@ -99,7 +99,7 @@ describe('Contexts tree rows', () => {
 
   it('describe the account and each kind of stream and consumer', async () => {
     const { url } = await startServer({ config: accounts });
-    await makeStreamsOfEveryKind(url, shopUser);
+    await createStreamsOfEveryKind(url, shopUser);
     const tree = openTree({ shop: { url, user: 'shop', password: 'shop' } });
     await eventually(async () =>
       assert.deepEqual(await tree.rows('shop'), [

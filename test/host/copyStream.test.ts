@@ -6,7 +6,7 @@ import type { BackupResult, RestoreResult } from '../../src/extension/api';
 import { eventually } from '../support/eventually';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { natsServerVersions } from '../support/servers/tools';
-import { deleteStream, makeSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream, withClient } from '../support/streams/sampleStreams';
 import { writeContext } from '../support/vscode/hostContext';
 
 const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
@@ -16,7 +16,7 @@ describe('commands that use two contexts', () => {
   let to: NatsServer;
   before(async () => {
     [from, to] = [await startNatsServer({ version: oldest }), await startNatsServer({ version: newest })];
-    await makeSampleStreams(from.url);
+    await createSampleStreams(from.url);
     writeContext('old', { url: from.url });
     writeContext('new', { url: to.url });
   });

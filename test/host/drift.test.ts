@@ -13,10 +13,10 @@ import { eventually } from '../support/eventually';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { makeRichStreams } from '../support/streams/richStreams';
-import { deleteStream, makeSampleStreams, withClient } from '../support/streams/sampleStreams';
-import { makeManyStreams } from '../support/streams/streamsOfEveryKind';
-import { neverLong } from '../support/vscode/threadLoad';
+import { createRichStreams } from '../support/streams/richStreams';
+import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { createManyStreams } from '../support/streams/streamsOfEveryKind';
+import { assertNonBlocking } from '../support/vscode/threadLoad';
 import { natsServerVersions } from '../support/servers/tools';
 import { watchRequests } from '../support/servers/watchRequests';
 
@@ -78,7 +78,7 @@ describe('configuration drift in the Contexts tree', () => {
   beforeEach(async () => {
     rmSync(join(backupFolder, 'drifting'), { recursive: true, force: true });
     server = await startNatsServer({ version });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('drifting', { url: server.url });
     tree = new Tree('drifting');
   });
@@ -105,8 +105,8 @@ describe('configuration drift in the Contexts tree', () => {
     const { subjects, connection } = await watchRequests(server.url);
     await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
     assert.deepEqual(await tree.marks('ORDERS'), ['DISPATCH', 'NEW']);
-    const asked = ['INFO', 'STREAM.LIST', 'STREAM.INFO.ORDERS', 'CONSUMER.LIST.ORDERS'].sort();
-    await eventually(() => assert.deepEqual([...subjects].sort(), asked));
+    const expectedRequests = ['INFO', 'STREAM.LIST', 'STREAM.INFO.ORDERS', 'CONSUMER.LIST.ORDERS'].sort();
+    await eventually(() => assert.deepEqual([...subjects].sort(), expectedRequests));
 
     edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.files(), '1 differs'));
@@ -142,7 +142,7 @@ describe('configuration drift in the Contexts tree', () => {
       'stream_KV_settings.json',
       'Without a file: EVENTS, DISPATCH of ORDERS',
     ]);
-    assert.deepEqual([...subjects].sort(), asked, 'the server was asked for more');
+    assert.deepEqual([...subjects].sort(), expectedRequests, 'the server was asked for more');
     await connection.close();
   });
 
@@ -150,12 +150,12 @@ describe('configuration drift in the Contexts tree', () => {
     await backUp();
     edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.files(), '1 differs'));
-    const told: string[] = [];
-    tree.drift.onDidChange(({ names }) => told.push(...names.map(({ stream, consumer }) => consumer ?? stream)));
+    const changedNames: string[] = [];
+    tree.drift.onDidChange(({ names }) => changedNames.push(...names.map(({ stream, consumer }) => consumer ?? stream)));
     // A stream's info response contains more server metadata than its entry in a listing.
     await tree.marks('ORDERS');
-    await eventually(() => assert.ok(told.length > 0));
-    assert.deepEqual(told, ['DISPATCH', 'NEW']);
+    await eventually(() => assert.ok(changedNames.length > 0));
+    assert.deepEqual(changedNames, ['DISPATCH', 'NEW']);
   });
 
   it('is recomputed when the streams are listed again', async () => {
@@ -183,8 +183,8 @@ describe('configuration drift in the Contexts tree', () => {
 eachServer('exported configuration', (server, version) => {
   it('shows no drift from the server', async () => {
     const context = `unchanged-${version}`;
-    await makeSampleStreams(server().url);
-    await withClient(server().url, async (nc) => await makeRichStreams(nc, Number(version.split('.')[1])));
+    await createSampleStreams(server().url);
+    await withClient(server().url, async (nc) => await createRichStreams(nc, Number(version.split('.')[1])));
     writeContext(context, { url: server().url });
     await commands.executeCommand('jetstream.backupConfiguration', { context });
     const tree = new Tree(context);
@@ -208,7 +208,7 @@ describe('the configuration files of 2,000 streams', () => {
       version,
       config: 'accounts { A { jetstream: enabled, users [{user: a, password: a}] } }',
     });
-    await makeManyStreams(server.url, 2000, { user: 'a', pass: 'a' });
+    await createManyStreams(server.url, 2000, { user: 'a', pass: 'a' });
     writeContext('crowd', { url: server.url, user: 'a', password: 'a' });
     mkdirSync(config, { recursive: true });
     await withClient(
@@ -231,7 +231,7 @@ describe('the configuration files of 2,000 streams', () => {
   });
 
   it('are compared without blocking the extension host', async () => {
-    await neverLong('comparing', async () => {
+    await assertNonBlocking('comparing', async () => {
       const tree = new Tree('crowd');
       try {
         await eventually(async () => assert.equal(await tree.files(), '1 differs'));

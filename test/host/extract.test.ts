@@ -44,7 +44,7 @@ describe('the export and extract commands', () => {
     for (const each of directories) assert.ok(existsSync(join(each, 'msgs', '1.blk')), each);
   });
 
-  const refusals: [name: string, run: () => Thenable<unknown>, code: string, option?: string][] = [
+  const invalidCalls: [name: string, run: () => Thenable<unknown>, code: string, option?: string][] = [
     ['no target', () => exportTgz({ source }), 'invalidOption', 'target'],
     ['no account', () => extract({ source, storeDirectory: folder }), 'invalidOption', 'account'],
     [
@@ -55,7 +55,7 @@ describe('the export and extract commands', () => {
     ],
     ['an unknown option', () => exportTgz({ source, target: folder, force: true }), 'invalidOption', 'force'],
   ];
-  for (const [name, run, code, option] of refusals) {
+  for (const [name, run, code, option] of invalidCalls) {
     it(`reject a call with ${name}`, async () => {
       await assert.rejects(Promise.resolve(run()), (error: Error & { code?: string; option?: string }) => {
         assert.deepEqual([error.code, error.option], [code, option], error.message);

@@ -39,13 +39,13 @@ describe('the Backups view with many streams or sets', () => {
     return { path, tree, findSet };
   }
 
-  const spoken = (row: Row | undefined) => row?.item().accessibilityInformation?.label ?? '';
+  const accessibleLabelOf = (row: Row | undefined) => row?.item().accessibilityInformation?.label ?? '';
 
   it('reads only the manifest to list the streams of a large set', async () => {
     const { path, findSet } = await showLargeSet();
     const opened = recordOpenedFiles();
     const rows = await (await findSet()).children();
-    assert.deepEqual([rows.length, spoken(rows[7])], [streams.length, 'S7, verified, 3 messages · 120 B']);
+    assert.deepEqual([rows.length, accessibleLabelOf(rows[7])], [streams.length, 'S7, verified, 3 messages · 120 B']);
     assert.deepEqual(opened(), [join(path, 'manifest.json')]);
     await rows[7]?.children();
     assert.deepEqual(opened().slice(1), [join(path, 'data', 'S7', 'backup.json')]);
@@ -65,7 +65,7 @@ describe('the Backups view with many streams or sets', () => {
   it('marks a stream of a large set as damaged if its archive is truncated', async () => {
     const { path, findSet } = await showLargeSet();
     fs.truncateSync(join(path, 'data', 'S7', 'stream.tar.s2'), 5);
-    await eventually(async () => assert.match(spoken((await (await findSet()).children())[7]), /^S7, damaged/));
+    await eventually(async () => assert.match(accessibleLabelOf((await (await findSet()).children())[7]), /^S7, damaged/));
   });
 
   it('reports an altered backup.json in a large set when its stream is expanded', async () => {

@@ -10,7 +10,7 @@ import { startNatsServer, type NatsServer } from '../support/servers/natsServer'
 import { startRelay } from '../support/servers/relay';
 import { natsServerVersions } from '../support/servers/tools';
 import { watchRequests } from '../support/servers/watchRequests';
-import { deleteStream, makeSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { createContextsTree, type TestedTree } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
 
@@ -34,7 +34,7 @@ describe('live updates of the Contexts tree @full', () => {
     await set('liveRefreshSeconds', 1);
     server = await startNatsServer({ version });
     witness = await startNatsServer({ version });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('live', { url: server.url });
     writeContext('witness', { url: witness.url });
     await open(createContextsTree(owned), 'witness');
@@ -68,7 +68,7 @@ describe('live updates of the Contexts tree @full', () => {
   const textOf = (row: Row) => `${labelOf(row)} ${String(row.item().description)}`;
 
   /** Waits until the visible expanded rows have been polled a few more times. */
-  async function othersWereRead(): Promise<void> {
+  async function waitForPolls(): Promise<void> {
     const { subjects, connection } = await watchRequests(witness.url);
     await eventually(() => assert.ok(subjects.length > 4, `${subjects.length} requests`));
     await connection.close();
@@ -82,7 +82,7 @@ describe('live updates of the Contexts tree @full', () => {
     owned.add(shown.tree.onDidChangeTreeData((row) => void drawn.push(row && labelOf(row))));
     await withClient(server.url, async (nc) => void (await nc.jetstream().publish('orders.new', 'x')));
     await eventually(async () => assert.match((await rowsOf()).at(-1) ?? '', /^ORDERS 501 messages/));
-    await othersWereRead();
+    await waitForPolls();
     assert.deepEqual([...new Set(drawn)].sort(), ['ORDERS']);
     assert.equal((await open(shown, 'live')).at(-1), before.at(-1), 'another row stands for the stream');
 
@@ -101,9 +101,9 @@ describe('live updates of the Contexts tree @full', () => {
 
   it('send no requests while the view is hidden', async () => {
     shown.openRows.show(false);
-    await othersWereRead();
+    await waitForPolls();
     const { subjects, connection } = await watchRequests(server.url);
-    await othersWereRead();
+    await waitForPolls();
     assert.equal(subjects.length, 0, subjects.join(', '));
     shown.openRows.show(true);
     await eventually(() => assert.ok(subjects.includes('INFO')));
@@ -135,9 +135,9 @@ describe('live updates of the Contexts tree @full', () => {
     await eventually(async () =>
       assert.ok(!(await shown.tree.getChildren()).some(({ context }) => context === 'removed')),
     );
-    await othersWereRead();
+    await waitForPolls();
     const passed = removed.sent + removed.received;
-    await othersWereRead();
+    await waitForPolls();
     assert.deepEqual([guarded.sent + guarded.received, removed.sent + removed.received], [0, passed]);
     await Promise.all([guarded.cut(), removed.cut()]);
     rmSync(join(contextFolder(), 'guarded.json'));

@@ -11,7 +11,7 @@ import { eventually } from '../support/eventually';
 import { writeContext } from '../support/vscode/hostContext';
 import { assertNoSecret, keys } from '../support/servers/leaks';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { deleteStream, makeSampleStreams, withClient } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, withClient } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -22,7 +22,7 @@ describe('a live document @full', () => {
   let folder: string;
   before(async () => {
     server = await startNatsServer({ version });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext(context, { url: server.url });
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'live-')));
     await commands.executeCommand('jetstream.refresh', {});
@@ -39,7 +39,7 @@ describe('a live document @full', () => {
       const { config } = await jsm.streams.info('EVENTS');
       await jsm.streams.update('EVENTS', { ...config, description });
     });
-  const describes = (document: TextDocument, description: string) =>
+  const expectDescription = (document: TextDocument, description: string) =>
     eventually(() => assert.match(document.getText(), new RegExp(`"description": ?"${description}"`)));
 
   it("shows the server's configuration in the canonical file format", async () => {
@@ -95,19 +95,19 @@ describe('a live document @full', () => {
     const shown = await workspace.openTextDocument(liveUri({ context, stream: 'EVENTS' }, 'shown'));
     await window.showTextDocument(shown);
     await setDescription('by another program');
-    await describes(shown, 'by another program');
-    await describes(hidden, 'as it was');
+    await expectDescription(shown, 'by another program');
+    await expectDescription(hidden, 'as it was');
     await commands.executeCommand('jetstream.refresh', { context, stream: 'EVENTS' });
-    await describes(hidden, 'by another program');
+    await expectDescription(hidden, 'by another program');
     await setDescription('while it was hidden');
     await window.showTextDocument(hidden);
-    await describes(hidden, 'while it was hidden');
+    await expectDescription(hidden, 'while it was hidden');
   });
 
   it('matches the formatting of its reference file, even after that file changes', async () => {
     const first = await workspace.openTextDocument(liveUri({ context, stream: 'EVENTS' }));
     await commands.executeCommand('jetstream.refresh', {});
-    await describes(first, 'as it was');
+    await expectDescription(first, 'as it was');
     const path = join(folder, 'stream_EVENTS.json');
     const tabs = JSON.stringify(JSON.parse(first.getText()), undefined, '\t');
     writeFileSync(path, tabs);

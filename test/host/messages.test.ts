@@ -35,7 +35,7 @@ describe('the message and deletion commands', () => {
   });
 
   const state = () => withClient(server.url, async (_, jsm) => (await jsm.streams.info(stream)).state);
-  const shows = async (sequences: number[], verb: string, options?: object) => {
+  const expectSequences = async (sequences: number[], verb: string, options?: object) => {
     await run(verb, options);
     const shown = () => window.activeTextEditor?.document.getText().match(/^\d+/gm) ?? [];
     await eventually(() => assert.deepEqual(shown().map(Number), sequences));
@@ -45,31 +45,31 @@ describe('the message and deletion commands', () => {
     assert.equal(result?.outcome, 'removed', result?.error?.message);
     return result;
   };
-  const leafThrough = async (origin: object) => {
+  const pageThrough = async (origin: object) => {
     const options = { ...origin, stream, limit: 2 };
-    await shows([6, 5], 'showMessages', options);
-    await shows([4, 3], 'showOlderMessages');
-    await shows([6, 5], 'showNewerMessages');
-    await shows([3, 1], 'showMessages', { ...options, subject: '*.1', from: '1' });
-    await shows([5, 3], 'showNewestMessages');
-    await shows([], 'showMessages', { ...options, since: '2999-01-01T00:00:00Z' });
-    await shows([6, 5], 'showOlderMessages');
+    await expectSequences([6, 5], 'showMessages', options);
+    await expectSequences([4, 3], 'showOlderMessages');
+    await expectSequences([6, 5], 'showNewerMessages');
+    await expectSequences([3, 1], 'showMessages', { ...options, subject: '*.1', from: '1' });
+    await expectSequences([5, 3], 'showNewestMessages');
+    await expectSequences([], 'showMessages', { ...options, since: '2999-01-01T00:00:00Z' });
+    await expectSequences([6, 5], 'showOlderMessages');
   };
 
   it('page through a live stream, and through its safety backup after it is deleted', async () => {
-    await leafThrough({ context });
+    await pageThrough({ context });
     const { savedIn: source } = await remove('deleteStream', { streams: stream });
     await assert.rejects(state(), /not found/);
     const cancel = new CancellationTokenSource();
     cancel.cancel();
     await assert.rejects(run('showMessages', { source, stream, token: cancel.token }), { code: 'cancelled' });
-    await leafThrough({ source });
+    await pageThrough({ source });
   });
 
   it('delete a single message, the messages of a subject, and a consumer', async () => {
     assert.equal((await remove('deleteMessage', { stream, seq: '4', backup: false })).savedIn, undefined);
     assert.equal((await remove('purgeStream', { streams: [stream], subject: 'log.1', backup: false })).messages, 3);
-    await shows([6, 2], 'showMessages', { context, stream });
+    await expectSequences([6, 2], 'showMessages', { context, stream });
     await remove('deleteConsumer', { stream, consumer: 'READER', confirm: 'READER', backup: false });
     assert.equal((await state()).consumer_count, 0);
   });

@@ -15,7 +15,7 @@ describe('the cluster commands', () => {
     writeContext('app', { url });
     writeContext('sys', { url, user: 'sys', password: 'sys' });
     writeContext('billing', { url, user: 'billing', password: 'billing' });
-    await cluster.make('ORDERS', ['n3']);
+    await cluster.createStream('ORDERS', ['n3']);
     await workspace.getConfiguration('jetstream').update('protectedContexts', ['billing'], true);
   });
   after(async () => {

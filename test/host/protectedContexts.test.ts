@@ -11,7 +11,7 @@ import {
   type Verb,
 } from '../../src/extension/ids';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
-import { deleteStream, makeSampleStreams, readStream } from '../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream } from '../support/streams/sampleStreams';
 import { natsServerVersions } from '../support/servers/tools';
 import { writeContext } from '../support/vscode/hostContext';
 import { useScriptedPrompts } from '../support/vscode/scriptedPrompts';
@@ -48,7 +48,7 @@ describe('protected contexts', () => {
   let server: NatsServer;
   before(async () => {
     server = await startNatsServer({ version: natsServerVersions.at(-1) ?? '' });
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     writeContext('prod-eu', { url: server.url });
     writeContext('archive', { url: server.url });
     await settings().update('protectedContexts', ['prod*'], true);

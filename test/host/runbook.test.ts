@@ -22,23 +22,23 @@ describe('a runbook', () => {
     for (const server of servers.reverse()) await server.stop();
   });
 
-  const shows = (text: RegExp) =>
+  const expectText = (text: RegExp) =>
     eventually(() => assert.match(window.activeTextEditor?.document.getText() ?? '', text));
-  const lookAgain = () => commands.executeCommand('jetstream.refresh', {});
+  const refresh = () => commands.executeCommand('jetstream.refresh', {});
 
   it('tracks the state of its account, and uses the backups while no server responds', async () => {
     await commands.executeCommand('jetstream.openRunbook', { context });
-    await shows(/^ {2}1\. Back up ORDERS\./m);
+    await expectText(/^ {2}1\. Back up ORDERS\./m);
     assert.deepEqual(await readLensTitles(), ['Back Up ORDERS']);
     await commands.executeCommand('jetstream.backupStream', { context, streams: 'ORDERS' });
-    await shows(/^✓ 1\. ORDERS has a verified backup\./m);
+    await expectText(/^✓ 1\. ORDERS has a verified backup\./m);
     servers[0]?.signal('SIGTERM');
-    await lookAgain();
-    await shows(/^No answer since .*[^]*Restore ORDERS into it\./m);
+    await refresh();
+    await expectText(/^No answer since .*[^]*Restore ORDERS into it\./m);
     assert.ok((await readLensTitles()).includes('Restore ORDERS…'));
-    for (const server of [...servers]) servers.push(await server.again());
-    await lookAgain();
-    await shows(/^Seen .* follows the cluster[^]*^✓ 1\./m);
+    for (const server of [...servers]) servers.push(await server.restart());
+    await refresh();
+    await expectText(/^Seen .* follows the cluster[^]*^✓ 1\./m);
   });
 
   it('from an earlier window does not connect until it is opened again', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { BackupError, type RunEvent } from '../../src/engine';
-import { inTurn } from '../../src/extension/services/runs/cancellation';
+import { runSequentially } from '../../src/extension/services/runs/cancellation';
 import { Runner } from '../../src/extension/services/runs/runner';
 import { Settings } from '../../src/extension/services/settings';
 import { Log } from '../../src/extension/ui/log';
@@ -18,7 +18,7 @@ describe('sequential operations', () => {
 
   it('all stop if one is canceled, even if that one had already finished its work', async () => {
     const results: string[] = [];
-    await inTurn(['first', 'second'], async (name, token) => {
+    await runSequentially(['first', 'second'], async (name, token) => {
       results.push(`${name}: ${await runner.run(name, cancelledAtItsEnd, token)}`);
     });
     assert.deepEqual(results, ['first: whole']);
@@ -26,7 +26,7 @@ describe('sequential operations', () => {
 
   it('continue after a failure and report all failures at the end', async () => {
     const begun: string[] = [];
-    const all = inTurn(['first', 'second', 'third'], (name) => {
+    const all = runSequentially(['first', 'second', 'third'], (name) => {
       begun.push(name);
       return name === 'third' ? Promise.resolve() : Promise.reject(new BackupError('fileAccess', `No ${name}.`));
     });

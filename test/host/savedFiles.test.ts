@@ -19,15 +19,15 @@ describe('the files of a NATS CLI backup', () => {
     const document = await workspace.openTextDocument(join(folder, 'notes.txt'));
     await window.showTextDocument(document);
     // The edit is not undone, because the file may become read-only between the keystroke and the undo.
-    const takesKey = async () => {
+    const acceptsTyping = async () => {
       const before = document.getText();
       await commands.executeCommand('type', { text: '.' });
       return document.getText() !== before;
     };
-    await eventually(async () => assert.ok(await takesKey()));
+    await eventually(async () => assert.ok(await acceptsTyping()));
     writeFileSync(join(folder, 'backup.json'), '{"config":{"name":"ORDERS"},"state":{}}\n');
     writeFileSync(join(folder, 'stream.tar.s2'), archiveBytes);
     await commands.executeCommand('jetstream.refresh', {});
-    await eventually(async () => assert.ok(!(await takesKey())));
+    await eventually(async () => assert.ok(!(await acceptsTyping())));
   });
 });

@@ -8,19 +8,19 @@ import type { BackupResult, RestoreResult, VerifyResult } from '../../src/extens
 import { inParallel } from '../../src/engine/util/inParallel';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Row } from '../../src/extension/views/row';
-import { makeBigStream } from '../support/streams/bigStream';
+import { createBigStream } from '../support/streams/bigStream';
 import { backupsTree } from '../support/vscode/backupsTree';
 import { createContextsTree } from '../support/vscode/contextsTree';
 import { writeContext } from '../support/vscode/hostContext';
 import { startNatsServer, type NatsServer } from '../support/servers/natsServer';
 import { eventually } from '../support/eventually';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
-import { neverLong } from '../support/vscode/threadLoad';
+import { assertNonBlocking } from '../support/vscode/threadLoad';
 import { natsServerVersions } from '../support/servers/tools';
 import { writeUnflushedSet } from '../support/disk/backupSetFixtures';
 
 /** Maximum share of the process's CPU time that the extension host thread may use during a transfer. */
-const largestShare = 0.25;
+const maxCpuShare = 0.25;
 
 const version = natsServerVersions.at(-1) ?? '';
 /** Number of streams on the server: ten pages of a listing. Creating more would take the server too long. */
@@ -48,10 +48,10 @@ describe('the extension host thread @full', () => {
   });
 
   it('stays responsive while 200 MiB are backed up, verified and restored', async () => {
-    await makeBigStream(server.url, { name: 'BIG', megabytes: 200, mixed: true });
+    await createBigStream(server.url, { name: 'BIG', megabytes: 200, mixed: true });
     writeContext('thread', { url: server.url });
     const directory = join(folder, 'backups');
-    const thereAndBack = async () => {
+    const roundTrip = async () => {
       const options = { context: 'thread', data: true, directory };
       const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
       const source = made.directory ?? '';
@@ -64,7 +64,7 @@ describe('the extension host thread @full', () => {
       });
       assert.deepEqual([back.streams[0]?.outcome, back.streams[0]?.differences], ['restored', []]);
     };
-    await neverLong('a transfer', thereAndBack, largestShare);
+    await assertNonBlocking('a transfer', roundTrip, maxCpuShare);
     await deleteStream(server.url, 'BIG');
   });
 
@@ -73,7 +73,7 @@ describe('the extension host thread @full', () => {
     await makeStreams(server.url, names);
     writeContext('account', { url: server.url });
     const options = { context: 'account', data: true, directory: join(folder, 'account') };
-    await neverLong('a transfer of many', async () => {
+    await assertNonBlocking('a transfer of many', async () => {
       const { directory } = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
       await deleteStreams(server.url, names);
       const back = { context: 'account', source: directory };
@@ -87,7 +87,7 @@ describe('the extension host thread @full', () => {
     const names = tenThousand.slice(0, liveStreams);
     await makeStreams(server.url, names);
     writeContext('many', { url: server.url });
-    const { tree, rows } = await neverLong('listing', async () => {
+    const { tree, rows } = await assertNonBlocking('listing', async () => {
       const { tree } = createContextsTree(owned);
       const context = (await tree.getChildren()).find((each) => each.context === 'many');
       const [note, first, ...others] = await tree.getChildren(context);
@@ -102,23 +102,23 @@ describe('the extension host thread @full', () => {
       return { tree, rows };
     });
     const manyMore = Array.from({ length: 20 }, () => rows).flat();
-    await neverLong('drawing', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
+    await assertNonBlocking('drawing', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
   });
 
   it('stays responsive while a backup of 10,000 streams is found, expanded and refreshed', async () => {
     const path = join(folder, 'large');
     await writeUnflushedSet(path, tenThousand);
     const { tree, sets } = await backupsTree(owned, path);
-    const rows = await neverLong('opening it', async () => {
+    const rows = await assertNonBlocking('opening it', async () => {
       sets.refresh();
       const set = (await tree.getChildren()).find((row) => row.path === path);
       assert.ok(set, 'the set is not listed');
       return await set.children();
     });
     assert.equal(rows.length, tenThousand.length);
-    await neverLong('renewing it', () => {
+    await assertNonBlocking('renewing it', () => {
       sets.refresh();
-      return tree.renew();
+      return tree.reload();
     });
   });
 });

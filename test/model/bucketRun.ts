@@ -6,7 +6,7 @@ import type { NatsServer } from '../support/servers/natsServer';
 import type { ModelReport } from './modelRun';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
-import { readTruth } from './truth';
+import { readObservedStream } from './observedStream';
 
 export interface BucketRun {
   seed: number;
@@ -60,7 +60,7 @@ export async function runBusyBucket({ seed, origin, target, folder }: BucketRun)
     const problems = result.streams.flatMap(({ error }) => (error ? [`backup is incomplete: ${error.message}`] : []));
 
     if (result.directory !== undefined) await runRestore(restoreRequest(plainSettings(target.url), result.directory));
-    const messages = [...((await readTruth(reader, stream))?.messages.values() ?? [])];
+    const messages = [...((await readObservedStream(reader, stream))?.messages.values() ?? [])];
     const restored = new Map(messages.map(({ subject, seq }) => [subject, seq]));
     const failures = {
       'keys are missing': [...before.keys()].filter((subject) => !restored.has(subject)),
@@ -71,8 +71,8 @@ export async function runBusyBucket({ seed, origin, target, folder }: BucketRun)
     };
     for (const [what, { length }] of Object.entries(failures)) if (length > 0) problems.push(`${length} ${what}`);
 
-    await client.ask(`STREAM.DELETE.${stream}`);
-    await reader.ask(`STREAM.DELETE.${stream}`);
+    await client.sendRequest(`STREAM.DELETE.${stream}`);
+    await reader.sendRequest(`STREAM.DELETE.${stream}`);
     const fault = { where: `${stream} on ${origin.version}`, what: problems, history: [JSON.stringify(shape)] };
     const counts = { steps: written.size - shape.keys, backups: 1, live: 1, restores: 1, refused: 0 };
     return { ...counts, faults: problems.length === 0 ? [] : [fault] };

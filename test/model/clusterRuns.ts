@@ -4,7 +4,7 @@ import { planRestore } from '../../src/engine/jobs/restore/planRestore';
 import { replaceStreams } from '../../src/engine/jobs/replace/replaceStreams';
 import { minorOf } from '../../src/engine/util/serverVersion';
 import { addSoloConsumer, findLeader, killStreamLeader, soloConsumer } from '../soak/outages';
-import { Place } from '../soak/place';
+import { Deployment } from '../soak/deployment';
 import {
   backupRequest,
   finishRun,
@@ -16,11 +16,11 @@ import {
 import { eventually } from '../support/eventually';
 import type { NatsServer } from '../support/servers/natsServer';
 import type { ModelReport } from './modelRun';
-import { changeMessages, type Subject } from './operations';
+import { changeMessages, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { randomLimits } from './randomConfigs';
-import { readTruth, type Truth } from './truth';
+import { readObservedStream, type ObservedStream } from './observedStream';
 
 export interface ClusterRun {
   seed: number;
@@ -30,8 +30,8 @@ export interface ClusterRun {
 }
 
 /** A random R3 stream on its own cluster. */
-interface ClusterStream extends Subject {
-  place: Place;
+interface ClusterStream extends OperationTarget {
+  place: Deployment;
   history: string[];
 }
 
@@ -42,7 +42,7 @@ interface ClusterStream extends Subject {
 export async function runOfflineConsumer(run: ClusterRun): Promise<ModelReport> {
   return await withClusterStream(run, async ({ stream, place, client, random, history }) => {
     const server = await addSoloConsumer(place.url, stream);
-    const before = await readTruth(client, stream);
+    const before = await readObservedStream(client, stream);
     const [isGraceful, data] = [random.percent(50), random.percent(70)];
     history.push(`${isGraceful ? 'stop' : 'kill'} the server of ${soloConsumer}`, `back up with data: ${data}`);
     await place.takeDown(server, isGraceful);
@@ -63,11 +63,11 @@ export async function runElection(run: ClusterRun): Promise<ModelReport> {
   return await withClusterStream(run, async (subject) => {
     const { stream, place, client, history } = subject;
     const settings = plainSettings(place.url);
-    const backedUp = await readTruth(client, stream);
+    const backedUp = await readObservedStream(client, stream);
     const { directory = '' } = (await runBackup(backupRequest(settings, run.folder))).result;
     history.push('back up');
     await change(subject);
-    const before = await readTruth(client, stream);
+    const before = await readObservedStream(client, stream);
 
     history.push('kill the leader', 'replace');
     await killStreamLeader(place, stream);
@@ -82,9 +82,9 @@ export async function runElection(run: ClusterRun): Promise<ModelReport> {
       .catch((error: unknown) => void history.push(String(error)));
     history.push(`${result?.outcome}: ${result?.error?.message ?? 'no error'}`);
 
-    await place.heal();
+    await place.recover();
     if (result?.replaced?.now !== 'onlyInBackup') await findLeader(place.url, stream);
-    const live = await readTruth(client, stream);
+    const live = await readObservedStream(client, stream);
     const saved = await restoreAndRead(run.target, result?.replaced?.savedIn, stream);
     const isKept = hasMessagesOf(before, live) || hasMessagesOf(before, saved);
     return [
@@ -99,7 +99,7 @@ async function withClusterStream(
   check: (stream: ClusterStream) => Promise<string[]>,
 ): Promise<ModelReport> {
   const [random, stream] = [new Random(seed), `C${seed}`];
-  const place = await Place.start({ version, clustered: true });
+  const place = await Deployment.start({ version, clustered: true });
   let client: PlainClient | undefined;
   try {
     client = await PlainClient.connect(place.url);
@@ -127,20 +127,20 @@ async function change(subject: ClusterStream): Promise<void> {
 }
 
 /** Restores a set as R1, reads the stream, and deletes it again. Returns undefined if there is no set or no stream. */
-async function restoreAndRead(target: NatsServer, set: string | undefined, stream: string): Promise<Truth | undefined> {
+async function restoreAndRead(target: NatsServer, set: string | undefined, stream: string): Promise<ObservedStream | undefined> {
   if (set === undefined) return undefined;
   await runRestore(restoreRequest(plainSettings(target.url), set, { overrides: { replicas: 1 } }));
   const client = await PlainClient.connect(target.url);
   try {
-    const truth = await readTruth(client, stream);
-    await client.ask(`STREAM.DELETE.${stream}`);
+    const truth = await readObservedStream(client, stream);
+    await client.sendRequest(`STREAM.DELETE.${stream}`);
     return truth;
   } finally {
     await client.close();
   }
 }
 
-function hasMessagesOf(original: Truth | undefined, copy: Truth | undefined): boolean {
+function hasMessagesOf(original: ObservedStream | undefined, copy: ObservedStream | undefined): boolean {
   if (original === undefined) throw new Error('the original stream could not be read');
   return [...original.messages].every(([seq, message]) => isDeepStrictEqual(copy?.messages.get(seq), message));
 }

@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../support/engine/engineRun';
 import type { NatsServer } from '../support/servers/natsServer';
-import { differencesOf, isQuiet, judgeBackup, judgeRestore, type BackedUp } from './judge';
-import { knownLimitation } from './knownLimitations';
-import { doSomething, type Subject } from './operations';
+import { differencesOf, isQuiet, checkModelBackup, checkModelRestore, type BackupObservation } from './checkResults';
+import { findKnownLimitation } from './knownLimitations';
+import { applyRandomOperation, type OperationTarget } from './operations';
 import { PlainClient } from './plainClient';
 import { Random } from './random';
 import { randomStream } from './randomConfigs';
-import { readTruth, type Truth } from './truth';
+import { readObservedStream, type ObservedStream } from './observedStream';
 import { minorOf } from '../../src/engine/util/serverVersion';
 
 export interface ModelRun {
@@ -39,7 +39,7 @@ export interface Fault {
   history: string[];
 }
 
-interface ModelStream extends Subject {
+interface ModelStream extends OperationTarget {
   history: string[];
 }
 
@@ -53,11 +53,11 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRun): Prom
   const client = await PlainClient.connect(origin.url);
   const report: ModelReport = { steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: [] };
   try {
-    const streams = await makeStreams(client, random, `M${seed}`, minorOf(origin.version));
+    const streams = await createStreams(client, random, `M${seed}`, minorOf(origin.version));
     for (const stream of streams) await change(stream, random.between(5, 40), report);
     const { backedUp, directory } = await backUp(origin, streams, folder, !quiet && random.percent(40), report);
     for (const target of targets) await restoreTo(target, origin, directory, backedUp, streams, report);
-    for (const { stream } of streams) await client.ask(`STREAM.DELETE.${stream}`);
+    for (const { stream } of streams) await client.sendRequest(`STREAM.DELETE.${stream}`);
     return report;
   } finally {
     await client.close();
@@ -65,25 +65,25 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRun): Prom
   }
 }
 
-async function makeStreams(client: PlainClient, random: Random, prefix: string, minor: number): Promise<ModelStream[]> {
+async function createStreams(client: PlainClient, random: Random, prefix: string, minor: number): Promise<ModelStream[]> {
   const streams: ModelStream[] = [];
   for (let number = random.between(1, 4); number > 0; number -= 1) {
     const stream = `${prefix}_${number}`;
     const config = randomStream(random, stream, minor);
-    const { error } = await client.ask(`STREAM.CREATE.${stream}`, config);
+    const { error } = await client.sendRequest(`STREAM.CREATE.${stream}`, config);
     if (error !== undefined) continue;
     // Give each stream its own generator, so that concurrent changes are reproducible from the seed.
-    const own = new Random(random.between(1, 2 ** 31));
+    const streamRandom = new Random(random.between(1, 2 ** 31));
     const ttl = 'allow_msg_ttl' in config;
     const history = [`make ${JSON.stringify(config)}`];
-    streams.push({ stream, client, random: own, minor, ttl, consumers: [], history });
+    streams.push({ stream, client, random: streamRandom, minor, ttl, consumers: [], history });
   }
   return streams;
 }
 
 async function change(stream: ModelStream, steps: number, report: ModelReport): Promise<void> {
   for (let step = 0; step < steps; step += 1) {
-    stream.history.push(await doSomething(stream));
+    stream.history.push(await applyRandomOperation(stream));
     report.steps += 1;
   }
 }
@@ -95,10 +95,10 @@ async function backUp(
   folder: string,
   inUse: boolean,
   report: ModelReport,
-): Promise<{ backedUp: Map<string, BackedUp>; directory: string | undefined }> {
-  const truths = () => Promise.all(streams.map(({ client, stream }) => readTruth(client, stream)));
+): Promise<{ backedUp: Map<string, BackupObservation>; directory: string | undefined }> {
+  const readStates = () => Promise.all(streams.map(({ client, stream }) => readObservedStream(client, stream)));
   const names = streams.map(({ stream }) => stream);
-  const before = await truths();
+  const before = await readStates();
   for (const { history } of streams) history.push('back up');
   let running = true;
   const use = async (stream: ModelStream) => {
@@ -111,18 +111,18 @@ async function backUp(
   const using = inUse ? Promise.all(streams.map(use)) : undefined;
   const { result } = await backup.finally(() => (running = false));
   await using;
-  const after = await truths();
-  const backedUp = new Map<string, BackedUp>();
+  const after = await readStates();
+  const backedUp = new Map<string, BackupObservation>();
   for (const [index, stream] of streams.entries()) {
-    const told = result.streams.find(({ name }) => name === stream.stream);
+    const reported = result.streams.find(({ name }) => name === stream.stream);
     const [was, is] = [before[index], after[index]];
-    if (told === undefined || was === undefined || is === undefined) throw new Error(`${stream.stream} is gone`);
-    const one = { before: was, after: is, inUse, result: told };
+    if (reported === undefined || was === undefined || is === undefined) throw new Error(`${stream.stream} is gone`);
+    const observation = { before: was, after: is, inUse, result: reported };
     report.backups += 1;
-    if (!isQuiet(one)) report.live += 1;
-    const faults = judgeBackup(one);
-    tell(report, `${stream.stream} on ${origin.version}`, faults, stream.history, { origin, backedUp: one });
-    if (told.outcome === 'backedUp') backedUp.set(stream.stream, one);
+    if (!isQuiet(observation)) report.live += 1;
+    const faults = checkModelBackup(observation);
+    recordFaults(report, `${stream.stream} on ${origin.version}`, faults, stream.history, { origin, backedUp: observation });
+    if (reported.outcome === 'backedUp') backedUp.set(stream.stream, observation);
   }
   return { backedUp, directory: result.directory };
 }
@@ -131,7 +131,7 @@ async function restoreTo(
   target: NatsServer,
   origin: NatsServer,
   directory: string | undefined,
-  backedUp: ReadonlyMap<string, BackedUp>,
+  backedUp: ReadonlyMap<string, BackupObservation>,
   streams: readonly ModelStream[],
   report: ModelReport,
 ): Promise<void> {
@@ -140,38 +140,38 @@ async function restoreTo(
   const { plan, result } = await runRestore(request, newSignal());
   const client = await PlainClient.connect(target.url);
   try {
-    for (const told of result.streams) {
-      const planned = plan.streams.find(({ name }) => name === told.name);
-      const one = backedUp.get(told.name);
-      const history = streams.find(({ stream }) => stream === told.name)?.history ?? [];
-      const where = `${told.name} from ${origin.version} to ${target.version}`;
-      if (planned === undefined || one === undefined) throw new Error(`${where}: not in the plan`);
-      const restored: Truth | undefined = await readTruth(client, told.name);
-      const context = { origin, target, backedUp: one, planned, told, ...(restored === undefined ? {} : { restored }) };
+    for (const reported of result.streams) {
+      const planned = plan.streams.find(({ name }) => name === reported.name);
+      const observation = backedUp.get(reported.name);
+      const history = streams.find(({ stream }) => stream === reported.name)?.history ?? [];
+      const where = `${reported.name} from ${origin.version} to ${target.version}`;
+      if (planned === undefined || observation === undefined) throw new Error(`${where}: not in the plan`);
+      const restored: ObservedStream | undefined = await readObservedStream(client, reported.name);
+      const context = { origin, target, backedUp: observation, planned, told: reported, ...(restored === undefined ? {} : { restored }) };
       if (planned.action === 'refused') {
         report.refused += 1;
-        tell(report, where, [`refused: ${planned.error?.message}`], history, context);
+        recordFaults(report, where, [`refused: ${planned.error?.message}`], history, context);
         continue;
       }
       report.restores += 1;
-      const all = restored === undefined ? ['it is not there'] : differencesOf(one, restored);
-      const unknown = all.filter((what) => knownLimitation(what, context) === undefined);
-      tell(report, where, [...unknown, ...judgeRestore(told, { all, unknown })], history, context);
-      await client.ask(`STREAM.DELETE.${told.name}`);
+      const all = restored === undefined ? ['it is not there'] : differencesOf(observation, restored);
+      const unknown = all.filter((what) => findKnownLimitation(what, context) === undefined);
+      recordFaults(report, where, [...unknown, ...checkModelRestore(reported, { all, unknown })], history, context);
+      await client.sendRequest(`STREAM.DELETE.${reported.name}`);
     }
   } finally {
     await client.close();
   }
 }
 
-function tell(
+function recordFaults(
   report: ModelReport,
   where: string,
   found: readonly string[],
   history: readonly string[],
-  context: Parameters<typeof knownLimitation>[1],
+  context: Parameters<typeof findKnownLimitation>[1],
 ): void {
-  const faults = found.filter((what) => knownLimitation(what, context) === undefined);
+  const faults = found.filter((what) => findKnownLimitation(what, context) === undefined);
   if (faults.length > 0) report.faults.push({ where, what: faults, history: [...history] });
 }
 

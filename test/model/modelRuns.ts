@@ -24,7 +24,7 @@ export interface ModelRuns {
   hazard?: HazardKind | undefined;
 }
 
-const all = [...natsServerVersions, ...natsServersBetween].sort(
+const allVersions = [...natsServerVersions, ...natsServersBetween].sort(
   (a, b) => Number(a.split('.')[1]) - Number(b.split('.')[1]),
 );
 
@@ -37,23 +37,23 @@ const hazardBySeed: readonly (HazardKind | undefined)[] = [
 /**
  * Runs the model on every server, logs each fault and the statistics of each version, and returns the number of faults.
  */
-export async function runModels(asked: ModelRuns, tell: (line: string) => void): Promise<number> {
+export async function runModels(options: ModelRuns, log: (line: string) => void): Promise<number> {
   const servers = new ServerPool();
   let faults = 0;
   try {
-    for (const version of asked.servers ?? all) {
+    for (const version of options.servers ?? allVersions) {
       const total = { runs: 0, steps: 0, backups: 0, live: 0, restores: 0, refused: 0, faults: 0 };
-      for (let seed = asked.firstSeed; seed < asked.firstSeed + asked.runs; seed += 1) {
-        const reports = asked.hazard === undefined ? [await runRandomStreams(servers, version, seed, asked)] : [];
-        const hazard = asked.hazard ?? (asked.quiet ? undefined : hazardBySeed[seed % hazardBySeed.length]);
+      for (let seed = options.firstSeed; seed < options.firstSeed + options.runs; seed += 1) {
+        const reports = options.hazard === undefined ? [await runRandomStreams(servers, version, seed, options)] : [];
+        const hazard = options.hazard ?? (options.quiet ? undefined : hazardBySeed[seed % hazardBySeed.length]);
         if (hazard !== undefined) reports.push(await runHazard(servers, version, seed, hazard));
         for (const report of reports) {
-          for (const fault of report.faults) tell(inWords(seed, fault));
+          for (const fault of report.faults) log(formatFault(seed, fault));
           add(total, report);
         }
       }
-      const figures = Object.entries(total).map(([name, count]) => `${count} ${name}`);
-      tell(`nats-server ${version}, seeds from ${asked.firstSeed}: ${figures.join(', ')}`);
+      const statistics = Object.entries(total).map(([name, count]) => `${count} ${name}`);
+      log(`nats-server ${version}, seeds from ${options.firstSeed}: ${statistics.join(', ')}`);
       faults += total.faults;
     }
     return faults;
@@ -66,12 +66,12 @@ async function runRandomStreams(
   servers: ServerPool,
   version: string,
   seed: number,
-  asked: ModelRuns,
+  options: ModelRuns,
 ): Promise<ModelReport> {
   const origin = await servers.get('origin', version);
   const targets: NatsServer[] = [];
-  for (const target of asked.targets ?? targetsOf(seed, version)) targets.push(await servers.get('target', target));
-  return await runModel({ seed, origin, targets, quiet: asked.quiet });
+  for (const target of options.targets ?? targetsOf(seed, version)) targets.push(await servers.get('target', target));
+  return await runModel({ seed, origin, targets, quiet: options.quiet });
 }
 
 async function runHazard(servers: ServerPool, version: string, seed: number, hazard: HazardKind): Promise<ModelReport> {
@@ -87,7 +87,7 @@ async function runHazard(servers: ServerPool, version: string, seed: number, haz
 
 /** Returns the same version and one other. Over many runs, this covers every pair of versions. */
 function targetsOf(seed: number, version: string): string[] {
-  const other = new Random(seed).of(all.filter((each) => each !== version));
+  const other = new Random(seed).of(allVersions.filter((each) => each !== version));
   return [version, ...(other === undefined ? [] : [other])];
 }
 
@@ -97,7 +97,7 @@ function add(total: Record<string, number>, { faults, ...report }: ModelReport):
   }
 }
 
-function inWords(seed: number, { where, what, history }: Fault): string {
+function formatFault(seed: number, { where, what, history }: Fault): string {
   return [`seed ${seed}, ${where}:`, ...what.map((each) => `  ${each}`), ...history.map((step) => `    ${step}`)].join(
     '\n',
   );

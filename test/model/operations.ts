@@ -1,10 +1,10 @@
 import { headers, type MsgHdrs } from 'nats';
 import type { PlainClient } from './plainClient';
 import type { Random } from './random';
-import { randomConsumer, randomLimits, subjectEnds } from './randomConfigs';
+import { randomConsumer, randomLimits, subjectSuffixes } from './randomConfigs';
 
 /** A stream to which random operations are applied. */
-export interface Subject {
+export interface OperationTarget {
   readonly stream: string;
   readonly client: PlainClient;
   readonly random: Random;
@@ -17,21 +17,21 @@ export interface Subject {
 }
 
 /** Performs one operation and returns a description of it, including the server's error if it was rejected. */
-type Operation = (subject: Subject) => Promise<string>;
+type Operation = (subject: OperationTarget) => Promise<string>;
 
 /** Applies a random operation to a stream, and returns a description for debugging a failed run. */
-export async function doSomething(subject: Subject): Promise<string> {
+export async function applyRandomOperation(subject: OperationTarget): Promise<string> {
   const operation = subject.random.pick<Operation>(
     ...[publish, publish, publish, publish, publish, publish],
-    ...[take, take, take, take],
-    ...[makeConsumer, makeConsumer, deleteMessage, deleteMessage],
+    ...[consumeMessages, consumeMessages, consumeMessages, consumeMessages],
+    ...[createConsumer, createConsumer, deleteMessage, deleteMessage],
     ...[purge, changeLimits, deleteConsumer],
   );
   return await operation(subject);
 }
 
 /** Publishes, deletes or purges messages at random, and returns a description of the change. */
-export async function changeMessages(subject: Subject): Promise<string> {
+export async function changeMessages(subject: OperationTarget): Promise<string> {
   return await subject.random.pick<Operation>(publish, publish, publish, publish, deleteMessage, purge)(subject);
 }
 
@@ -39,7 +39,7 @@ const publish: Operation = async ({ client, random, stream, ttl }) => {
   const count = random.pick(1, 3, 10, 30);
   const large = random.percent(5);
   const messages = Array.from({ length: count }, () => {
-    const subject = `${stream}.${random.of(subjectEnds)}`;
+    const subject = `${stream}.${random.of(subjectSuffixes)}`;
     const size = random.pick(0, 5, random.between(1, 300), large ? 100_000 : 20);
     // Compressible text or incompressible random bytes.
     const body = random.percent(50) ? Buffer.alloc(size, 'text') : random.bytes(Math.min(size, 2_000));
@@ -48,47 +48,47 @@ const publish: Operation = async ({ client, random, stream, ttl }) => {
   const answers = await Promise.all(messages);
   const [refused] = answers.flatMap(({ error }) => error ?? []);
   const last = answers.map(({ seq }) => seq ?? 0).reduce((a, b) => Math.max(a, b), 0);
-  return `publish ${count} up to sequence ${last}${because(refused)}`;
+  return `publish ${count} up to sequence ${last}${describeRejection(refused)}`;
 };
 
 function randomHeaders(random: Random, ttl: boolean): MsgHdrs | undefined {
   if (random.percent(40)) return undefined;
-  const made = headers();
-  if (random.percent(50)) made.append('Kind', random.pick('one', '', 'ünï'));
-  if (random.percent(30)) made.append('Kind', 'two');
-  if (random.percent(30)) made.set('Nats-Msg-Id', `id-${random.between(1, 200)}`);
-  if (ttl && random.percent(20)) made.set('Nats-TTL', random.pick('1h', '1h', '2s', 'never'));
-  if (random.percent(3)) made.set('Nats-Rollup', 'sub');
-  return made;
+  const result = headers();
+  if (random.percent(50)) result.append('Kind', random.pick('one', '', 'ünï'));
+  if (random.percent(30)) result.append('Kind', 'two');
+  if (random.percent(30)) result.set('Nats-Msg-Id', `id-${random.between(1, 200)}`);
+  if (ttl && random.percent(20)) result.set('Nats-TTL', random.pick('1h', '1h', '2s', 'never'));
+  if (random.percent(3)) result.set('Nats-Rollup', 'sub');
+  return result;
 }
 
 const deleteMessage: Operation = async ({ client, random, stream }) => {
   const { state } = await client.get<{ state: { first_seq: number; last_seq: number } }>(`STREAM.INFO.${stream}`);
   const seq = random.pick(state.first_seq, state.last_seq, random.between(state.first_seq, state.last_seq));
   const no_erase = random.percent(50);
-  const { error } = await client.ask(`STREAM.MSG.DELETE.${stream}`, { seq, no_erase });
-  return `${no_erase ? 'delete' : 'erase'} message ${seq}${because(error)}`;
+  const { error } = await client.sendRequest(`STREAM.MSG.DELETE.${stream}`, { seq, no_erase });
+  return `${no_erase ? 'delete' : 'erase'} message ${seq}${describeRejection(error)}`;
 };
 
 const purge: Operation = async ({ client, random, stream }) => {
   const { state } = await client.get<{ state: { first_seq: number; last_seq: number } }>(`STREAM.INFO.${stream}`);
-  const filter = { filter: `${stream}.${random.of(subjectEnds)}` };
+  const filter = { filter: `${stream}.${random.of(subjectSuffixes)}` };
   const keep = { keep: random.between(1, 10) };
   const seq = { seq: random.between(state.first_seq, state.last_seq + 1) };
   const request = random.pick<object>({}, filter, keep, seq, { ...filter, ...keep }, { ...filter, ...seq });
-  const { error } = await client.ask(`STREAM.PURGE.${stream}`, request);
-  return `purge ${JSON.stringify(request)}${because(error)}`;
+  const { error } = await client.sendRequest(`STREAM.PURGE.${stream}`, request);
+  return `purge ${JSON.stringify(request)}${describeRejection(error)}`;
 };
 
 const changeLimits: Operation = async ({ client, random, stream }) => {
   const { config } = await client.get<{ config: object }>(`STREAM.INFO.${stream}`);
   const none = { max_msgs: -1, max_bytes: -1, max_age: 0, max_msgs_per_subject: -1 };
   const limits = { ...none, ...randomLimits(random) };
-  const { error } = await client.ask(`STREAM.UPDATE.${stream}`, { ...config, ...limits });
-  return `change limits to ${JSON.stringify(limits)}${because(error)}`;
+  const { error } = await client.sendRequest(`STREAM.UPDATE.${stream}`, { ...config, ...limits });
+  return `change limits to ${JSON.stringify(limits)}${describeRejection(error)}`;
 };
 
-const makeConsumer: Operation = async ({ client, random, stream, minor, consumers }) => {
+const createConsumer: Operation = async ({ client, random, stream, minor, consumers }) => {
   const name = `c${consumers.length + 1}`;
   const config: { deliver_policy?: string } = randomConsumer(random, stream, name, minor);
   const { state } = await client.get<{ state: { first_seq: number; last_seq: number } }>(`STREAM.INFO.${stream}`);
@@ -96,38 +96,38 @@ const makeConsumer: Operation = async ({ client, random, stream, minor, consumer
   const start = config.deliver_policy === 'by_start_sequence' ? { opt_start_seq } : {};
   const durable = 'durable_name' in config;
   const subject = durable ? `CONSUMER.DURABLE.CREATE.${stream}.${name}` : `CONSUMER.CREATE.${stream}.${name}`;
-  const { error } = await client.ask(subject, { stream_name: stream, config: { ...config, ...start } });
+  const { error } = await client.sendRequest(subject, { stream_name: stream, config: { ...config, ...start } });
   if (error === undefined) consumers.push(name);
-  return `make consumer ${JSON.stringify({ ...config, ...start })}${because(error)}`;
+  return `make consumer ${JSON.stringify({ ...config, ...start })}${describeRejection(error)}`;
 };
 
 const deleteConsumer: Operation = async ({ client, random, stream, consumers }) => {
   const name = random.of(consumers);
   if (name === undefined) return 'delete no consumer';
-  const { error } = await client.ask(`CONSUMER.DELETE.${stream}.${name}`);
-  return `delete consumer ${name}${because(error)}`;
+  const { error } = await client.sendRequest(`CONSUMER.DELETE.${stream}.${name}`);
+  return `delete consumer ${name}${describeRejection(error)}`;
 };
 
 /** Fetches messages from a consumer and responds to each with a random kind of acknowledgment, or with none. */
-const take: Operation = async ({ client, random, stream, consumers }) => {
+const consumeMessages: Operation = async ({ client, random, stream, consumers }) => {
   const name = random.of(consumers);
   if (name === undefined) return 'take of no consumer';
   type Info = { config: Record<string, unknown>; num_ack_pending: number };
-  const found = await client.ask<Info>(`CONSUMER.INFO.${stream}.${name}`);
-  if (found.error !== undefined) return `take of consumer ${name}${because(found.error)}`;
+  const found = await client.sendRequest<Info>(`CONSUMER.INFO.${stream}.${name}`);
+  if (found.error !== undefined) return `take of consumer ${name}${describeRejection(found.error)}`;
   if (found.config['deliver_subject'] !== undefined) return `take of ${name}, which pushes`;
   // The server does not reply once max_ack_pending is reached.
-  const room = Number(found.config['max_ack_pending'] ?? Infinity) - found.num_ack_pending;
-  const taken = await client.fetch(stream, name, Math.min(room, random.between(1, 15)));
+  const ackCapacity = Number(found.config['max_ack_pending'] ?? Infinity) - found.num_ack_pending;
+  const fetched = await client.fetch(stream, name, Math.min(ackCapacity, random.between(1, 15)));
   const answers: string[] = [];
-  for (const message of found.config['ack_policy'] === 'none' ? [] : taken) {
+  for (const message of found.config['ack_policy'] === 'none' ? [] : fetched) {
     const answer = random.pick('+ACK', '+ACK', '+ACK', '-NAK', '-NAK {"delay":3600000000000}', '+TERM', '+WPI', '');
     answers.push(answer || 'nothing');
-    if (answer !== '') await client.answer(message, answer);
+    if (answer !== '') await client.acknowledge(message, answer);
   }
-  return `take ${taken.length} of consumer ${name}: ${answers.join(' ')}`;
+  return `take ${fetched.length} of consumer ${name}: ${answers.join(' ')}`;
 };
 
-function because(refusal: { description: string } | undefined): string {
-  return refusal === undefined ? '' : `, refused: ${refusal.description}`;
+function describeRejection(rejection: { description: string } | undefined): string {
+  return rejection === undefined ? '' : `, refused: ${rejection.description}`;
 }

@@ -15,8 +15,8 @@ export class Random {
   }
 
   /** Returns an integer in the inclusive range. */
-  between(least: number, most: number): number {
-    return least + Math.floor(this.fraction() * (most - least + 1));
+  between(min: number, max: number): number {
+    return min + Math.floor(this.fraction() * (max - min + 1));
   }
 
   /** Returns true with a probability of `chance` percent. */

@@ -3,7 +3,7 @@ import type { Random } from './random';
 const [second, hour] = [1_000_000_000, 3600 * 1_000_000_000];
 
 /** Suffixes that follow the stream name in published subjects. */
-export const subjectEnds = ['a', 'b', 'c', 'ü', '日本.語', 'deep.er.and.deeper'] as const;
+export const subjectSuffixes = ['a', 'b', 'c', 'ü', '日本.語', 'deep.er.and.deeper'] as const;
 
 /** Returns random stream limits. Each has a probability of 25%, so most streams have one or two. */
 export function randomLimits(random: Random): object {
@@ -42,7 +42,7 @@ export function randomStream(random: Random, name: string, minor: number): objec
 
 /** Returns a random consumer configuration. The server rejects it if it is incompatible with the stream. */
 export function randomConsumer(random: Random, stream: string, name: string, minor: number): object {
-  const filters = subjectEnds.map((end) => `${stream}.${end}`);
+  const filters = subjectSuffixes.map((end) => `${stream}.${end}`);
   const ephemeral = random.percent(20);
   return {
     ...(ephemeral ? { name, inactive_threshold: hour } : { durable_name: name }),

@@ -6,9 +6,9 @@ import { eventually } from '../support/eventually';
 import { scriptModule } from '../support/scriptModule';
 import { startCluster, type Cluster } from '../support/servers/cluster';
 import { withClient } from '../support/streams/sampleStreams';
-import { planLimitOfOrders, restoreOrdersBeside } from '../support/vscode/firstSteps';
+import { planOrdersLimitChange, restoreOrdersUnderNewName } from '../support/vscode/firstSteps';
 import { openWithContexts } from '../support/vscode/openWithContexts';
-import { untilTaken } from '../support/vscode/untilTaken';
+import { retryInputUntil } from '../support/vscode/retryInputUntil';
 import type { VscodePage } from '../support/vscode/vscodePage';
 
 /** Follows the README's first steps on a cluster with the demo's streams, and saves the screenshots in `target`. */
@@ -42,7 +42,7 @@ async function showRestore(vscode: VscodePage): Promise<void> {
   await vscode.pickQuickPick('Configuration and data');
   await vscode.expandTreeRow('Backups', /3 streams/);
   await vscode.contextMenu('Backups', /^ORDERS/, 'Restore Streams…');
-  await restoreOrdersBeside(vscode);
+  await restoreOrdersUnderNewName(vscode);
   await vscode.expandTreeRow('Contexts', /^shop/);
   await vscode.expandTreeRow('Contexts', /^ORDERS\d/);
   await vscode.treeRow('Contexts', /^NEW/);
@@ -51,8 +51,8 @@ async function showRestore(vscode: VscodePage): Promise<void> {
 async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
   await vscode.contextMenu('Contexts', /^shop/, 'Back Up Configuration for Git…');
-  await planLimitOfOrders(vscode, workspace);
-  await untilTaken(
+  await planOrdersLimitChange(vscode, workspace);
+  await retryInputUntil(
     () => vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' }).click(),
     () => vscode.page.locator('.sidebar').isHidden(),
   );

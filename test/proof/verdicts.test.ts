@@ -14,8 +14,8 @@ interface Running {
 }
 
 /** Defines the prediction tests, which CI runs on the pinned versions, for another server setup. */
-function on(place: string, start: () => Promise<Running>): void {
-  describe(`plan predictions on ${place}`, () => {
+function describeSetup(setupName: string, start: () => Promise<Running>): void {
+  describe(`plan predictions on ${setupName}`, () => {
     let running: Running | undefined;
     before(async () => {
       running = await start();
@@ -24,19 +24,19 @@ function on(place: string, start: () => Promise<Running>): void {
       await running?.stop();
     });
     itProvesVerdicts(() => {
-      if (running === undefined) throw new Error(`${place} is not running`);
+      if (running === undefined) throw new Error(`${setupName} is not running`);
       return running.settings;
     });
   });
 }
 
-async function at<T extends { url: string; stop(): Promise<void> }>(starting: Promise<T>): Promise<Running> {
+async function toRunning<T extends { url: string; stop(): Promise<void> }>(starting: Promise<T>): Promise<Running> {
   const server = await starting;
   return { settings: plainSettings(server.url), stop: () => server.stop() };
 }
 
-for (const version of natsServersBetween) on(`nats-server ${version}`, () => at(startNatsServer({ version })));
-on(`a hub ${archiveV1} behind a leaf node ${archiveV2}`, () => startHubAndLeaf(archiveV1, archiveV2));
-on(`a hub ${archiveV2} behind a leaf node ${archiveV1}`, () => startHubAndLeaf(archiveV2, archiveV1));
+for (const version of natsServersBetween) describeSetup(`nats-server ${version}`, () => toRunning(startNatsServer({ version })));
+describeSetup(`a hub ${archiveV1} behind a leaf node ${archiveV2}`, () => startHubAndLeaf(archiveV1, archiveV2));
+describeSetup(`a hub ${archiveV2} behind a leaf node ${archiveV1}`, () => startHubAndLeaf(archiveV2, archiveV1));
 for (const version of [archiveV1, archiveV2])
-  on(`a cluster of nats-server ${version}`, () => at(startCluster({ version })));
+  describeSetup(`a cluster of nats-server ${version}`, () => toRunning(startCluster({ version })));

@@ -1,5 +1,5 @@
 import { AckPolicy, headers, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
-import { patienceMs } from '../support/patience';
+import { waitTimeoutMs } from '../support/waitTimeout';
 import { withClient } from '../support/streams/sampleStreams';
 
 // Both names are escaped in a backup, and nats-server can store both on Windows.
@@ -26,7 +26,7 @@ async function createOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<
   for (let id = 1; id <= 6; id += 1) await js.publish(`orders.new.${id % 2}`, `order ${id}`);
   await jsm.consumers.add('ORDERS', { durable_name: 'NEW', description: 'New orders', ack_policy: AckPolicy.Explicit });
   const consumer = await js.consumers.get('ORDERS', 'NEW');
-  for await (const message of await consumer.fetch({ max_messages: 5, expires: patienceMs })) {
+  for await (const message of await consumer.fetch({ max_messages: 5, expires: waitTimeoutMs })) {
     if ([1, 2, 4].includes(message.seq)) await message.ackAck();
   }
 }

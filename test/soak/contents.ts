@@ -15,7 +15,7 @@ export interface Contents {
   consumers: ReadonlyMap<string, number>;
 }
 
-const notFound = [10037, 10057, 10059];
+const notFoundCodes = [10037, 10057, 10059];
 
 /**
  * Reads all streams of an account, keyed by name. The value is undefined for a stream that is listed but cannot be
@@ -24,7 +24,7 @@ const notFound = [10037, 10057, 10059];
 export async function readAccount(url: string): Promise<Map<string, Contents | undefined>> {
   return await withClient(url, async (nc, jsm) => {
     const names = await jsm.streams.names().next();
-    const contents = await inParallel(names, 1, (name) => unlessAbsent(() => readStream(nc, jsm, name)));
+    const contents = await inParallel(names, 1, (name) => ignoreNotFound(() => readStream(nc, jsm, name)));
     return new Map(names.map((name, index) => [name, contents[index]]));
   });
 }
@@ -35,7 +35,7 @@ async function readStream(nc: NatsConnection, jsm: JetStreamManager, name: strin
   const messages = new Map<number, string>();
   const latest = new Map<string, number>();
   await inParallel(state.messages === 0 ? [] : sequences, 32, async (seq) => {
-    const found = await unlessAbsent(() => jsm.streams.getMessage(name, { seq }));
+    const found = await ignoreNotFound(() => jsm.streams.getMessage(name, { seq }));
     if (found === undefined) return;
     latest.set(found.subject, Math.max(seq, latest.get(found.subject) ?? 0));
     const headers = found.header.keys().map((key) => [key, found.header.values(key)]);
@@ -55,11 +55,11 @@ async function readStream(nc: NatsConnection, jsm: JetStreamManager, name: strin
   };
 }
 
-async function unlessAbsent<T>(ask: () => Promise<T>): Promise<T | undefined> {
+async function ignoreNotFound<T>(operation: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await ask();
+    return await operation();
   } catch (error) {
-    if (error instanceof NatsError && notFound.includes(error.api_error?.err_code ?? 0)) return undefined;
+    if (error instanceof NatsError && notFoundCodes.includes(error.api_error?.err_code ?? 0)) return undefined;
     throw error;
   }
 }

@@ -4,7 +4,7 @@ import { withFullDisk } from '../support/disk/fullDisk';
 import { withSlowDisk, type SlowDisk } from '../support/disk/slowDisk';
 import { sizeOf, type Scenario } from './scenario';
 
-const mega = 1024 * 1024;
+const bytesPerMiB = 1024 * 1024;
 
 /**
  * Runs `body` with a backup folder. If the scenario requires it, the folder is on a disk that can be frozen or that
@@ -15,7 +15,7 @@ export async function withDestination<T>(
   folder: string,
   body: (backupFolder: string, disk?: SlowDisk) => Promise<T>,
 ): Promise<T> {
-  const megabytes = sizeOf(scenario) / mega;
+  const megabytes = sizeOf(scenario) / bytesPerMiB;
   if (scenario.faults.some(({ what }) => what === 'disk frozen')) {
     return await withSlowDisk(Math.ceil(4 * megabytes) + 64, (disk) => body(disk.folder, disk));
   }

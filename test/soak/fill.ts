@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { AckPolicy, RetentionPolicy, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
 import { inParallel } from '../../src/engine/util/inParallel';
-import { patienceMs } from '../support/patience';
+import { waitTimeoutMs } from '../support/waitTimeout';
 import { withClient } from '../support/streams/sampleStreams';
 import type { PlannedStream } from './scenario';
 
 /** Number of messages that each stream's consumer fetches. It acknowledges all but every third. */
-const taken = 10;
+const messagesToFetch = 10;
 
 /** Creates and fills the streams of a scenario with an independent client. */
 export async function fillStreams(url: string, streams: readonly PlannedStream[]): Promise<void> {
@@ -25,7 +25,7 @@ export async function publishMore(url: string, streams: readonly PlannedStream[]
 }
 
 /** Returns the name of a stream on the server. A bucket's stream has the `KV_` prefix. */
-export function serverName({ kind, name }: PlannedStream): string {
+export function streamNameOnServer({ kind, name }: PlannedStream): string {
   return kind === 'bucket' || kind === 'busy bucket' ? `KV_${name}` : name;
 }
 
@@ -48,9 +48,9 @@ async function fill(nc: NatsConnection, jsm: JetStreamManager, stream: PlannedSt
   });
   await inParallel(bodies, 64, (index) => js.publish(`${name}.${index % 7}`, randomBytes(messageSize)));
   await jsm.consumers.add(name, { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
-  if (messages < taken) return;
+  if (messages < messagesToFetch) return;
   const consumer = await js.consumers.get(name, 'WORKER');
-  for await (const message of await consumer.fetch({ max_messages: taken, expires: patienceMs })) {
+  for await (const message of await consumer.fetch({ max_messages: messagesToFetch, expires: waitTimeoutMs })) {
     if (message.seq % 3 !== 0) await message.ackAck();
   }
   if (kind === 'plain') await jsm.streams.deleteMessage(name, messages - 1);

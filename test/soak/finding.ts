@@ -1,9 +1,9 @@
 /** Kinds of invariant violation. Any violation fails the soak test. */
-export type Broken =
+export type ViolationKind =
   'false success' | 'lost messages' | 'stream of others deleted' | 'lost set' | 'no result' | 'left-over';
 
 export interface Finding {
-  broken: Broken;
+  broken: ViolationKind;
   /** Description of the violation, with its location and evidence. */
   text: string;
 }

@@ -1,9 +1,9 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect } from 'nats';
-import { serverName } from './fill';
+import { streamNameOnServer } from './fill';
 import { addSoloConsumer, findLeader, killStreamLeader } from './outages';
-import type { Place } from './place';
+import type { Deployment } from './deployment';
 import type { Scenario } from './scenario';
 
 /** Number of keys that are rewritten in a busy bucket. */
@@ -18,9 +18,9 @@ export class HazardDriver {
 
   constructor(
     private readonly scenario: Scenario,
-    private readonly place: Place,
+    private readonly place: Deployment,
   ) {
-    this.stream = scenario.streams.map(serverName)[0] ?? '';
+    this.stream = scenario.streams.map(streamNameOnServer)[0] ?? '';
   }
 
   /** Creates what the hazard needs. Call it before reading the account's initial state. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { eventually } from '../support/eventually';
-import { connectPatiently } from '../support/servers/patientClient';
+import { connectTestClient } from '../support/servers/testClient';
 import { withClient } from '../support/streams/sampleStreams';
-import type { Place } from './place';
+import type { Deployment } from './deployment';
 
 /** Name of the R1 consumer whose server is taken down. */
 export const soloConsumer = 'SOLO';
@@ -29,7 +29,7 @@ export async function addSoloConsumer(url: string, stream: string): Promise<numb
 
 /** Waits until a stream has a leader that replies, and returns the index of its server. */
 export async function findLeader(url: string, stream: string): Promise<number> {
-  const nc = await connectPatiently({ servers: url });
+  const nc = await connectTestClient({ servers: url });
   try {
     // A request during an election gets no reply, so a long timeout would only delay the next attempt.
     const jsm = await nc.jetstreamManager({ timeout: 2000, checkAPI: false });
@@ -43,12 +43,12 @@ export async function findLeader(url: string, stream: string): Promise<number> {
  * Kills the leader of a stream, after moving it to a server that is neither the first, which clients connect to, nor the
  * meta leader. The JetStream API then keeps replying, and lists the stream as missing until the election ends.
  */
-export async function killStreamLeader(place: Place, stream: string): Promise<void> {
+export async function killStreamLeader(deployment: Deployment, stream: string): Promise<void> {
   const index = await eventually(async () => {
-    const leader = await findLeader(place.url, stream);
-    if (leader !== 0 && leader !== place.metaLeader) return leader;
-    await withClient(place.url, (nc) => nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`));
+    const leader = await findLeader(deployment.url, stream);
+    if (leader !== 0 && leader !== deployment.metaLeader) return leader;
+    await withClient(deployment.url, (nc) => nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${stream}`));
     throw new Error(`server ${leader} still leads ${stream}`);
   });
-  await place.takeDown(index, false);
+  await deployment.takeDown(index, false);
 }

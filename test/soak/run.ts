@@ -9,7 +9,7 @@ import type { Scenario } from './scenario';
 export const context = 'soak';
 
 /** Timeout in milliseconds after which a run counts as hung. It far exceeds every timeout in the engine. */
-const endlessMs = 5 * 60_000;
+const hangTimeoutMs = 5 * 60_000;
 
 export interface RunRequest {
   scenario: Scenario;
@@ -34,16 +34,16 @@ export class Run {
     request: RunRequest,
     readonly engine = new EngineProcess(),
   ) {
-    const late = delay(endlessMs, undefined, { ref: false }).then(() => {
-      throw new EngineError(`no end within ${endlessMs / 1000} s`);
+    const timeout = delay(hangTimeoutMs, undefined, { ref: false }).then(() => {
+      throw new EngineError(`no end within ${hangTimeoutMs / 1000} s`);
     });
-    this.ended = Promise.race([this.perform(request), late])
+    this.ended = Promise.race([this.perform(request), timeout])
       .catch((error: EngineError) => void (this.failure = error))
       .finally(() => (this.endedAt = performance.now()));
   }
 
   /** Short summary of the result, such as `2 restored, 1 cancelled`. */
-  get said(): string {
+  get summary(): string {
     const streams = this.backup?.streams ?? this.restore?.streams;
     if (streams === undefined) return this.failure?.code ?? this.failure?.message ?? 'runs';
     const counts = new Map<string, number>();
@@ -59,7 +59,7 @@ export class Run {
   }
 
   /** Returns whether the result reports that the restore may have left part of the stream on the server. */
-  hasLeft(stream: string): boolean {
+  mayHaveLeftovers(stream: string): boolean {
     return this.restore?.streams.some(({ name, leftBehind }) => name === stream && leftBehind !== 'nothing') ?? false;
   }
 
@@ -67,7 +67,7 @@ export class Run {
    * Checks how the run ended. A run that has started must return a result, and one that cannot start must report a
    * specific error. A killed process is exempt.
    */
-  judgeEnd(killed: boolean): Finding[] {
+  checkCompletion(killed: boolean): Finding[] {
     const { failure, engine } = this;
     if (failure === undefined || killed) return [];
     const explained = failure.code !== undefined && failure.code !== 'internal';
@@ -76,11 +76,11 @@ export class Run {
 
   private async perform({ scenario, url, backupFolder, safetyFolder, source }: RunRequest): Promise<void> {
     const { parallel, cleanUp, keepPartial, streams, silenceMs } = scenario;
-    const patience = silenceMs === undefined ? {} : { idleTimeoutMs: silenceMs, serverAwayMs: silenceMs };
+    const timeouts = silenceMs === undefined ? {} : { idleTimeoutMs: silenceMs, serverAwayMs: silenceMs };
     const settings = plainSettings(url, context);
     if (source === undefined) {
       this.backup = await this.engine.backup(
-        backupRequest(settings, backupFolder, { parallel, keepPartial, ...patience }),
+        backupRequest(settings, backupFolder, { parallel, keepPartial, ...timeouts }),
       );
     } else if (scenario.verb === 'replace') {
       const confirmed = streams.map(({ name }) => name);
@@ -88,13 +88,13 @@ export class Run {
         parallel,
         existing: 'replace',
         cleanUp: confirmed,
-        ...patience,
+        ...timeouts,
       });
       this.restore = await this.engine.replace({ ...request, safetyFolder, toolVersion: '0.0.0' });
     } else {
       const mayClean = cleanUp ? streams.map(({ name }) => name) : [];
       this.restore = await this.engine.restore(
-        restoreRequest(settings, source, { parallel, cleanUp: mayClean, ...patience }),
+        restoreRequest(settings, source, { parallel, cleanUp: mayClean, ...timeouts }),
       );
     }
   }

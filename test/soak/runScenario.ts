@@ -11,24 +11,24 @@ import { startRelay, type Relay } from '../support/servers/relay';
 import { withClient } from '../support/streams/sampleStreams';
 import { readAccount } from './contents';
 import { withDestination } from './destination';
-import { fillStreams, publishMore, serverName } from './fill';
+import { fillStreams, publishMore, streamNameOnServer } from './fill';
 import type { Finding } from './finding';
-import { happen } from './happen';
+import { applyFault } from './applyFault';
 import { HazardDriver } from './hazards';
-import { judgeReplace } from './judgeReplace';
-import { judgeBackup, judgeRestore, type Account } from './judgeStreams';
+import { checkReplace } from './checkReplace';
+import { checkSoakBackup, checkSoakRestore, type Account } from './checkStreams';
 import { OtherClient } from './otherClient';
-import { Place } from './place';
+import { Deployment } from './deployment';
 import { context, Run } from './run';
 import { sizeOf, type PlannedFault, type Scenario } from './scenario';
-import { hashFiles, judgeAfterRun, judgeEarlierSets, judgeFinishedSets, judgeOffers } from './sets';
+import { hashFiles, checkNoTemporaryFolders, checkEarlierSets, checkFinishedSets, checkAbandonedSetsOffered } from './sets';
 
 /** The result of a scenario. */
 export interface Outcome {
   /** Faults that were injected while the run was in progress. */
-  happened: PlannedFault[];
+  injectedFaults: PlannedFault[];
   /** Short summary of each run's result. */
-  said: string[];
+  summaries: string[];
   findings: Finding[];
   /** Seconds from the first fault to the end of the run. */
   endSeconds: number;
@@ -44,7 +44,7 @@ export interface Outcome {
  */
 export async function runScenario(scenario: Scenario): Promise<Outcome> {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'soak-')));
-  const place = await Place.start(scenario);
+  const place = await Deployment.start(scenario);
   try {
     await fillStreams(place.url, scenario.streams);
     return await withDestination(scenario, folder, async (backupFolder, disk) => {
@@ -53,7 +53,7 @@ export async function runScenario(scenario: Scenario): Promise<Outcome> {
         bytesPerSecond: scenario.bytesPerSecond,
       });
       try {
-        return await new Play(scenario, place, relay, backupFolder, join(folder, 'safety'), disk).perform();
+        return await new ScenarioRunner(scenario, place, relay, backupFolder, join(folder, 'safety'), disk).perform();
       } finally {
         await relay.cut();
       }
@@ -64,7 +64,7 @@ export async function runScenario(scenario: Scenario): Promise<Outcome> {
   }
 }
 
-class Play {
+class ScenarioRunner {
   private readonly others: OtherClient;
   private readonly hazard: HazardDriver;
   private readonly engine = new EngineProcess();
@@ -74,7 +74,7 @@ class Play {
 
   constructor(
     private readonly scenario: Scenario,
-    private readonly place: Place,
+    private readonly place: Deployment,
     private readonly relay: Relay,
     private readonly backupFolder: string,
     private readonly safetyFolder: string,
@@ -86,19 +86,19 @@ class Play {
 
   async perform(): Promise<Outcome> {
     try {
-      await this.others.take('BYSTANDER');
+      await this.others.tryCreateStream('BYSTANDER');
       await this.hazard.prepare();
       const backedUp = await readAccount(this.place.url);
-      const source = await this.makeEarlierSet();
+      const source = await this.createEarlierSet();
       const before = this.scenario.verb === 'replace' ? await readAccount(this.place.url) : backedUp;
       const earlier = new Map(this.sets().map((path) => [path, hashFiles(path)]));
       await this.hazard.start();
       await this.runWithFaults(source).finally(() => this.hazard.stop());
-      const findings = await this.judge(before, backedUp);
-      findings.push(...judgeEarlierSets(earlier));
+      const findings = await this.collectFindings(before, backedUp);
+      findings.push(...checkEarlierSets(earlier));
       return {
-        happened: this.happened,
-        said: this.runs.map(({ said }) => said),
+        injectedFaults: this.happened,
+        summaries: this.runs.map(({ summary: said }) => said),
         findings,
         endSeconds: this.firstAt === undefined ? 0 : ((this.runs[0]?.endedAt ?? 0) - this.firstAt) / 1000,
         messages: this.runs.flatMap(({ engine }) => engine.messages),
@@ -110,9 +110,9 @@ class Play {
   }
 
   /** Creates a finished set before the run. Then deletes its streams for a restore, or adds messages for a replace. */
-  private async makeEarlierSet(): Promise<string | undefined> {
+  private async createEarlierSet(): Promise<string | undefined> {
     const data = this.scenario.verb !== 'backup';
-    const names = this.scenario.streams.map(serverName);
+    const names = this.scenario.streams.map(streamNameOnServer);
     const request = backupRequest(plainSettings(this.place.url, context), this.backupFolder, { data, streams: names });
     const { directory, streams } = await this.engine.backup(request);
     const failed = streams.find(({ error }) => error !== undefined);
@@ -139,45 +139,45 @@ class Play {
       this.happened.push(fault);
       this.firstAt ??= performance.now();
       const startSecond = () => void this.runs.push(new Run(request));
-      await happen(fault, { scenario, place, relay, engine: run.engine, others, disk, startSecond });
+      await applyFault(fault, { scenario, place, relay, engine: run.engine, others, disk, startSecond });
     });
     await Promise.all(faults);
     for (const each of this.runs) await each.ended;
   }
 
-  private async judge(before: Account, backedUp: Account): Promise<Finding[]> {
+  private async collectFindings(before: Account, backedUp: Account): Promise<Finding[]> {
     const { place, others, scenario } = this;
-    const findings = this.runs.flatMap((run, index) => run.judgeEnd(index === 0 && this.did('engine killed')));
-    if (!this.did('engine killed')) findings.push(...(await judgeAfterRun(this.contextFolder)));
+    const findings = this.runs.flatMap((run, index) => run.checkCompletion(index === 0 && this.wasInjected('engine killed')));
+    if (!this.wasInjected('engine killed')) findings.push(...(await checkNoTemporaryFolders(this.contextFolder)));
     for (const { engine } of this.runs) await engine.end();
-    findings.push(...(await judgeOffers(this.backupFolder, this.contextFolder)));
-    findings.push(...judgeFinishedSets(this.contextFolder));
+    findings.push(...(await checkAbandonedSetsOffered(this.backupFolder, this.contextFolder)));
+    findings.push(...checkFinishedSets(this.contextFolder));
 
-    await place.heal();
+    await place.recover();
     // Streams can still be electing leaders after the meta group has one.
     const after = await eventually(() => readAccount(place.url));
-    const busyBucket = scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(serverName)[0];
-    const truth = { before, after, serverKilled: place.wasKilled, busyBucket };
+    const busyBucket = scenario.streams.filter(({ kind }) => kind === 'busy bucket').map(streamNameOnServer)[0];
+    const observed = { before, after, serverKilled: place.wasKilled, busyBucket };
     for (const run of this.runs) {
       const { backup, restore } = run;
-      const another = this.runs.filter((other) => other !== run);
-      const isOthers = ({ name, outcome }: StreamRestoreResult) =>
+      const otherRuns = this.runs.filter((other) => other !== run);
+      const isForeign = ({ name, outcome }: StreamRestoreResult) =>
         others.owns(name) ||
-        another.some((other) => other.hasRestored(name) || (outcome !== 'restored' && other.hasLeft(name)));
-      if (backup !== undefined) findings.push(...(await judgeBackup(scenario.version, backup, truth)));
+        otherRuns.some((other) => other.hasRestored(name) || (outcome !== 'restored' && other.mayHaveLeftovers(name)));
+      if (backup !== undefined) findings.push(...(await checkSoakBackup(scenario.version, backup, observed)));
       if (scenario.verb === 'replace') {
         const safetyFolder = join(this.safetyFolder, context);
-        findings.push(...(await judgeReplace(scenario.version, restore, { ...truth, backedUp, safetyFolder })));
+        findings.push(...(await checkReplace(scenario.version, restore, { ...observed, backedUp, safetyFolder })));
       } else if (restore !== undefined) {
-        findings.push(...judgeRestore(restore, truth, isOthers));
+        findings.push(...checkSoakRestore(restore, observed, isForeign));
       }
     }
-    const missing = others.missing(after);
+    const missing = others.findLostStreams(after);
     if (missing.length > 0) findings.push({ broken: 'stream of others deleted', text: missing.join(', ') });
     return findings;
   }
 
-  private did(what: PlannedFault['what']): boolean {
+  private wasInjected(what: PlannedFault['what']): boolean {
     return this.happened.some((fault) => fault.what === what);
   }
 

@@ -2,7 +2,7 @@ import { natsServerVersions } from '../support/servers/tools';
 import { Random } from './random';
 
 /** Faults that apply to every scenario. The lists below add faults for backups, restores and clusters. */
-const anywhere = [
+const commonFaults = [
   'nothing',
   'cancel',
   'engine killed',
@@ -14,12 +14,12 @@ const anywhere = [
   'link frozen',
   'other client',
 ] as const;
-const ofBackup = ['disk frozen', 'disk full', 'stream deleted'] as const;
-const ofRestore = ['name taken'] as const;
-const ofCluster = ['leader moved', 'leader moved'] as const;
+const backupFaults = ['disk frozen', 'disk full', 'stream deleted'] as const;
+const restoreFaults = ['name taken'] as const;
+const clusterFaults = ['leader moved', 'leader moved'] as const;
 
 /** Faults that leave all servers running, for scenarios that already take one down. */
-const withoutOutage = [
+const faultsWithoutOutage = [
   'nothing',
   'nothing',
   'nothing',
@@ -41,15 +41,15 @@ export type Hazard =
   /** The leader of an R3 stream is killed just before a replace is planned, or by a fault while it runs. */
   | { kind: 'election'; isBeforePlan: boolean };
 
-export type Happening =
+export type FaultKind =
   | 'leader killed'
-  | (typeof anywhere)[number]
-  | (typeof ofBackup)[number]
-  | (typeof ofRestore)[number]
-  | (typeof ofCluster)[number];
+  | (typeof commonFaults)[number]
+  | (typeof backupFaults)[number]
+  | (typeof restoreFaults)[number]
+  | (typeof clusterFaults)[number];
 
 export interface PlannedFault {
-  what: Happening;
+  what: FaultKind;
   /** Fraction of the expected bytes that have been transferred when the fault fires. Above 1, it fires at the end. */
   at: number;
   /** Additional delay before the fault fires, in milliseconds. */
@@ -91,9 +91,9 @@ export interface Scenario {
   silenceMs: number | undefined;
 }
 
-const mega = 1024 * 1024;
+const bytesPerMiB = 1024 * 1024;
 /** Minimum bandwidth in bytes per second. API requests and replies must get through in addition to the stream data. */
-const slowest = 64 * 1024;
+const minBytesPerSecond = 64 * 1024;
 
 /** Validates the value of `--hazard`. */
 export function parseHazard(value: string | undefined): HazardKind | undefined {
@@ -107,16 +107,16 @@ export function parseHazard(value: string | undefined): HazardKind | undefined {
  * Generates the scenario for a seed.
  * @param forced Hazard to add. By default, 30% of the seeds get a random one.
  */
-export function drawScenario(seed: number, forced?: HazardKind): Scenario {
+export function generateScenario(seed: number, forced?: HazardKind): Scenario {
   const random = new Random(seed);
-  const scenario = drawPlainScenario(seed, random);
-  const [hasHazard, drawn] = [random.chance(0.3), random.pick(hazardKinds)];
+  const scenario = generatePlainScenario(seed, random);
+  const [hasHazard, randomHazard] = [random.chance(0.3), random.pick(hazardKinds)];
   if (forced === undefined && !hasHazard) return scenario;
   const changed =
-    (forced ?? drawn) === 'busy-bucket'
+    (forced ?? randomHazard) === 'busy-bucket'
       ? withBusyBucket(scenario, random)
-      : withOutage(scenario, forced ?? drawn, random);
-  return { ...changed, bytesPerSecond: Math.max(slowest, sizeOf(changed) / random.pick([0.5, 2, 6])) };
+      : withOutage(scenario, forced ?? randomHazard, random);
+  return { ...changed, bytesPerSecond: Math.max(minBytesPerSecond, sizeOf(changed) / random.pick([0.5, 2, 6])) };
 }
 
 function withBusyBucket(scenario: Scenario, random: Random): Scenario {
@@ -136,7 +136,7 @@ function withBusyBucket(scenario: Scenario, random: Random): Scenario {
     streams: [bucket, ...scenario.streams.slice(1)],
     faults: scenario.faults.map((fault) => ({
       ...fault,
-      what: random.chance(0.5) ? 'nothing' : random.pick([...anywhere, ...ofBackup]),
+      what: random.chance(0.5) ? 'nothing' : random.pick([...commonFaults, ...backupFaults]),
     })),
   };
 }
@@ -145,7 +145,7 @@ function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scena
   const streams = scenario.streams
     .slice(0, 2)
     .map((stream): PlannedStream => ({ ...stream, kind: 'plain', replicas: 3 }));
-  const faults = scenario.faults.map((fault): PlannedFault => ({ ...fault, what: random.pick(withoutOutage) }));
+  const faults = scenario.faults.map((fault): PlannedFault => ({ ...fault, what: random.pick(faultsWithoutOutage) }));
   const common = { ...scenario, clustered: true, streams, faults };
   if (kind !== 'election')
     return { ...common, verb: 'backup', hazard: { kind: 'offline-consumer', isGraceful: random.chance(0.5) } };
@@ -160,19 +160,19 @@ function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scena
   };
 }
 
-function drawPlainScenario(seed: number, random: Random): Scenario {
+function generatePlainScenario(seed: number, random: Random): Scenario {
   const clustered = random.chance(0.25);
   const verb = random.pick(['backup', 'restore'] as const);
-  const happenings = [...anywhere, ...(verb === 'backup' ? ofBackup : ofRestore), ...(clustered ? ofCluster : [])];
+  const faultKinds = [...commonFaults, ...(verb === 'backup' ? backupFaults : restoreFaults), ...(clustered ? clusterFaults : [])];
   const fault = (): PlannedFault => ({
-    what: random.pick(happenings),
+    what: random.pick(faultKinds),
     at: random.fraction() * 1.1,
     delayMs: random.chance(0.5) ? 0 : random.between(0, 300),
     lastsMs: random.pick([200, 1000, 3000, 7000, 30_000]),
     server: clustered ? random.between(0, 2) : 0,
     stream: random.fraction(),
   });
-  const streams = Array.from({ length: random.between(1, 6) }, (_, index) => drawStream(random, index, clustered));
+  const streams = Array.from({ length: random.between(1, 6) }, (_, index) => generateStream(random, index, clustered));
   return {
     seed,
     version: random.pick(natsServerVersions),
@@ -183,12 +183,12 @@ function drawPlainScenario(seed: number, random: Random): Scenario {
     parallel: random.between(1, 4),
     cleanUp: random.chance(0.5),
     keepPartial: random.chance(0.7),
-    bytesPerSecond: Math.max(slowest, sizeOf({ streams }) / random.pick([0.5, 2, 6])),
+    bytesPerSecond: Math.max(minBytesPerSecond, sizeOf({ streams }) / random.pick([0.5, 2, 6])),
     silenceMs: random.pick([10_000, 10_000, undefined]),
   };
 }
 
-function drawStream(random: Random, index: number, clustered: boolean): PlannedStream {
+function generateStream(random: Random, index: number, clustered: boolean): PlannedStream {
   const large = random.chance(0.2);
   return {
     name: `S${index}`,
@@ -207,7 +207,7 @@ export function sizeOf({ streams }: Pick<Scenario, 'streams'>): number {
 /** Returns a short description of a scenario for the log line. */
 export function describeScenario(scenario: Scenario): string {
   const { version, clustered, verb, streams, hazard } = scenario;
-  const size = `${streams.length} streams, ${(sizeOf(scenario) / mega).toFixed(1)} MiB`;
+  const size = `${streams.length} streams, ${(sizeOf(scenario) / bytesPerMiB).toFixed(1)} MiB`;
   return `${verb} ${version}${clustered ? ' cluster' : ''}, ${size}${hazard ? `, ${hazard.kind}` : ''}`;
 }
 

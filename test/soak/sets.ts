@@ -17,7 +17,7 @@ export function hashFiles(folder: string): Map<string, string> {
 }
 
 /** Reports earlier backup sets that were changed or deleted. */
-export function judgeEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string, string>>): Finding[] {
+export function checkEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string, string>>): Finding[] {
   return [...earlier].flatMap(([folder, before]) => {
     const now = existsSync(folder) ? hashFiles(folder) : new Map<string, string>();
     const changed = [...before].filter(([path, hash]) => now.get(path) !== hash).map(([path]) => path);
@@ -29,7 +29,7 @@ export function judgeEarlierSets(earlier: ReadonlyMap<string, ReadonlyMap<string
 /**
  * Checks that every folder that is named like a finished set contains all files in its manifest, with matching hashes.
  */
-export function judgeFinishedSets(contextFolder: string): Finding[] {
+export function checkFinishedSets(contextFolder: string): Finding[] {
   return foldersIn(contextFolder)
     .filter((name) => !temporary.test(name))
     .flatMap((name) => {
@@ -44,7 +44,7 @@ export function judgeFinishedSets(contextFolder: string): Finding[] {
 }
 
 /** Checks that a finished operation leaves no temporary folder. It polls because cleanup can lag after a disk stall. */
-export async function judgeAfterRun(contextFolder: string): Promise<Finding[]> {
+export async function checkNoTemporaryFolders(contextFolder: string): Promise<Finding[]> {
   try {
     await eventually(() => {
       const left = foldersIn(contextFolder).filter((name) => temporary.test(name));
@@ -57,7 +57,7 @@ export async function judgeAfterRun(contextFolder: string): Promise<Finding[]> {
 }
 
 /** Checks that every partial set is offered for removal after its process has exited. */
-export async function judgeOffers(backupFolder: string, contextFolder: string): Promise<Finding[]> {
+export async function checkAbandonedSetsOffered(backupFolder: string, contextFolder: string): Promise<Finding[]> {
   const offered = await findAbandonedSets(backupFolder);
   const left = foldersIn(contextFolder).filter((name) => partial.test(name));
   const hidden = left.filter((name) => !offered.includes(join(contextFolder, name)));

@@ -2,7 +2,7 @@ import { randomInt } from 'node:crypto';
 import { parseArgs } from 'node:util';
 import { natsCliPath } from '../support/servers/tools';
 import { runScenario } from './runScenario';
-import { describeFaults, describeScenario, drawScenario, parseHazard, type Scenario } from './scenario';
+import { describeFaults, describeScenario, generateScenario, parseHazard, type Scenario } from './scenario';
 import { Tally } from './tally';
 
 /**
@@ -22,13 +22,13 @@ export async function soak(args: string[]): Promise<boolean> {
   let next = seed;
   let stopped = false;
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => (stopped = true));
-  const lane = async () => {
-    do await play(drawScenario(next++, hazard), tally, () => stopped);
+  const runLoop = async () => {
+    do await runAndReport(generateScenario(next++, hazard), tally, () => stopped);
     while (!only && !stopped && performance.now() < end);
   };
-  await Promise.all(Array.from({ length: only ? 1 : lanes }, lane));
+  await Promise.all(Array.from({ length: only ? 1 : lanes }, runLoop));
   console.log(`\n${tally.toString()}`);
-  return tally.isGood;
+  return tally.hasPassed;
 }
 
 function readOptions(args: string[]) {
@@ -57,14 +57,14 @@ function readOptions(args: string[]) {
 }
 
 /** Runs one scenario and prints its outcome. A scenario that Ctrl-C interrupted is not counted. */
-async function play(scenario: Scenario, tally: Tally, isStopped: () => boolean): Promise<void> {
+async function runAndReport(scenario: Scenario, tally: Tally, isStopped: () => boolean): Promise<void> {
   const begin = performance.now();
   const lines: string[] = [];
   try {
     const outcome = await runScenario(scenario);
     if (isStopped()) return;
     tally.add(outcome);
-    const { happened, said, findings, messages, crash } = outcome;
+    const { injectedFaults: happened, summaries: said, findings, messages, crash } = outcome;
     lines.push(`[${describeFaults(happened) || 'too late'}]  ${said.join(' | ')}`);
     if (crash !== undefined) lines.push(`  the server ended by itself: ${crash}`);
     for (const { broken, text } of findings) lines.push(`  !! ${broken}: ${text}`);
@@ -74,7 +74,7 @@ async function play(scenario: Scenario, tally: Tally, isStopped: () => boolean):
     if (findings.length > 0 || withoutCause) lines.push(...messages.map((message) => `     ${message}`));
   } catch (error) {
     if (isStopped()) return;
-    tally.addMistake();
+    tally.addHarnessError();
     lines.push(`could not be played: ${error instanceof Error ? error.stack : String(error)}`);
   }
   const seconds = ((performance.now() - begin) / 1000).toFixed(0);

@@ -1,7 +1,7 @@
-import type { Broken } from './finding';
+import type { ViolationKind } from './finding';
 import type { Outcome } from './runScenario';
 
-const columns: readonly Broken[] = [
+const columns: readonly ViolationKind[] = [
   'false success',
   'lost messages',
   'stream of others deleted',
@@ -14,12 +14,12 @@ const columns: readonly Broken[] = [
 export class Tally {
   private runs = 0;
   private faults = 0;
-  private mistakes = 0;
+  private harnessErrors = 0;
   private crashes = 0;
   private longest = { seconds: 0, after: 'nothing' };
-  private readonly broken = new Map<Broken, number>(columns.map((column) => [column, 0]));
+  private readonly broken = new Map<ViolationKind, number>(columns.map((column) => [column, 0]));
 
-  add({ happened, said, findings, endSeconds, crash }: Outcome): void {
+  add({ injectedFaults: happened, summaries: said, findings, endSeconds, crash }: Outcome): void {
     this.runs += said.length;
     this.faults += happened.filter(({ what }) => what !== 'nothing').length;
     if (crash !== undefined) this.crashes += 1;
@@ -29,12 +29,12 @@ export class Tally {
   }
 
   /** Counts a scenario that the test harness could not run. */
-  addMistake(): void {
-    this.mistakes += 1;
+  addHarnessError(): void {
+    this.harnessErrors += 1;
   }
 
   /** Whether at least one operation ran and no invariant was violated. */
-  get isGood(): boolean {
+  get hasPassed(): boolean {
     return [...this.broken.values()].every((count) => count === 0) && this.runs > 0;
   }
 
@@ -45,7 +45,7 @@ export class Tally {
       ...this.broken,
       ['longest end', `${this.longest.seconds.toFixed(1)} s after: ${this.longest.after}`],
       ['servers that ended by themselves', this.crashes],
-      ['scenarios that could not be played', this.mistakes],
+      ['scenarios that could not be played', this.harnessErrors],
     ];
     const width = Math.max(...rows.map(([name]) => name.length));
     return rows.map(([name, value]) => `${name.padEnd(width)}  ${value}`).join('\n');

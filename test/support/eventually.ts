@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { patienceMs } from './patience';
+import { waitTimeoutMs } from './waitTimeout';
 
 /**
  * Calls `body` every 50 ms until it stops throwing, and returns its result. Rethrows the last error once the shared
- * test timeout `patienceMs` has elapsed.
+ * test timeout `waitTimeoutMs` has elapsed.
  */
 export async function eventually<T>(body: () => Promise<T> | T): Promise<T> {
-  const deadline = Date.now() + patienceMs;
+  const deadline = Date.now() + waitTimeoutMs;
   for (;;) {
     try {
       return await body();

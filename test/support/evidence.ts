@@ -1,14 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
-type Tell = () => string | Promise<string>;
+type StateReporter = () => string | Promise<string>;
 
 /** Maximum number of lines that each resource adds to a failure report. */
-const longest = 40;
+const maxLines = 40;
 /** Timeout in milliseconds for a resource to report its state, so that a hung resource does not block the others. */
-const within = 20_000;
+const reportTimeoutMs = 20_000;
 
-const things = new Map<Tell, string>();
-let asked: Promise<unknown> = Promise.resolve();
+const resources = new Map<StateReporter, string>();
+let pendingCollection: Promise<unknown> = Promise.resolve();
 
 /**
  * Registers a resource whose state is included in the report of a failing test. In CI, that output is the only
@@ -16,24 +16,24 @@ let asked: Promise<unknown> = Promise.resolve();
  *
  * @returns A function that unregisters the resource.
  */
-export function tellsOnFailure(name: string, tell: Tell): () => void {
-  things.set(tell, name);
-  return () => void things.delete(tell);
+export function reportOnFailure(name: string, reportState: StateReporter): () => void {
+  resources.set(reportState, name);
+  return () => void resources.delete(reportState);
 }
 
 /** Collects the state of all registered resources concurrently. */
 export function gatherEvidence(): Promise<string> {
-  const texts = [...things].map(async ([tell, name]) => {
-    const late = delay(within, 'it did not tell its state in time', { ref: false });
-    const text = await Promise.race([Promise.resolve().then(tell), late]).catch((error: Error) => error.message);
-    return text.trim() === '' ? [] : [`--- ${name}`, ...text.trimEnd().split('\n').slice(-longest)];
+  const texts = [...resources].map(async ([reportState, name]) => {
+    const timeout = delay(reportTimeoutMs, 'it did not tell its state in time', { ref: false });
+    const text = await Promise.race([Promise.resolve().then(reportState), timeout]).catch((error: Error) => error.message);
+    return text.trim() === '' ? [] : [`--- ${name}`, ...text.trimEnd().split('\n').slice(-maxLines)];
   });
   const all = Promise.all(texts).then((each) => each.flat().join('\n'));
-  asked = Promise.all([asked, all]);
+  pendingCollection = Promise.all([pendingCollection, all]);
   return all;
 }
 
 /** Waits for any state collection in progress. Resources must not be changed or released until it resolves. */
-export async function evidenceGathered(): Promise<void> {
-  await asked;
+export async function waitForEvidence(): Promise<void> {
+  await pendingCollection;
 }

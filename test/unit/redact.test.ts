@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
 import { BackupError, toBackupError } from '../../src/engine/errors';
-import { namesSecret, redact, rememberSecrets } from '../../src/engine/redact';
-import { neverLong } from '../support/vscode/threadLoad';
+import { isSecretFieldName, redact, rememberSecrets } from '../../src/engine/redact';
+import { assertNonBlocking } from '../support/vscode/threadLoad';
 
 const seed = `SUA${'B2'.repeat(27)}C`.slice(0, 58);
 
 describe('redact', () => {
   it('stays fast on pathological input and redacts a password of any length', async () => {
     const texts = [`@ ${'a:'.repeat(40_000)}`, `@${'a.'.repeat(40_000)}`, `BEGIN ${'-'.repeat(80_000)}`];
-    for (const text of texts) await neverLong(text.slice(0, 10), () => Promise.resolve(redact(text)));
+    for (const text of texts) await assertNonBlocking(text.slice(0, 10), () => Promise.resolve(redact(text)));
     assert.equal(redact(`to joe:${'x1'.repeat(5000)}@host`), 'to …@host');
   });
 
   it('recognizes metadata keys that name secrets', () => {
     const names = ['metadata.secret_key', 'metadata.API-KEY', 'metadata.token', 'metadata.owner', 'max_msgs'];
-    assert.deepEqual(names.map(namesSecret), [true, true, true, false, false]);
+    assert.deepEqual(names.map(isSecretFieldName), [true, true, true, false, false]);
   });
 
   it('removes the user, password and token from URLs and keeps the host', () => {

@@ -63,7 +63,7 @@ interface ContentReader {
 }
 
 class Verifier implements ArchiveVerifier {
-  private readonly s2 = new S2Decoder((bytes) => this.takePlain(bytes));
+  private readonly s2 = new S2Decoder((bytes) => this.handleDecoded(bytes));
   private readonly beginning = Buffer.alloc(natsArchiveMagic.length);
   private beginningBytes = 0;
   private reader: ContentReader | undefined;
@@ -101,7 +101,7 @@ class Verifier implements ArchiveVerifier {
     });
   }
 
-  private takePlain(bytes: Uint8Array): void {
+  private handleDecoded(bytes: Uint8Array): void {
     this.options.observer?.chunk(this.s2.chunkStart.compressed, this.s2.chunkStart.plain);
     let start = 0;
     if (this.reader === undefined) {
@@ -125,22 +125,22 @@ class Verifier implements ArchiveVerifier {
     try {
       return work();
     } catch (error) {
-      this.failure = this.worded(toBackupError(error));
+      this.failure = this.describeError(toBackupError(error));
       throw this.failure;
     }
   }
 
   /** Turns a reader error into a user-facing error that names the archive, the problem, its location and the remedy. */
-  private worded(error: BackupError): BackupError {
+  private describeError(error: BackupError): BackupError {
     const { stream } = this.options;
-    const whose = stream === undefined ? 'The archive' : `The archive of stream "${stream}"`;
+    const archiveLabel = stream === undefined ? 'The archive' : `The archive of stream "${stream}"`;
     const fault = {
       archiveTruncated: 'is incomplete',
       archiveMismatch: 'belongs to a different stream',
       limitExceeded: 'exceeds a limit',
     }[error.code as string];
     const where = `chunk ${this.s2.chunks}, byte ${this.s2.compressedBytes} of the archive`;
-    const text = `${whose} ${fault ?? 'is damaged'}: ${error.message} (${where}). Use another backup, or create a new one.`;
+    const text = `${archiveLabel} ${fault ?? 'is damaged'}: ${error.message} (${where}). Use another backup, or create a new one.`;
     return new BackupError(error.code, text, { cause: error });
   }
 }

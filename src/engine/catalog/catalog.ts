@@ -1,6 +1,6 @@
 import type { StreamReset, VerifiedBackup } from '../recoveryResults';
 import { groupBy } from '../util/groupBy';
-import { inTurns, Turns } from '../util/turns';
+import { mapYielding, EventLoopYielder } from '../util/eventLoopYielder';
 import type { HistoryLog } from './historyLog';
 import { rangeOf, toVerifiedBackup, type CatalogSet, type RestorePoint } from './restorePoint';
 import { buildHistory, type StreamHistory } from './streamHistory';
@@ -29,16 +29,16 @@ export class Catalog {
   static async build(input: CatalogInput): Promise<Catalog> {
     const catalog = new Catalog(input);
     const { sets, log, now } = input;
-    const turns = new Turns();
+    const turns = new EventLoopYielder();
     const points = new Map<string, RestorePoint[]>();
     for (const set of sets.filter((each) => !catalog.isFuture(each))) {
-      await turns.next();
+      await turns.yieldIfDue();
       groupBy(set.points, ({ stream }) => stream, points);
     }
     const past = log.observations.filter(({ time }) => time <= now + clockSkewMs);
     const observations = groupBy(past, ({ stream }) => stream);
     const acceptances = groupBy(log.acceptances, ({ stream }) => stream);
-    await inTurns(points, ([stream, ofStream]) => {
+    await mapYielding(points, ([stream, ofStream]) => {
       const events = { observations: observations.get(stream) ?? [], acceptances: acceptances.get(stream) ?? [] };
       catalog.histories.set(
         stream,
@@ -75,7 +75,7 @@ export class Catalog {
   /** Returns the restore point that recovers each stream, by stream name. */
   async backups(): Promise<Map<string, VerifiedBackup>> {
     const backups = new Map<string, VerifiedBackup>();
-    await inTurns(this.histories, ([stream, history]) => {
+    await mapYielding(this.histories, ([stream, history]) => {
       const backup = selectBackup(history);
       if (backup !== undefined) backups.set(stream, backup);
     });

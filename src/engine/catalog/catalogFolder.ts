@@ -1,6 +1,6 @@
 import { dirname, join } from 'node:path';
 import { catalogFolderName } from '../backupSet/layout/layout';
-import { makePrivateFolder } from '../disk/privateFile';
+import { createPrivateFolder } from '../disk/privateFile';
 import { replaceFile } from '../disk/replaceFile';
 import { stringifyJson } from '../util/json/losslessJson';
 
@@ -11,7 +11,7 @@ export function catalogPath(contextFolder: string, ...names: string[]): string {
 
 /** Creates the catalog's folder. A context's folder is often in git, so git is told to ignore it. */
 export async function createCatalogFolder(contextFolder: string): Promise<void> {
-  const isNew = (await makePrivateFolder(catalogPath(contextFolder))) !== undefined;
+  const isNew = (await createPrivateFolder(catalogPath(contextFolder))) !== undefined;
   if (isNew) await replaceFile(catalogPath(contextFolder, '.gitignore'), '*\n');
 }
 
@@ -23,6 +23,6 @@ export async function createCatalogFolder(contextFolder: string): Promise<void> 
 export async function writeCatalogFile(contextFolder: string, names: string[], content: object): Promise<void> {
   const path = catalogPath(contextFolder, ...names);
   await createCatalogFolder(contextFolder);
-  await makePrivateFolder(dirname(path));
+  await createPrivateFolder(dirname(path));
   await replaceFile(path, `${stringifyJson(content)}\n`);
 }

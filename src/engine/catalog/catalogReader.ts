@@ -4,7 +4,7 @@ import { contextFolderName } from '../backupSet/layout/names';
 import { changesOfSet, type SetChanges } from '../backupSet/manifest/changesOfSet';
 import { readManifest } from '../backupSet/manifest/manifestFile';
 import { findBackups } from '../backupSet/read/findBackups';
-import type { KnownSummaries } from '../backupSet/read/knownSummaries';
+import type { SetSummaryCache } from '../backupSet/read/setSummaryCache';
 import { fileStamp } from '../disk/fileStamp';
 import { throwIfAborted } from '../util/abort';
 import { Catalog } from './catalog';
@@ -43,7 +43,7 @@ export class CatalogReader {
   readonly verifications = new VerificationLog();
 
   /** @param summaries A cache that a listing of the same folders has already filled. */
-  constructor(private readonly summaries?: KnownSummaries) {}
+  constructor(private readonly summaries?: SetSummaryCache) {}
 
   /** Reads one catalog of a context from the sets in and below `folders`. @throws BackupError `cancelled` */
   async read(folders: readonly string[], context: string, options: CatalogOptions = {}): Promise<Catalog> {

@@ -5,7 +5,7 @@ import type { Manifest, ManifestStream } from '../backupSet/manifest/manifest';
 import { readBackupJson } from '../backupSet/read/backupJson';
 import type { JsonObject } from '../model';
 import { inParallel } from '../util/inParallel';
-import { inTurns } from '../util/turns';
+import { mapYielding } from '../util/eventLoopYielder';
 import type { CatalogSet, RestorePoint } from './restorePoint';
 import { decodeSample, encodeSample } from './streamSample';
 
@@ -24,7 +24,7 @@ export async function readCatalogSet(directory: string, manifest: Manifest): Pro
     points: [],
   };
   const fileCounts = new Map<string, number>();
-  await inTurns(files, ({ path }) => {
+  await mapYielding(files, ({ path }) => {
     const folder = path.slice(0, path.lastIndexOf('/'));
     fileCounts.set(folder, (fileCounts.get(folder) ?? 0) + 1);
   });

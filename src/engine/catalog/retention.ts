@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import { isSetFolderName } from '../backupSet/layout/layout';
 import { countOf } from '../util/countOf';
 import { joinNames } from '../util/joinNames';
-import { inTurns } from '../util/turns';
+import { mapYielding } from '../util/eventLoopYielder';
 import type { Catalog } from './catalog';
 import { findReset } from './findReset';
 import { isDataPoint, type CatalogSet, type RestorePoint } from './restorePoint';
@@ -56,7 +56,7 @@ export interface RetentionPlan {
  */
 export async function applyRetention(catalog: Catalog, rule: RetentionRule): Promise<RetentionPlan> {
   const reasons = new Map<RestorePoint, Reason>();
-  await inTurns(catalog.histories.values(), (history) => {
+  await mapYielding(catalog.histories.values(), (history) => {
     const keep = (point: RestorePoint | undefined, reason: Reason | undefined) => {
       if (point !== undefined && reason !== undefined) reasons.set(point, reason);
     };
@@ -74,7 +74,7 @@ export async function applyRetention(catalog: Catalog, rule: RetentionRule): Pro
     keep(history.latest, 'newest');
     for (const { before } of history.resets) keep(before, 'beforeReset');
   });
-  const decisions = await inTurns(catalog.input.sets, (set) => [set, decide(set, reasons, catalog, rule)] as const);
+  const decisions = await mapYielding(catalog.input.sets, (set) => [set, decide(set, reasons, catalog, rule)] as const);
   return {
     decisions: new Map(decisions),
     relied: new Set([...reasons.keys()].filter((point) => catalog.isGood(point))),

@@ -2,7 +2,7 @@ import { BackupError } from '../errors';
 import { tokenProblem } from '../util/token';
 import type { ContextFile } from './contextFile';
 import { parseServerAddresses } from './serverAddresses';
-import { holdsKey } from '../redact';
+import { containsKey } from '../redact';
 
 /**
  * Rejects a context with inconsistent settings. Does not check whether files exist or servers respond.
@@ -11,7 +11,7 @@ import { holdsKey } from '../redact';
  */
 export function checkContextFile(file: ContextFile, context: string): void {
   parseServerAddresses(file.url ?? '', context);
-  const problem = misplacedKey(file) ?? credentialsProblem(file) ?? tlsProblem(file) ?? subjectProblem(file);
+  const problem = misplacedKeyProblem(file) ?? credentialsProblem(file) ?? tlsProblem(file) ?? subjectProblem(file);
   if (problem === undefined) return;
   throw new BackupError('invalidContext', `Context "${context}": ${problem}. Edit the context.`, { context });
 }
@@ -32,13 +32,13 @@ function credentialsProblem(file: ContextFile): string | undefined {
  * Detects a key that was pasted into a path or name field. Such a key would be used as a file path, sent as part of a
  * subject, or passed to a program.
  */
-export function misplacedKey(file: ContextFile): string | undefined {
+export function misplacedKeyProblem(file: ContextFile): string | undefined {
   for (const field of ['creds', 'nkey', 'cert', 'key', 'ca'] as const) {
-    if (!holdsKey(file[field] ?? '') || /^data:/i.test(file[field] ?? '')) continue;
+    if (!containsKey(file[field] ?? '') || /^data:/i.test(file[field] ?? '')) continue;
     return `"${field}" contains a key instead of a file path; save the key in a file that only you can read`;
   }
   for (const field of ['nsc', 'jetstream_domain', 'jetstream_api_prefix', 'inbox_prefix'] as const) {
-    if (holdsKey(file[field] ?? '')) return `"${field}" must not contain a key`;
+    if (containsKey(file[field] ?? '')) return `"${field}" must not contain a key`;
   }
   return undefined;
 }
@@ -73,7 +73,7 @@ export function subjectProblem(file: ContextFile): string | undefined {
  * Returns whether the text is a literal subject or, if `dots` is false, a single token. Tolerates a trailing dot, as
  * the NATS CLI does.
  */
-function isSubjectPart(text: string, dots: boolean): boolean {
+function isSubjectPart(text: string, allowDots: boolean): boolean {
   const tokens = text.replace(/\.$/, '').split('.');
-  return (dots || tokens.length === 1) && tokens.every((token) => tokenProblem(token) === undefined);
+  return (allowDots || tokens.length === 1) && tokens.every((token) => tokenProblem(token) === undefined);
 }

@@ -91,7 +91,7 @@ export function parseContextFile(text: string, context: string): ContextFile {
   try {
     value = parseJson(text);
   } catch (error) {
-    throw damaged(error instanceof RepeatedNameError ? repetitionIn(error) : `is not valid JSON${positionOf(error)}`);
+    throw damaged(error instanceof RepeatedNameError ? describeDuplicate(error) : `is not valid JSON${positionOf(error)}`);
   }
   if (value === null || typeof value !== 'object' || Array.isArray(value))
     throw damaged('does not contain a JSON object');
@@ -106,7 +106,7 @@ export function parseContextFile(text: string, context: string): ContextFile {
  * Serializes a context in the format that {@link parseContextFile} and the NATS CLI read, with all fields and two-space
  * indentation.
  */
-export function serialiseContextFile(file: ContextFile): string {
+export function serializeContextFile(file: ContextFile): string {
   const { name, ...fields } = file;
   return stringifyJson(
     { ...(name === undefined ? {} : { name }), ...emptyContextFile, ...withoutUndefined(fields) },
@@ -117,8 +117,8 @@ export function serialiseContextFile(file: ContextFile): string {
 function fieldProblem(field: string, content: JsonValue | undefined): string | undefined {
   if (!knownFields.has(field)) {
     // The NATS CLI matches field names case-insensitively. Ignoring "URL" would mean connecting to a different server.
-    const meant = foldName(field);
-    return knownFields.has(meant) ? `has a field "${field}" that must be spelled "${meant}"` : undefined;
+    const intended = foldName(field);
+    return knownFields.has(intended) ? `has a field "${field}" that must be spelled "${intended}"` : undefined;
   }
   // Go's decoder treats null as unset.
   if (content === null || content === undefined) return undefined;
@@ -132,7 +132,7 @@ function fieldProblem(field: string, content: JsonValue | undefined): string | u
 }
 
 /** Describes a duplicate field. Quotes only known field names, because an unknown name could be a secret. */
-function repetitionIn({ names, what, line }: RepeatedNameError): string {
+function describeDuplicate({ names, what, line }: RepeatedNameError): string {
   const isKnown = names.every((name) => knownFields.has(foldName(name)));
   return `has ${isKnown ? what : 'a duplicate field'} (line ${line}). Remove the duplicate`;
 }

@@ -11,11 +11,11 @@ export function contextNameProblem(name: string, platform: NodeJS.Platform = pro
   if (name.includes('\0')) return 'contains a NUL character';
   // Saving uses a temporary file whose name is up to 26 bytes longer.
   if (Buffer.byteLength(name) > 220) return 'is longer than 220 bytes';
-  if (platform === 'win32' && refusedByWindows(name)) return 'is not a valid file name on Windows';
+  if (platform === 'win32' && isInvalidOnWindows(name)) return 'is not a valid file name on Windows';
   return undefined;
 }
 
-function refusedByWindows(name: string): boolean {
+function isInvalidOnWindows(name: string): boolean {
   return /[<>:"|?*]|[. ]$/.test(name) || [...name].some((character) => character < ' ');
 }
 

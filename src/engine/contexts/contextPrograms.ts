@@ -1,14 +1,14 @@
 import type { ContextFile } from './contextFile';
 import { credentialFields } from './credentialFields';
-import { fieldValue, nscUser, type FieldValue, type Surroundings } from './fieldValue';
+import { classifyFieldValue, parseNscUser, type FieldValue, type ExpansionEnvironment } from './fieldValue';
 
 /**
  * Returns the commands that connecting with this context would run, for display in the consent prompt. They contain no
  * secrets.
  */
-export function contextPrograms(file: ContextFile, surroundings: Surroundings = { env: process.env }): string[] {
-  const values = credentialFields(file).map((field) => fieldValue(field, file[field] ?? '', surroundings));
-  if (file.nsc) values.push(nscUser(file.nsc));
+export function contextPrograms(file: ContextFile, surroundings: ExpansionEnvironment = { env: process.env }): string[] {
+  const values = credentialFields(file).map((field) => classifyFieldValue(field, file[field] ?? '', surroundings));
+  if (file.nsc) values.push(parseNscUser(file.nsc));
   return [...new Set(values.map((value) => commandLine(value)).filter((line) => line !== undefined))];
 }
 

@@ -1,7 +1,7 @@
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../disk/fileError';
-import { makePrivateFolder } from '../disk/privateFile';
+import { createPrivateFolder } from '../disk/privateFile';
 import { ifExists } from '../disk/readJson';
 import { renameWhenFree } from '../disk/renameWhenFree';
 import { replaceFile } from '../disk/replaceFile';
@@ -9,7 +9,7 @@ import { BackupError, isBackupError } from '../errors';
 import { checkContextName, contextNameProblem } from './contextName';
 import { checkContextFile } from './checkContextFile';
 import { configRoot } from './configRoot';
-import { maxContextFileBytes, parseContextFile, serialiseContextFile, type ContextFile } from './contextFile';
+import { maxContextFileBytes, parseContextFile, serializeContextFile, type ContextFile } from './contextFile';
 import { rememberSecretsOf } from './rememberSecretsOf';
 
 /** A context on disk, with its contents or the error that prevented reading it. */
@@ -57,7 +57,7 @@ export class ContextStore {
     checkContextName(name);
     const text = await this.readText(name);
     if (text === undefined || text === '') throw this.notFound(name);
-    return parsed(text, name);
+    return parseAndRegisterSecrets(text, name);
   }
 
   /**
@@ -71,8 +71,8 @@ export class ContextStore {
     checkContextName(name);
     checkContextFile(file, name);
     if (options.mustBeNew && (await this.exists(name))) throw nameTaken(name);
-    await makePrivateFolder(this.folder);
-    await replaceFile(this.path(name), serialiseContextFile(file));
+    await createPrivateFolder(this.folder);
+    await replaceFile(this.path(name), serializeContextFile(file));
   }
 
   /**
@@ -115,7 +115,7 @@ export class ContextStore {
    */
   async select(name: string | undefined): Promise<void> {
     if (name !== undefined && !(await this.exists(name))) throw this.notFound(name);
-    await makePrivateFolder(this.root);
+    await createPrivateFolder(this.root);
     const before = await this.selected();
     if (before !== undefined) await replaceFile(join(this.root, 'previous-context.txt'), before);
     const selection = join(this.root, 'context.txt');
@@ -128,7 +128,7 @@ export class ContextStore {
     try {
       const text = await this.readText(name);
       if (text === undefined || text === '') return undefined;
-      return { name, path, file: parsed(text, name) };
+      return { name, path, file: parseAndRegisterSecrets(text, name) };
     } catch (error) {
       if (isBackupError(error)) return { name, path, error };
       throw error;
@@ -180,7 +180,7 @@ export class ContextStore {
 /**
  * Parses a context and registers its secrets for redaction, because any caller might include the context in a message.
  */
-function parsed(text: string, name: string): ContextFile {
+function parseAndRegisterSecrets(text: string, name: string): ContextFile {
   const file = parseContextFile(text, name);
   rememberSecretsOf(name, file);
   return file;

@@ -1,8 +1,8 @@
 import { homeFolder } from './configRoot';
-import { holdsKey } from '../redact';
+import { containsKey } from '../redact';
 
 /** The values used to expand variables and `~` in a context's fields. */
-export interface Surroundings {
+export interface ExpansionEnvironment {
   /** Environment variables for `$NAME` in paths and for `env://NAME`. */
   env: NodeJS.ProcessEnv;
   /** Folder that `~` expands to. Default: the user's home folder. */
@@ -35,13 +35,13 @@ const references = 'env://NAME, op://vault/item/field or nsc://operator/account/
  * Classifies a field's value. Reading secrets, prompting for consent to run a program and redaction all use this
  * function, so that they always agree on whether a value is a password or a command.
  */
-export function fieldValue(field: string, value: string, surroundings: Surroundings): FieldValue {
+export function classifyFieldValue(field: string, value: string, environment: ExpansionEnvironment): FieldValue {
   // A value that is not a well-formed reference is the secret itself.
   if (isLiteralField(field)) return reference(value) ?? { kind: 'literal', text: value };
-  const expanded = expandPath(value, surroundings);
+  const expanded = expandPath(value, environment);
   const found = reference(expanded);
   if (found !== undefined && found.kind !== 'file') return found;
-  if (holdsKey(expanded)) return { kind: 'unusable', why: 'it resolves to a key instead of a file path' };
+  if (containsKey(expanded)) return { kind: 'unusable', why: 'it resolves to a key instead of a file path' };
   if (/^data:/i.test(expanded)) return { kind: 'unusable', why: 'it does not have the format data:;base64,…' };
   if (found === undefined && /^[a-z][a-z0-9+.-]+:\/\//i.test(expanded)) {
     return { kind: 'unusable', why: `it must be a file path, ${references}` };
@@ -50,14 +50,14 @@ export function fieldValue(field: string, value: string, surroundings: Surroundi
 }
 
 /** Parses the user in the `nsc` field, with or without the `nsc://` prefix. */
-export function nscUser(value: string): FieldValue {
+export function parseNscUser(value: string): FieldValue {
   const user = value.replace(/^nsc:\/\//i, '');
-  if (/^[^/]+\/[^/]+\/[^/]+$/.test(user) && !holdsKey(user)) return { kind: 'nsc', user };
+  if (/^[^/]+\/[^/]+\/[^/]+$/.test(user) && !containsKey(user)) return { kind: 'nsc', user };
   return { kind: 'unusable', why: 'it does not have the format operator/account/user' };
 }
 
 /** Expands `$NAME`, `${NAME}` and a leading `~` as the NATS CLI does. An unset variable expands to an empty string. */
-export function expandPath(path: string, { env, home }: Surroundings): string {
+export function expandPath(path: string, { env, home }: ExpansionEnvironment): string {
   const expanded = path.replace(/\$(?:\{(\w+)\}|(\w+))/g, (_, braced?: string, bare?: string) => {
     return env[braced ?? bare ?? ''] ?? '';
   });
@@ -77,11 +77,11 @@ function reference(value: string): FieldValue | undefined {
     case 'env':
       return { kind: 'environment', variable: rest };
     case 'op':
-      return /^[^/]+(?:\/[^/]+){2,}$/.test(rest) && !holdsKey(rest)
+      return /^[^/]+(?:\/[^/]+){2,}$/.test(rest) && !containsKey(rest)
         ? { kind: 'op', reference: `op://${rest}` }
         : undefined;
     case 'nsc': {
-      const user = nscUser(rest);
+      const user = parseNscUser(rest);
       return user.kind === 'nsc' ? user : undefined;
     }
     default:
@@ -94,7 +94,7 @@ function isLiteralField(field: string): boolean {
 }
 
 /** Identifies one field of a context in error messages. */
-export interface FieldOfContext {
+export interface ContextFieldRef {
   context: string;
   field: string;
 }

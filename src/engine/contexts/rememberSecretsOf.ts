@@ -1,15 +1,15 @@
 import { rememberSecrets } from '../redact';
 import type { ContextFile } from './contextFile';
-import { fieldValue, literalFields } from './fieldValue';
-import { publicUrl, userParts } from './serverAddresses';
+import { classifyFieldValue, literalFields } from './fieldValue';
+import { publicUrl, extractUrlSecrets } from './serverAddresses';
 
 /** Registers the secrets stored directly in a context file for redaction, whether or not they are ever used. */
 export function rememberSecretsOf(context: string, file: ContextFile): void {
   const values = literalFields.flatMap((field) => {
-    const value = fieldValue(field, file[field] ?? '', { env: {} });
+    const value = classifyFieldValue(field, file[field] ?? '', { env: {} });
     if (value.kind === 'data') return [value.base64, Buffer.from(value.base64, 'base64').toString()];
     return value.kind === 'literal' ? [value.text] : [];
   });
   const hosts = publicUrl(file.url ?? '').split(/[^\w-]+/);
-  rememberSecrets([...values, ...userParts(file.url ?? '')], [context, file.user, ...hosts]);
+  rememberSecrets([...values, ...extractUrlSecrets(file.url ?? '')], [context, file.user, ...hosts]);
 }

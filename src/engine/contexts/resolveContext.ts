@@ -1,10 +1,10 @@
 import { BackupError } from '../errors';
 import type { ConnectionSettings, Credentials, TlsSettings } from '../model';
 import { throwIfAborted } from '../util/abort';
-import { misplacedKey, subjectProblem, tlsProblem } from './checkContextFile';
+import { misplacedKeyProblem, subjectProblem, tlsProblem } from './checkContextFile';
 import type { ContextFile } from './contextFile';
 import { credentialFields, type CredentialField } from './credentialFields';
-import { nscUser } from './fieldValue';
+import { parseNscUser } from './fieldValue';
 import { runNsc, type NscProfile } from './secretProgram';
 import { readSecret, readTextFile, type SecretOptions } from './secretReference';
 import { parseServerAddresses, type ServerAddress } from './serverAddresses';
@@ -37,12 +37,12 @@ export async function resolveContext(
 ): Promise<ConnectionSettings> {
   throwIfAborted(options.signal, `Reading context "${context}"`);
   const secrets: SecretOptions = { ...options, env: options.env ?? process.env };
-  refuseUnsupported(context, file);
-  const problem = misplacedKey(file) ?? tlsProblem(file) ?? subjectProblem(file);
+  rejectUnsupported(context, file);
+  const problem = misplacedKeyProblem(file) ?? tlsProblem(file) ?? subjectProblem(file);
   if (problem !== undefined) throw invalid(context, problem);
   const nsc = await lookUpNsc(context, file, secrets);
   const addresses = parseServerAddresses(file.url || (nsc?.service ?? []).join(','), context);
-  refuseWebSocket(context, addresses);
+  rejectWebSocket(context, addresses);
   const own = await readCredentials(context, { ...file, ...nscCreds(file, nsc) }, secrets);
   const tls = await readTls(context, file, addresses, secrets);
   const credentials = withUrlCredentials(context, own, addresses);
@@ -56,7 +56,7 @@ export async function resolveContext(
   };
 }
 
-function refuseUnsupported(context: string, file: ContextFile): void {
+function rejectUnsupported(context: string, file: ContextFile): void {
   const unsupported = file.socks_proxy
     ? 'a SOCKS proxy ("socks_proxy")'
     : file.windows_cert_store
@@ -67,7 +67,7 @@ function refuseUnsupported(context: string, file: ContextFile): void {
   throw new BackupError('notSupported', `${message} The NATS CLI can connect with this context.`, { context });
 }
 
-function refuseWebSocket(context: string, addresses: ServerAddress[]): void {
+function rejectWebSocket(context: string, addresses: ServerAddress[]): void {
   const webSocket = addresses.find(({ scheme }) => scheme === 'ws' || scheme === 'wss');
   if (webSocket === undefined) return;
   const message = `"url" in context "${context}" is a WebSocket address (${webSocket.scheme}://), which is not supported.`;
@@ -77,7 +77,7 @@ function refuseWebSocket(context: string, addresses: ServerAddress[]): void {
 /** Runs `nsc` to get the credentials and, if `url` is empty, the servers. Does not run it if neither is needed. */
 async function lookUpNsc(context: string, file: ContextFile, secrets: SecretOptions): Promise<NscProfile | undefined> {
   if (!file.nsc || (file.url && (file.user || file.creds))) return undefined;
-  const found = nscUser(file.nsc);
+  const found = parseNscUser(file.nsc);
   if (found.kind !== 'nsc') throw invalid(context, '"nsc" must have the format operator/account/user');
   return runNsc(found.user, { context, field: 'nsc' }, secrets);
 }
@@ -94,13 +94,13 @@ async function readCredentials(context: string, file: ContextFile, secrets: Secr
   const credentials: Credentials = file.user ? { user: file.user } : {};
   for (const field of credentialFields(file)) {
     const text = await readSecret(file[field] ?? '', { context, field }, secrets);
-    Object.assign(credentials, credentialsIn(context, field, text));
+    Object.assign(credentials, parseCredentials(context, field, text));
   }
   return credentials;
 }
 
 /** Parses the credentials in the text that a field contains or refers to. */
-function credentialsIn(context: string, field: CredentialField, text: string): Credentials {
+function parseCredentials(context: string, field: CredentialField, text: string): Credentials {
   switch (field) {
     case 'password':
     case 'token':
@@ -153,8 +153,8 @@ async function readTls(
   addresses: ServerAddress[],
   secrets: SecretOptions,
 ): Promise<TlsSettings | undefined> {
-  const wanted = addresses.some(({ scheme }) => scheme === 'tls');
-  if (!wanted && !file.tls_first && !file.ca && !file.cert) return undefined;
+  const hasTlsScheme = addresses.some(({ scheme }) => scheme === 'tls');
+  if (!hasTlsScheme && !file.tls_first && !file.ca && !file.cert) return undefined;
   const tls: TlsSettings = { handshakeFirst: file.tls_first === true };
   for (const field of ['ca', 'cert', 'key'] as const) {
     const path = file[field];

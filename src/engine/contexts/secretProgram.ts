@@ -4,7 +4,7 @@ import type { JsonObject } from '../model';
 import { parseJson } from '../util/json/losslessJson';
 import { throwIfAborted } from '../util/abort';
 import { homeFolder } from './configRoot';
-import type { FieldOfContext } from './fieldValue';
+import type { ContextFieldRef } from './fieldValue';
 
 /** Options for running a program that a context file refers to. Only the user can allow this, never the file. */
 export interface ProgramOptions {
@@ -16,7 +16,7 @@ export interface ProgramOptions {
 }
 
 /** Timeout in milliseconds. Long enough for the user to unlock a password manager. */
-const programTimeout = 60_000;
+const programTimeoutMs = 60_000;
 const maxOutputBytes = 1024 * 1024;
 
 /** The output of `nsc generate profile` for a user. */
@@ -28,14 +28,14 @@ export interface NscProfile {
 }
 
 /** Reads a secret from 1Password; `reference` starts with `op://`. */
-export function runOp(reference: string, of: FieldOfContext, options: ProgramOptions): Promise<string> {
-  return run('op', ['read', reference], of, options);
+export function runOp(reference: string, fieldRef: ContextFieldRef, options: ProgramOptions): Promise<string> {
+  return run('op', ['read', reference], fieldRef, options);
 }
 
 /** Gets a user's profile from nsc. `user` is `operator/account/user`. */
-export async function runNsc(user: string, of: FieldOfContext, options: ProgramOptions): Promise<NscProfile> {
+export async function runNsc(user: string, fieldRef: ContextFieldRef, options: ProgramOptions): Promise<NscProfile> {
   const reference = `nsc://${user}`;
-  const output = await run('nsc', ['generate', 'profile', reference], of, options);
+  const output = await run('nsc', ['generate', 'profile', reference], fieldRef, options);
   try {
     const { user_creds: creds, operator } = parseJson(output) as JsonObject;
     const service = (operator as JsonObject | undefined)?.['service'];
@@ -44,7 +44,7 @@ export async function runNsc(user: string, of: FieldOfContext, options: ProgramO
       service: Array.isArray(service) ? service.filter((each) => typeof each === 'string') : [],
     };
   } catch {
-    throw failed(of, 'nsc', 'its output is not the expected JSON', `nsc generate profile ${reference}`);
+    throw failed(fieldRef, 'nsc', 'its output is not the expected JSON', `nsc generate profile ${reference}`);
   }
 }
 
@@ -52,18 +52,18 @@ export async function runNsc(user: string, of: FieldOfContext, options: ProgramO
  * Runs a program and returns its output. The output is a secret, so it must never appear anywhere else, including in
  * errors.
  */
-function run(program: string, args: string[], of: FieldOfContext, options: ProgramOptions): Promise<string> {
+function run(program: string, args: string[], fieldRef: ContextFieldRef, options: ProgramOptions): Promise<string> {
   throwIfAborted(options.signal, `Running ${program}`);
   const commandLine = [program, ...args].join(' ');
   if (!options.allowPrograms) {
-    const message = `"${of.field}" in context "${of.context}" requires running a program: ${commandLine}.`;
+    const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires running a program: ${commandLine}.`;
     throw new BackupError('notSupported', `${message} You must explicitly allow this.`, { option: 'allowPrograms' });
   }
   const settings = {
     // Windows searches the current folder for programs first, and that folder could be a workspace.
     cwd: homeFolder(),
     env: options.env,
-    timeout: programTimeout,
+    timeout: programTimeoutMs,
     maxBuffer: maxOutputBytes,
     windowsHide: true,
     ...(options.signal === undefined ? {} : { signal: options.signal }),
@@ -72,7 +72,7 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
     execFile(program, args, settings, (error, stdout) => {
       if (error === null) resolve(stdout);
       else if (options.signal?.aborted) reject(new BackupError('cancelled', `Running ${program} was canceled.`));
-      else reject(failed(of, program, reasonOf(error), commandLine));
+      else reject(failed(fieldRef, program, reasonOf(error), commandLine));
     });
   });
 }
@@ -83,14 +83,14 @@ function run(program: string, args: string[], of: FieldOfContext, options: Progr
 function reasonOf({ code, killed, signal }: ExecFileException): string {
   if (code === 'ENOENT') return 'it was not found on the PATH';
   if (code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return `it printed more than ${maxOutputBytes} bytes`;
-  if (killed) return `it timed out after ${programTimeout / 1000} s`;
+  if (killed) return `it timed out after ${programTimeoutMs / 1000} s`;
   if (typeof code === 'number') return `it exited with code ${code}`;
   return signal ? `it was terminated by ${signal}` : `it could not be started (${code ?? 'unknown cause'})`;
 }
 
-function failed(of: FieldOfContext, program: string, why: string, commandLine: string): BackupError {
-  const message = `"${of.field}" in context "${of.context}" requires the program ${program}, but ${why}.`;
+function failed(fieldRef: ContextFieldRef, program: string, why: string, commandLine: string): BackupError {
+  const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires the program ${program}, but ${why}.`;
   // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
-  const next = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;
-  return new BackupError('invalidContext', `${message} ${next} in a terminal for details.`, { context: of.context });
+  const suggestion = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;
+  return new BackupError('invalidContext', `${message} ${suggestion} in a terminal for details.`, { context: fieldRef.context });
 }

@@ -1,11 +1,11 @@
 import { readFile, stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { BackupError } from '../errors';
-import { expandPath, fieldValue, type FieldValue, type Surroundings, type FieldOfContext } from './fieldValue';
+import { expandPath, classifyFieldValue, type FieldValue, type ExpansionEnvironment, type ContextFieldRef } from './fieldValue';
 import { runNsc, runOp, type ProgramOptions } from './secretProgram';
 
 /** Options for resolving secrets, including whether programs may be run. */
-export interface SecretOptions extends ProgramOptions, Surroundings {
+export interface SecretOptions extends ProgramOptions, ExpansionEnvironment {
   env: NodeJS.ProcessEnv;
 }
 
@@ -18,37 +18,37 @@ const maxSecretFileBytes = 1024 * 1024;
  *
  * @throws BackupError `invalidContext`; `notSupported` if a program must run but is not allowed; `cancelled`
  */
-export async function readSecret(value: string, of: FieldOfContext, options: SecretOptions): Promise<string> {
-  const found = fieldValue(of.field, value, options);
+export async function readSecret(value: string, fieldRef: ContextFieldRef, options: SecretOptions): Promise<string> {
+  const found = classifyFieldValue(fieldRef.field, value, options);
   if (found.kind === 'literal') return found.text;
   // Strip the trailing newline that programs and editors add. It is not part of the secret.
-  return (await follow(found, of, options)).replace(/[\r\n]+$/, '');
+  return (await resolveReference(found, fieldRef, options)).replace(/[\r\n]+$/, '');
 }
 
-async function follow(
+async function resolveReference(
   found: Exclude<FieldValue, { kind: 'literal' }>,
-  of: FieldOfContext,
+  fieldRef: ContextFieldRef,
   options: SecretOptions,
 ): Promise<string> {
   switch (found.kind) {
     case 'file':
-      return readTextFile(found.path, of, options);
+      return readTextFile(found.path, fieldRef, options);
     case 'environment': {
       const text = options.env[found.variable];
-      if (!text) throw unusable(of, 'the referenced environment variable is not set');
+      if (!text) throw unusable(fieldRef, 'the referenced environment variable is not set');
       return text;
     }
     case 'data':
       return Buffer.from(found.base64, 'base64').toString('utf8');
     case 'op':
-      return runOp(found.reference, of, options);
+      return runOp(found.reference, fieldRef, options);
     case 'nsc': {
-      const { userCreds } = await runNsc(found.user, of, options);
-      if (userCreds === undefined) throw unusable(of, 'nsc returned no credentials file for this user');
-      return readTextFile(userCreds, of, options);
+      const { userCreds } = await runNsc(found.user, fieldRef, options);
+      if (userCreds === undefined) throw unusable(fieldRef, 'nsc returned no credentials file for this user');
+      return readTextFile(userCreds, fieldRef, options);
     }
     case 'unusable':
-      throw unusable(of, found.why);
+      throw unusable(fieldRef, found.why);
   }
 }
 
@@ -57,22 +57,22 @@ async function follow(
  *
  * @throws BackupError `invalidContext`
  */
-export async function readTextFile(value: string, of: FieldOfContext, options: SecretOptions): Promise<string> {
+export async function readTextFile(value: string, fieldRef: ContextFieldRef, options: SecretOptions): Promise<string> {
   const path = expandPath(expandPath(value, options).replace(/^file:\/\//i, ''), options);
-  if (path === '') throw unusable(of, 'its path is empty');
-  if (!isAbsolute(path)) throw unusable(of, 'it is not an absolute file path');
-  const refuse = (why: string) => unusable(of, `the referenced file ${why}`);
+  if (path === '') throw unusable(fieldRef, 'its path is empty');
+  if (!isAbsolute(path)) throw unusable(fieldRef, 'it is not an absolute file path');
+  const fileError = (why: string) => unusable(fieldRef, `the referenced file ${why}`);
   try {
     const info = await stat(path);
-    if (!info.isFile()) throw refuse('is not a regular file');
-    if (info.size > maxSecretFileBytes) throw refuse(`is larger than ${maxSecretFileBytes} bytes`);
+    if (!info.isFile()) throw fileError('is not a regular file');
+    if (info.size > maxSecretFileBytes) throw fileError(`is larger than ${maxSecretFileBytes} bytes`);
     return await readFile(path, 'utf8');
   } catch (error) {
     if (error instanceof BackupError) throw error;
     // Use only the error code, because the system's message quotes the path.
     const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown cause';
-    if (code !== 'ENOENT') throw refuse(`cannot be read (${code})`);
-    throw refuse(`does not exist${hasUnsetVariable(value, options) ? '; a variable in its path is not set' : ''}`);
+    if (code !== 'ENOENT') throw fileError(`cannot be read (${code})`);
+    throw fileError(`does not exist${hasUnsetVariable(value, options) ? '; a variable in its path is not set' : ''}`);
   }
 }
 
@@ -80,7 +80,7 @@ function hasUnsetVariable(path: string, { env }: SecretOptions): boolean {
   return [...path.matchAll(/\$(?:\{(\w+)\}|(\w+))/g)].some((match) => !env[match[1] ?? match[2] ?? '']);
 }
 
-function unusable(of: FieldOfContext, why: string): BackupError {
-  const message = `"${of.field}" in context "${of.context}" cannot be used: ${why}.`;
-  return new BackupError('invalidContext', message, { context: of.context });
+function unusable(fieldRef: ContextFieldRef, why: string): BackupError {
+  const message = `"${fieldRef.field}" in context "${fieldRef.context}" cannot be used: ${why}.`;
+  return new BackupError('invalidContext', message, { context: fieldRef.context });
 }

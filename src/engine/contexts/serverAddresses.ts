@@ -1,5 +1,5 @@
 import { BackupError } from '../errors';
-import { holdsKey } from '../redact';
+import { containsKey } from '../redact';
 
 /** One address of a context's `url`. */
 export interface ServerAddress {
@@ -16,7 +16,7 @@ export interface ServerAddress {
 
 const defaultUrl = 'nats://127.0.0.1:4222';
 const defaultPort = 4222;
-const adviceForUsers =
+const userInfoAdvice =
   'Use the format nats://user:password@host:port. In the password, encode % as %25, @ as %40 and a comma as %2C. ' +
   'Alternatively, set "user" and "password" as separate fields.';
 const schemes: readonly string[] = ['nats', 'tls', 'ws', 'wss'];
@@ -39,7 +39,7 @@ export function parseServerAddresses(url: string, context: string): ServerAddres
     const address = parseAddress(part);
     if (typeof address !== 'string') return address;
     const which = parts.length === 1 ? 'an address' : `an address (number ${index + 1} of ${parts.length})`;
-    const advice = part.includes('@') ? adviceForUsers : 'Use the format nats://host:port or tls://host:port.';
+    const advice = part.includes('@') ? userInfoAdvice : 'Use the format nats://host:port or tls://host:port.';
     const message = `"url" in context "${context}" contains ${which} that ${address}. ${advice}`;
     throw new BackupError('invalidContext', message, { context });
   });
@@ -56,7 +56,7 @@ export function publicUrl(url: string): string {
 }
 
 /** Returns the passwords and tokens in a `url`, both raw and URL-decoded, even if the `url` is malformed. */
-export function userParts(url: string): string[] {
+export function extractUrlSecrets(url: string): string[] {
   const userInfos = url
     .split(/,(?=\s*[a-z]+:\/\/)/i)
     .flatMap((part) => /^(?:[^:/?#@]+:\/\/)?(.*)@/s.exec(part.trim())?.[1] ?? []);
@@ -82,7 +82,7 @@ function parseAddress(text: string): ServerAddress | string {
   const [whole, schemeText = 'nats', userInfo, host = '', portText] = addressPattern.exec(text) ?? [];
   if (whole === undefined) return 'cannot be parsed';
   // A key used as a host name would be sent to the DNS resolver.
-  if (holdsKey(host)) return 'has a key in place of the host name';
+  if (containsKey(host)) return 'has a key in place of the host name';
   const scheme = schemeText.toLowerCase();
   if (!isScheme(scheme)) return 'has a scheme other than nats:// or tls://';
   const port = portText === undefined ? defaultPort : Number(portText);

@@ -9,7 +9,7 @@ export async function canWriteBelow(folder: string): Promise<boolean> {
     await access(folder, constants.W_OK);
     return true;
   } catch (error) {
-    const above = dirname(folder);
-    return errorNumber(error) === 'ENOENT' && above !== folder && (await canWriteBelow(above));
+    const parent = dirname(folder);
+    return errorNumber(error) === 'ENOENT' && parent !== folder && (await canWriteBelow(parent));
   }
 }

@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 import { withFileErrors } from './fileError';
-import { regularFile } from './readJson';
+import { statRegularFile } from './readJson';
 
 /** Compression format of an archive. The 2020 preview servers wrote gzip; all later servers write S2. */
 export type Wrapping = 's2' | 'gzip';
@@ -28,7 +28,7 @@ export function wrappingOf(beginning: Buffer): Wrapping | undefined {
  */
 export async function readBeginning(path: string, length: number): Promise<Buffer> {
   return await withFileErrors('read the file', path, async () => {
-    await regularFile(path);
+    await statRegularFile(path);
     const file = await open(path, 'r');
     try {
       const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, 0);

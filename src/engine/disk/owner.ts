@@ -10,13 +10,13 @@ import { ifExists, readJsonObject } from './readJson';
 /** Name of the file that identifies the process writing a temporary folder. Its modification time is the heartbeat. */
 export const ownerFile = 'owner.json';
 
-const heartbeatMs = 5_000;
+const heartbeatIntervalMs = 5_000;
 
 /**
  * Time without a heartbeat after which a folder counts as abandoned. Allows for a machine that sleeps briefly, and for
  * clock skew on network disks.
  */
-const silentMs = 10 * 60_000;
+const heartbeatTimeoutMs = 10 * 60_000;
 
 export interface Owner {
   host: string;
@@ -37,7 +37,7 @@ export interface Heartbeat {
 }
 
 /** Marks the folder as owned by this process, and refreshes the heartbeat until it is stopped. */
-export async function claimFolder(folder: string, intervalMs = heartbeatMs): Promise<Heartbeat> {
+export async function claimFolder(folder: string, intervalMs = heartbeatIntervalMs): Promise<Heartbeat> {
   const path = join(folder, ownerFile);
   const owner: Owner = { host: thisHost(), pid: process.pid };
   await writePrivateFile(path, `${stringifyJson(owner, 2)}\n`);
@@ -68,8 +68,8 @@ export async function claimFolder(folder: string, intervalMs = heartbeatMs): Pro
 export async function isAbandoned(folder: string): Promise<boolean> {
   const owner = await readOwner(folder);
   if (owner !== undefined && owner.host === thisHost() && !isRunning(owner.pid)) return true;
-  const lastSign = (await ifExists(stat(join(folder, ownerFile)))) ?? (await ifExists(stat(folder)));
-  return lastSign !== undefined && Date.now() - lastSign.mtimeMs > silentMs;
+  const lastHeartbeat = (await ifExists(stat(join(folder, ownerFile)))) ?? (await ifExists(stat(folder)));
+  return lastHeartbeat !== undefined && Date.now() - lastHeartbeat.mtimeMs > heartbeatTimeoutMs;
 }
 
 async function readOwner(folder: string): Promise<Owner | undefined> {

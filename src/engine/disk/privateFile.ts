@@ -23,13 +23,13 @@ export const privateFolderMode = 0o700;
 export const createNew = constants.O_CREAT | constants.O_EXCL | constants.O_WRONLY;
 
 /** Creates an owner-only folder and any missing parents. Returns the topmost folder that was created. */
-export async function makePrivateFolder(path: string): Promise<string | undefined> {
+export async function createPrivateFolder(path: string): Promise<string | undefined> {
   const action = 'create the folder';
   return await withFileErrors(action, path, async () => {
     try {
       return await mkdir(path, { recursive: true, mode: privateFolderMode });
     } catch (error) {
-      throw (await whyNotMade(action, path)) ?? error;
+      throw (await diagnoseMkdirFailure(action, path)) ?? error;
     }
   });
 }
@@ -38,18 +38,18 @@ export async function makePrivateFolder(path: string): Promise<string | undefine
  * Finds the real cause of a failed recursive `mkdir`. Node.js reports a read-only disk as a missing folder, and a
  * dangling link as a file. Returns undefined if the original error is accurate.
  */
-async function whyNotMade(action: string, path: string): Promise<unknown> {
-  let [there, below] = [path, path];
-  while ((await ifExists(lstat(there))) === undefined && dirname(there) !== there)
-    [there, below] = [dirname(there), there];
-  if ((await ifExists(stat(there))) === undefined) {
-    const text = `Could not ${action} (${path}): ${there} is a broken symbolic link. Fix the link, or choose another folder.`;
+async function diagnoseMkdirFailure(action: string, path: string): Promise<unknown> {
+  let [existingAncestor, firstMissing] = [path, path];
+  while ((await ifExists(lstat(existingAncestor))) === undefined && dirname(existingAncestor) !== existingAncestor)
+    [existingAncestor, firstMissing] = [dirname(existingAncestor), existingAncestor];
+  if ((await ifExists(stat(existingAncestor))) === undefined) {
+    const text = `Could not ${action} (${path}): ${existingAncestor} is a broken symbolic link. Fix the link, or choose another folder.`;
     return new BackupError('fileAccess', text);
   }
-  if (there === path) return undefined;
+  if (existingAncestor === path) return undefined;
   try {
-    await mkdir(below);
-    await rmdir(below);
+    await mkdir(firstMissing);
+    await rmdir(firstMissing);
     return undefined;
   } catch (error) {
     return error;
@@ -83,13 +83,13 @@ export async function writePrivateFile(
 export function writePrivateFileSync(
   path: string,
   content: string | Uint8Array,
-  flushes = true,
+  shouldFlush = true,
 ): Omit<WrittenFile, 'name'> {
   const bytes = typeof content === 'string' ? Buffer.from(content) : content;
   const file = openSync(path, createNew, privateFileMode);
   try {
     writeAllSync(file, bytes);
-    if (flushes) fsyncSync(file);
+    if (shouldFlush) fsyncSync(file);
   } finally {
     closeSync(file);
   }
@@ -102,7 +102,7 @@ export function writeAllSync(file: number, bytes: Uint8Array): void {
 }
 
 /** Error codes from Windows and from network file systems that neither support nor need flushing a folder. */
-const cannotFlushFolders = ['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'];
+const folderFlushUnsupportedCodes = ['EINVAL', 'ENOTSUP', 'EISDIR', 'EPERM'];
 
 /** Flushes a file or folder to disk. */
 export async function flush(path: string, kind: 'file' | 'folder'): Promise<void> {
@@ -115,7 +115,7 @@ export async function flush(path: string, kind: 'file' | 'folder'): Promise<void
         await handle.close();
       }
     } catch (error) {
-      if (kind === 'file' || !cannotFlushFolders.includes(errorNumber(error) ?? '')) throw error;
+      if (kind === 'file' || !folderFlushUnsupportedCodes.includes(errorNumber(error) ?? '')) throw error;
     }
   });
 }

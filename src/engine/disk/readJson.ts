@@ -36,11 +36,11 @@ export async function parseJsonObject(bytes: Buffer, path: string): Promise<Json
  * omit that code to treat it as an error.
  */
 export async function ifExists<T>(
-  answer: Promise<T>,
+  operation: Promise<T>,
   absent: readonly string[] = ['ENOENT', 'ENOTDIR'],
 ): Promise<T | undefined> {
   try {
-    return await answer;
+    return await operation;
   } catch (error) {
     if (absent.includes(errorNumber(error) ?? '')) return undefined;
     throw error;
@@ -48,7 +48,7 @@ export async function ifExists<T>(
 }
 
 /** Returns the stats of a file, and throws if it is not a regular file. */
-export async function regularFile(path: string): Promise<Stats> {
+export async function statRegularFile(path: string): Promise<Stats> {
   const found = await stat(path);
   if (!found.isFile()) throw new BackupError('fileAccess', `${path} is not a regular file.`);
   return found;
@@ -65,7 +65,7 @@ export async function readSmallFile(path: string, maxBytes: number): Promise<Buf
 
 async function readWhole(path: string, maxBytes: number): Promise<Buffer> {
   // Check the file type first, because opening a named pipe would block indefinitely.
-  const { size } = await regularFile(path);
+  const { size } = await statRegularFile(path);
   if (size > maxBytes) {
     throw new BackupError(
       'limitExceeded',

@@ -3,15 +3,15 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { errorNumber } from './fileError';
 
 /** Error codes that Windows reports while a virus scanner or another program has a file open. */
-const held = ['EPERM', 'EACCES', 'EBUSY'];
+const fileBusyCodes = ['EPERM', 'EACCES', 'EBUSY'];
 
 /**
- * Renames a file or folder, and retries as described in {@link whenFree}.
+ * Renames a file or folder, and retries as described in {@link retryWhileFileBusy}.
  *
  * @throws The file system error.
  */
-export async function renameWhenFree(from: string, to: string, tries?: number): Promise<void> {
-  await whenFree(() => rename(from, to), tries);
+export async function renameWhenFree(from: string, to: string, maxAttempts?: number): Promise<void> {
+  await retryWhileFileBusy(() => rename(from, to), maxAttempts);
 }
 
 /**
@@ -20,12 +20,12 @@ export async function renameWhenFree(from: string, to: string, tries?: number): 
  *
  * @throws The error of the last attempt.
  */
-export async function whenFree<T>(body: () => Promise<T>, tries = 6, platform = process.platform): Promise<T> {
+export async function retryWhileFileBusy<T>(body: () => Promise<T>, maxAttempts = 6, platform = process.platform): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await body();
     } catch (error) {
-      if (platform !== 'win32' || attempt >= tries || !held.includes(errorNumber(error) ?? '')) throw error;
+      if (platform !== 'win32' || attempt >= maxAttempts || !fileBusyCodes.includes(errorNumber(error) ?? '')) throw error;
       await delay(50 * attempt);
     }
   }

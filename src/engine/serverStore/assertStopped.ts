@@ -4,17 +4,17 @@ import { withFileErrors } from '../disk/fileError';
 import { BackupError } from '../errors';
 import { inParallel } from '../util/inParallel';
 
-const processesAtOnce = 16;
+const maxConcurrentProcesses = 16;
 /**
  * Identifier of the initial PID namespace. In any other namespace, such as a container, outside processes are not
  * visible.
  */
-const allProcesses = 'pid:[4026531836]';
+const initialPidNamespace = 'pid:[4026531836]';
 const serverName = 'nats-server';
 /** Pattern that extracts the data directory from the path of a server's file. */
 const storeOfFile = /^(.+\/jetstream)\/[^/]+\/(?:streams|_js_)\//;
 /** Maximum number of servers listed by name in a message. The rest are only counted. */
-const mostNamed = 3;
+const maxNamedServers = 3;
 
 /** Confirmation text that the user must enter if the system cannot show whether a server is running. */
 export const stoppedWord = 'stopped';
@@ -38,7 +38,7 @@ export interface FolderUse {
  * @throws BackupError `fileAccess` if the directory is in use; `confirmationRequired` if that cannot be determined.
  */
 export async function assertStopped(store: string, confirm?: string): Promise<void> {
-  const { openBy, doubt } = await whoUses(store);
+  const { openBy, doubt } = await findFolderUsers(store);
   if (openBy.length > 0) {
     const text = `${store} is in use by ${openBy.join(', ')}. Stop every process that has files open there, then try again.`;
     throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
@@ -53,30 +53,30 @@ export async function assertStopped(store: string, confirm?: string): Promise<vo
  *
  * @param folder Absolute path of the data directory, with symbolic links resolved.
  */
-export async function whoUses(folder: string): Promise<FolderUse> {
+export async function findFolderUsers(folder: string): Promise<FolderUse> {
   if (process.platform !== 'linux')
     return { openBy: [], doubt: 'Open files cannot be detected on this operating system.' };
   const { dev, ino } = await withFileErrors('inspect the data directory', folder, () => stat(folder));
-  const isIt = async (pid: string, path: string) => {
+  const isSameFolder = async (pid: string, path: string) => {
     // Resolve the path from the root of that process, which may run in a container.
     const found = await stat(`/proc/${pid}/root${path}`).catch(() => undefined);
     return found && found.dev === dev && found.ino === ino;
   };
   // Exclude this process. It is not a server, and its open files belong to the streams that it is extracting.
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name) && name !== String(process.pid));
-  const seen = await inParallel(pids, processesAtOnce, async (pid) => ({
+  const seen = await inParallel(pids, maxConcurrentProcesses, async (pid) => ({
     told: `${await nameOf(pid)} (process ${pid})`,
-    where: await whereOpen(pid, folder, (path) => isIt(pid, path)),
+    where: await locateOpenFiles(pid, folder, (path) => isSameFolder(pid, path)),
   }));
   const openBy = seen.flatMap(({ told, where }) => (where === 'here' ? [told] : []));
   const servers = seen.flatMap(({ told, where }) => (where === 'unknown' && told.startsWith(serverName) ? [told] : []));
   if (servers.length > 0) {
-    const more = servers.length > mostNamed ? ` and ${servers.length - mostNamed} more` : '';
-    const named = `${servers.slice(0, mostNamed).join(', ')}${more}`;
+    const more = servers.length > maxNamedServers ? ` and ${servers.length - maxNamedServers} more` : '';
+    const named = `${servers.slice(0, maxNamedServers).join(', ')}${more}`;
     return { openBy, doubt: `Could not determine the data directory of these running servers: ${named}.` };
   }
   const namespace = await readlink('/proc/self/ns/pid').catch(() => '');
-  if (namespace === allProcesses) return { openBy };
+  if (namespace === initialPidNamespace) return { openBy };
   return { openBy, doubt: 'This process runs in a container and cannot detect processes outside it.' };
 }
 
@@ -88,7 +88,7 @@ async function nameOf(pid: string): Promise<string> {
  * Determines whether a process has files open in the folder, or only in other data directories. Returns `unknown`
  * otherwise, for example for another user's process, which the caller can identify as a server only by its name.
  */
-async function whereOpen(
+async function locateOpenFiles(
   pid: string,
   folder: string,
   isFolder: (path: string) => Promise<boolean | undefined>,
@@ -100,7 +100,7 @@ async function whereOpen(
     const store = path.startsWith(folder + sep) ? folder : storeOfFile.exec(path)?.[1];
     if (store !== undefined) stores.add(store);
   }
-  const answers = await Promise.all([...stores].map(isFolder));
-  if (answers.includes(true)) return 'here';
-  return answers.length > 0 && !answers.includes(undefined) ? 'elsewhere' : 'unknown';
+  const matches = await Promise.all([...stores].map(isFolder));
+  if (matches.includes(true)) return 'here';
+  return matches.length > 0 && !matches.includes(undefined) ? 'elsewhere' : 'unknown';
 }

@@ -40,7 +40,7 @@ export async function findStore(directory: string): Promise<ServerStore> {
   const accounts: string[] = [];
   for (const name of folders) {
     const inside = await foldersIn(join(path, name));
-    if (inside.includes(clusterFolder)) throw ofCluster(join(path, name, clusterFolder));
+    if (inside.includes(clusterFolder)) throw clusteredStoreError(join(path, name, clusterFolder));
     if (inside.includes(streamsFolder)) accounts.push(name);
   }
   return { path, accounts: accounts.sort(), owner: { uid, gid } };
@@ -65,7 +65,7 @@ async function foldersIn(path: string): Promise<string[]> {
   return entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));
 }
 
-function ofCluster(found: string): BackupError {
+function clusteredStoreError(found: string): BackupError {
   const text =
     `Cannot extract to the data directory of a clustered server (${found}). At startup, a cluster deletes every stream ` +
     `that its servers have not agreed on. Start the cluster and restore the backup to it.`;

@@ -8,8 +8,8 @@ import type { StreamConfig } from '../model';
 import { inParallel } from '../util/inParallel';
 import { streamsFolder, type ServerStore } from './findStore';
 
-const streamsAtOnce = 16;
-const mostMetadata = 16 * 1024 * 1024;
+const maxConcurrentStreams = 16;
+const maxMetadataBytes = 16 * 1024 * 1024;
 /** The first byte of an `index.db`; the second is its version. */
 const indexMagic = 11;
 
@@ -40,7 +40,7 @@ export async function readAccount(store: ServerStore, account: string): Promise<
   if (!store.accounts.includes(account)) return { folder, streams: [], encrypted: false };
   const entries = await withFileErrors('list the streams', folder, () => readdir(folder, { withFileTypes: true }));
   const names = entries.flatMap((each) => (each.isDirectory() && !each.name.startsWith('.') ? [each.name] : []));
-  const stored = await inParallel(names, streamsAtOnce, (name) => readStream(join(folder, name)));
+  const stored = await inParallel(names, maxConcurrentStreams, (name) => readStream(join(folder, name)));
   const versions = stored.flatMap(({ indexVersion }) => indexVersion ?? []);
   return {
     folder,
@@ -74,7 +74,7 @@ async function readStream(folder: string): Promise<StoredStream> {
   const indexVersion = await indexVersionOf(join(folder, 'msgs'));
   const known = indexVersion === undefined ? {} : { indexVersion };
   try {
-    const config = (await readJsonObject(join(folder, 'meta.inf'), mostMetadata)) as StreamConfig;
+    const config = (await readJsonObject(join(folder, 'meta.inf'), maxMetadataBytes)) as StreamConfig;
     return { encrypted: false, ...known, ...(typeof config.name === 'string' ? { config } : {}) };
   } catch {
     // The server also skips a stream whose metadata it cannot read.

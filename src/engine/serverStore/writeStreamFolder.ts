@@ -7,7 +7,7 @@ import { createNew, flush, privateFileMode, privateFolderMode, writeAllSync } fr
 import type { StoreOwner } from './findStore';
 
 /** Paths that a server uses in a stream folder. Any other path is rejected, which also prevents path traversal. */
-const known =
+const allowedPath =
   /^(?:meta\.(?:inf|sum)|msgs\/(?:\d+\.(?:blk|idx)|index\.db)|obs\/(?!\.\.?\/)[^/\\\0]+\/(?:meta\.inf|meta\.sum|o\.dat))$/;
 
 /**
@@ -30,7 +30,7 @@ export async function writeStreamFolder(
   } finally {
     writer.close();
   }
-  for (const made of [...writer.folders].reverse()) await flush(made, 'folder');
+  for (const createdFolder of [...writer.folders].reverse()) await flush(createdFolder, 'folder');
 }
 
 class StreamFolder {
@@ -41,14 +41,14 @@ class StreamFolder {
     private readonly path: string,
     private readonly owner: StoreOwner | undefined,
   ) {
-    this.makeAbove(dirname(path));
-    for (const each of [path, join(path, 'msgs'), join(path, 'obs')]) this.makeFolder(each);
+    this.createParents(dirname(path));
+    for (const each of [path, join(path, 'msgs'), join(path, 'obs')]) this.createFolder(each);
   }
 
   openFile(path: string): FileSink {
-    if (!known.test(path)) throw damaged(`${JSON.stringify(path)} is not a valid file in a stream folder`);
+    if (!allowedPath.test(path)) throw damaged(`${JSON.stringify(path)} is not a valid file in a stream folder`);
     const target = join(this.path, path);
-    this.makeFolder(dirname(target));
+    this.createFolder(dirname(target));
     const file = this.guard(target, () => openSync(target, createNew, privateFileMode));
     this.open = { path: target, file };
     return {
@@ -74,17 +74,17 @@ class StreamFolder {
    * Creates missing parent folders, as needed for an account's first stream. Tolerates another stream creating them
    * concurrently.
    */
-  private makeAbove(path: string): void {
+  private createParents(path: string): void {
     if (existsSync(path)) return;
-    this.makeAbove(dirname(path));
+    this.createParents(dirname(path));
     try {
-      this.makeFolder(path);
+      this.createFolder(path);
     } catch (error) {
       if (!existsSync(path)) throw error;
     }
   }
 
-  private makeFolder(path: string): void {
+  private createFolder(path: string): void {
     if (this.folders.has(path)) return;
     this.guard(path, () => {
       mkdirSync(path, { mode: privateFolderMode });

@@ -1,11 +1,11 @@
 import type { Hash } from 'node:crypto';
-import { forServer } from '../archive/forServer';
-import { redirected, renamed } from '../archive/renamed';
+import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
+import { redirectArchiveConsumers, renameArchive } from '../archive/renameArchive';
 import { gzipToS2 } from '../archive/s2/gzipToS2';
 import { readChunks, type FileIdentity, type ReadOptions } from '../disk/archiveFile';
 import { withFileErrors } from '../disk/fileError';
 import { readMagic, wrappingOf } from '../disk/magic';
-import { regularFile } from '../disk/readJson';
+import { statRegularFile } from '../disk/readJson';
 import type { ServerRules } from '../nats/api/serverRules';
 import type { ChunkMemory } from './chunkMemory';
 import type { RestoreTask } from './threads/transferTasks';
@@ -17,7 +17,7 @@ export interface ArchiveStream {
 }
 
 /** Maximum size of an archive that is read in one piece. With thousands of small archives, every disk call matters. */
-const smallBytes = 256 * 1024;
+const maxSingleReadBytes = 256 * 1024;
 
 /**
  * Reads an archive from disk in the calling thread. A gzip archive is recompressed to S2 as it is read.
@@ -34,7 +34,7 @@ export async function openArchiveStream(
   memory: Pick<ReadOptions, 'inPlace' | 'allocate'> = {},
 ): Promise<ArchiveStream> {
   const progress = { fileBytes: 0 };
-  const isSmall = identity.size > 0 && identity.size <= smallBytes;
+  const isSmall = identity.size > 0 && identity.size <= maxSingleReadBytes;
   const whole = isSmall ? await readWhole(path, identity, signal) : undefined;
   const isGzip = (whole === undefined ? await readMagic(path) : wrappingOf(whole)) === 'gzip';
   const read = whole === undefined ? readChunks(path, { signal, identity, ...(isGzip ? {} : memory) }) : [whole];
@@ -49,7 +49,7 @@ export async function openArchiveStream(
 }
 
 /**
- * Reads an archive for a restore, transformed by {@link forServer} and {@link renamed}.
+ * Reads an archive for a restore, transformed by {@link adaptArchiveForServer} and {@link renameArchive}.
  *
  * @param hash Updated with the bytes that were verified, which may differ from those that are sent.
  * @throws as {@link openArchiveStream}
@@ -62,9 +62,9 @@ export async function openForServer(
   signal: AbortSignal,
 ): Promise<AsyncGenerator<Uint8Array, void>> {
   const archive = await openArchiveStream(archivePath, identity, signal, { allocate: memory.allocate });
-  const chunks = forServer(hashed(archive.chunks, hash), stream, changes, streamIndexVersion);
-  if (changes.redirectsConsumers === true) return memory.follow(redirected(chunks, stream, format));
-  return memory.follow(isRenamed === true ? renamed(chunks, stream) : chunks);
+  const chunks = adaptArchiveForServer(hashed(archive.chunks, hash), stream, changes, streamIndexVersion);
+  if (changes.redirectsConsumers === true) return memory.track(redirectArchiveConsumers(chunks, stream, format));
+  return memory.track(isRenamed === true ? renameArchive(chunks, stream) : chunks);
 }
 
 /** Yields the chunks unchanged and adds each one to the hash. */
@@ -82,7 +82,7 @@ export async function* hashed(
 async function readWhole(path: string, identity: FileIdentity, signal: AbortSignal): Promise<Buffer> {
   const chunks = [];
   // Opening a named pipe at this path would block indefinitely.
-  await withFileErrors('read the archive', path, () => regularFile(path));
+  await withFileErrors('read the archive', path, () => statRegularFile(path));
   for await (const chunk of readChunks(path, { signal, identity })) chunks.push(chunk);
   return chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks);
 }

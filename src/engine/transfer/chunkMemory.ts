@@ -7,7 +7,7 @@ export class ChunkMemory {
   private readonly own = new WeakSet<Uint8Array>();
   private readonly free: Buffer[] = [];
   /** Chunks in flight, each with the upload offset at which it ends. */
-  private readonly underWay: { chunk: Buffer; end: number }[] = [];
+  private readonly inFlight: { chunk: Buffer; end: number }[] = [];
 
   /** Returns an unused buffer of the given size. */
   readonly allocate = (size: number): Buffer => {
@@ -21,19 +21,19 @@ export class ChunkMemory {
    * Yields the chunks unchanged and tracks their offsets, so they must be the complete upload. A chunk that was sliced
    * or rewritten after it was read is not reused.
    */
-  async *follow(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  async *track(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
     let end = 0;
     for await (const chunk of chunks) {
       end += chunk.length;
-      if (this.own.delete(chunk)) this.underWay.push({ chunk: chunk as Buffer, end });
+      if (this.own.delete(chunk)) this.inFlight.push({ chunk: chunk as Buffer, end });
       yield chunk;
     }
   }
 
   /** Frees the buffers within the first `bytes` bytes of the upload, which the server has acknowledged. */
   acknowledged(bytes: number): void {
-    for (let first = this.underWay[0]; first !== undefined && first.end <= bytes; first = this.underWay[0]) {
-      this.underWay.shift();
+    for (let first = this.inFlight[0]; first !== undefined && first.end <= bytes; first = this.inFlight[0]) {
+      this.inFlight.shift();
       this.free.push(first.chunk);
     }
   }

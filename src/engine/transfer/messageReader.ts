@@ -9,7 +9,7 @@ import type { MessagesTask, MessagesTaskResult, VerifyTask } from './threads/tra
 import { transferVerify } from './transferVerify';
 
 /** Number of most recently read archives whose indexes are cached. */
-const indexesKept = 4;
+const maxCachedIndexes = 4;
 
 interface IndexedArchive {
   index: MessageIndex;
@@ -24,14 +24,14 @@ type Emit = (progress: TransferProgress) => void;
  * changes.
  */
 export class MessageReader {
-  private readonly known = new Map<string, IndexedArchive>();
+  private readonly cache = new Map<string, IndexedArchive>();
 
   /** @throws BackupError as {@link transferVerify} */
   async read({ archive, stream, query }: MessagesTask, emit: Emit, signal: AbortSignal): Promise<MessagesTaskResult> {
     const path = archive.archivePath;
     const key = JSON.stringify([archive, await fileIdentity(path)]);
-    const known = this.known.get(key);
-    const { index, identity, isGzip } = this.keep(key, known ?? (await indexOf(archive, emit, signal)));
+    const known = this.cache.get(key);
+    const { index, identity, isGzip } = this.keep(key, known ?? (await buildIndex(archive, emit, signal)));
     let bytes = 0;
     async function* read(begin: number, end: number): AsyncGenerator<Uint8Array, void> {
       const chunks = isGzip
@@ -49,21 +49,21 @@ export class MessageReader {
     } catch (thrown) {
       const error = toBackupError(thrown);
       if (!['archiveDamaged', 'archiveTruncated', 'limitExceeded'].includes(error.code)) throw error;
-      this.known.delete(key);
+      this.cache.delete(key);
       const text = `The messages in ${path} cannot be read: ${error.message}. Verify the backup.`;
       throw new BackupError(error.code, text, { cause: error });
     }
   }
 
   private keep(key: string, archive: IndexedArchive): IndexedArchive {
-    this.known.delete(key);
-    this.known.set(key, archive);
-    for (const old of [...this.known.keys()].slice(0, -indexesKept)) this.known.delete(old);
+    this.cache.delete(key);
+    this.cache.set(key, archive);
+    for (const old of [...this.cache.keys()].slice(0, -maxCachedIndexes)) this.cache.delete(old);
     return archive;
   }
 }
 
-async function indexOf(task: VerifyTask, emit: Emit, signal: AbortSignal): Promise<IndexedArchive> {
+async function buildIndex(task: VerifyTask, emit: Emit, signal: AbortSignal): Promise<IndexedArchive> {
   const indexer = new MessageIndexer();
   const { summary, identity } = await transferVerify(task, emit, signal, { observer: indexer });
   return { index: indexer.end(summary), identity, isGzip: (await readMagic(task.archivePath)) === 'gzip' };

@@ -48,7 +48,7 @@ export class ReadAhead {
       if (!this.ended && this.held < aheadBytes) void this.read();
       if (this.ended) return this.take(this.pieceSize);
       if (this.held > reserveBytes) return this.take(Math.min(this.pieceSize, this.held - reserveBytes));
-      const arrived = await this.arrives();
+      const arrived = await this.waitForRead();
       if (!arrived && this.held > 0) return this.take(bridgePieceBytes);
     }
   }
@@ -67,7 +67,7 @@ export class ReadAhead {
   }
 
   /** Returns whether the current read finishes in time. */
-  private async arrives(): Promise<boolean> {
+  private async waitForRead(): Promise<boolean> {
     let timer: NodeJS.Timeout | undefined;
     const late = new Promise<false>((resolve) => {
       timer = setTimeout(() => resolve(false), bridgeAfterMs);

@@ -1,5 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
-import { endOfFirstBlock, firstBlockTold } from '../archive/s2/firstBlock';
+import { endOfFirstBlock, firstBlockHeaderEnd } from '../archive/s2/firstBlock';
 import { s2Header } from '../archive/s2/writeS2';
 import { BackupError, toPlainError } from '../errors';
 import type { ServerConnection } from '../nats/connection/serverConnection';
@@ -7,10 +7,10 @@ import { serverRules } from '../nats/api/serverRules';
 import { restoreStream, uploadChunkSize, type UploadSource } from '../nats/stream/restoreStream';
 import type { Phase, TransferProgress } from '../progress';
 import { untilAborted } from '../util/abort';
-import { AtMost } from '../util/atMost';
+import { Semaphore } from '../util/semaphore';
 import { openForServer } from './archiveStream';
 import { ChunkMemory } from './chunkMemory';
-import type { KeptConnections } from './threads/keptConnections';
+import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { ReadAhead } from './readAhead';
 import type { RestoreTask, RestoreTaskFailure, RestoreTaskResult, RestoreTaskSuccess } from './threads/transferTasks';
 
@@ -26,9 +26,9 @@ export class RestoreSender {
    * Serializes the requests of exclusive restores. The next one is requested as soon as the previous one sends its last
    * chunk.
    */
-  private readonly asking = new AtMost(1);
+  private readonly requestLock = new Semaphore(1);
 
-  constructor(private readonly connections: KeptConnections) {}
+  constructor(private readonly connections: TransferConnectionPool) {}
 
   /**
    * Restores one stream. A failure is returned as a result that includes the step that was reached.
@@ -70,7 +70,7 @@ export class RestoreSender {
       // Buffer data before the request: the server aborts after 5 s without a chunk, and a cluster keeps the name of
       // such a restore reserved.
       await source.fill();
-      if (task.alone === true) leave = await this.mayAsk(task.stream, signal);
+      if (task.alone === true) leave = await this.acquireRequestLock(task.stream, signal);
       upload.begin();
       const { state, time } = await restoreStream(
         connection,
@@ -92,15 +92,15 @@ export class RestoreSender {
         },
         signal,
       );
-      return { state, clockAhead: time === '' ? 0 : Date.parse(time) - Date.now(), ...upload.figures() };
+      return { state, clockAhead: time === '' ? 0 : Date.parse(time) - Date.now(), ...upload.statistics() };
     } finally {
       leave();
       await chunks.return();
     }
   }
 
-  private async mayAsk(stream: string, signal: AbortSignal): Promise<() => void> {
-    const entered = this.asking.enter();
+  private async acquireRequestLock(stream: string, signal: AbortSignal): Promise<() => void> {
+    const entered = this.requestLock.acquire();
     try {
       return await untilAborted(entered, signal, `The restore of stream ${stream}`);
     } catch (error) {
@@ -115,7 +115,7 @@ class Upload {
   private phase: Phase = 'upload';
   private bytes = 0;
   private chunks = 0;
-  private begun = 0;
+  private startedAt = 0;
   private uploaded = 0;
 
   constructor(
@@ -124,7 +124,7 @@ class Upload {
   ) {}
 
   begin(): void {
-    this.begun = this.uploaded = performance.now();
+    this.startedAt = this.uploaded = performance.now();
   }
 
   reached(phase: Phase): void {
@@ -138,8 +138,8 @@ class Upload {
     this.report();
   }
 
-  figures(): Pick<RestoreTaskSuccess, 'chunks' | 'archiveBytes' | 'uploadSeconds' | 'recoverSeconds'> {
-    const uploadSeconds = (this.uploaded - this.begun) / 1000;
+  statistics(): Pick<RestoreTaskSuccess, 'chunks' | 'archiveBytes' | 'uploadSeconds' | 'recoverSeconds'> {
+    const uploadSeconds = (this.uploaded - this.startedAt) / 1000;
     const recoverSeconds = (performance.now() - this.uploaded) / 1000;
     return { chunks: this.chunks, archiveBytes: this.bytes, uploadSeconds, recoverSeconds };
   }
@@ -158,7 +158,7 @@ class HashedSource implements UploadSource {
    * Offset at which the server creates the stream. For a V2 archive, this is the end of the first block, which contains
    * the stream's state.
    */
-  madeAfter: number | undefined;
+  streamCreatedAfterBytes: number | undefined;
 
   constructor(
     private readonly task: RestoreTask,
@@ -178,7 +178,7 @@ class HashedSource implements UploadSource {
    */
   async fill(): Promise<void> {
     await this.ahead.fill();
-    if (this.task.format === 'v2') this.madeAfter = endOfFirstBlock(this.ahead.beginning(firstBlockTold));
+    if (this.task.format === 'v2') this.streamCreatedAfterBytes = endOfFirstBlock(this.ahead.beginning(firstBlockHeaderEnd));
   }
 
   next(): Promise<Uint8Array | undefined> {

@@ -3,7 +3,7 @@ import type { BackupReceiver } from './backup/backupReceiver';
 import type { MessageReader } from './messageReader';
 import type { RestoreSender } from './restoreSender';
 import { appendTail } from './tail/appendTail';
-import type { KeptConnections } from './threads/keptConnections';
+import type { TransferConnectionPool } from './threads/transferConnectionPool';
 import { transferCopy } from './transferCopy';
 import { transferExtract } from './transferExtract';
 import { transferHash } from './transferHash';
@@ -15,7 +15,7 @@ import { progressIntervalMs } from './threads/workerProtocol';
  * Runs one task in the calling worker thread. Progress is emitted at most every 100 ms, and once at the end.
  *
  * @param thread State that the thread keeps between tasks.
- * @param turn Resolves when a restore has acquired the server lock.
+ * @param waitForLock Resolves when a restore has acquired the server lock.
  */
 export async function runTransfer(
   task: TransferTask,
@@ -23,12 +23,12 @@ export async function runTransfer(
   signal: AbortSignal,
   thread: {
     workerFile: string;
-    connections: KeptConnections;
+    connections: TransferConnectionPool;
     backups: BackupReceiver;
     restores: RestoreSender;
     messages: MessageReader;
   },
-  turn: () => Promise<void>,
+  waitForLock: () => Promise<void>,
 ): Promise<TransferResult<TransferTask>> {
   const limiter = new RateLimiter(emit, progressIntervalMs);
   const progress = (value: TransferProgress) => limiter.push(value);
@@ -41,7 +41,7 @@ export async function runTransfer(
       case 'verify':
         return await transferVerify(task, progress, signal, { workerFile: thread.workerFile });
       case 'restore':
-        return await thread.restores.send(task, progress, signal, turn);
+        return await thread.restores.send(task, progress, signal, waitForLock);
       case 'extract':
         await transferExtract(task, progress, signal);
         return undefined;

@@ -2,7 +2,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { loadWasm } from '../archive/bytes/wasm';
 import { toPlainError } from '../errors';
 import { BackupReceiver } from './backup/backupReceiver';
-import { KeptConnections } from './threads/keptConnections';
+import { TransferConnectionPool } from './threads/transferConnectionPool';
 import { MessageReader } from './messageReader';
 import { RestoreSender } from './restoreSender';
 import { runTransfer } from './runTransfer';
@@ -17,8 +17,8 @@ import type { FromWorker, ToWorker } from './threads/workerProtocol';
  */
 export function serveTransfers(port: MessagePort, workerFile: string): void {
   const running = new Map<number, AbortController>();
-  const turns = new Map<number, () => void>();
-  const [connections, spool] = [new KeptConnections(), new SpoolThread(workerFile)];
+  const lockWaiters = new Map<number, () => void>();
+  const [connections, spool] = [new TransferConnectionPool(), new SpoolThread(workerFile)];
   const thread = {
     workerFile,
     connections,
@@ -27,9 +27,9 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
     messages: new MessageReader(),
   };
   const send = (message: FromWorker) => port.postMessage(message);
-  port.on('message', take);
+  port.on('message', handleMessage);
 
-  function take(message: ToWorker): void {
+  function handleMessage(message: ToWorker): void {
     switch (message.type) {
       case 'prepare':
         if (message.kind === 'backup') spool.start();
@@ -41,7 +41,7 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
       case 'abort':
         return running.get(message.id)?.abort();
       case 'turn':
-        return turns.get(message.id)?.();
+        return lockWaiters.get(message.id)?.();
       case 'run':
         return run(message.id, message.task);
     }
@@ -50,17 +50,17 @@ export function serveTransfers(port: MessagePort, workerFile: string): void {
   function run(id: number, task: TransferTask): void {
     const abort = new AbortController();
     running.set(id, abort);
-    const turn = () =>
+    const waitForLock = () =>
       new Promise<void>((resolve) => {
-        turns.set(id, resolve);
+        lockWaiters.set(id, resolve);
         send({ type: 'turn', id });
       });
-    runTransfer(task, (progress) => send({ type: 'progress', id, progress }), abort.signal, thread, turn)
+    runTransfer(task, (progress) => send({ type: 'progress', id, progress }), abort.signal, thread, waitForLock)
       .then((result) => send({ type: 'done', id, result }))
       .catch((error: unknown) => send({ type: 'failed', id, error: toPlainError(error) }))
       .finally(() => {
         running.delete(id);
-        turns.delete(id);
+        lockWaiters.delete(id);
       });
   }
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { readChunks } from '../disk/archiveFile';
 import { assertInside } from '../disk/assertInside';
 import { withFileErrors } from '../disk/fileError';
-import { createNew, flush, makePrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
+import { createNew, flush, createPrivateFolder, privateFileMode, writeAllSync } from '../disk/privateFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
 import type { CopiedFile, CopyTask } from './threads/transferTasks';
@@ -35,7 +35,7 @@ export async function transferCopy(
   for (const file of files) {
     const [source, target] = [join(from, file.path), join(to, file.path)];
     await assertInside(from, source);
-    if (!folders.has(dirname(target))) await makePrivateFolder(dirname(target));
+    if (!folders.has(dirname(target))) await createPrivateFolder(dirname(target));
     folders.add(dirname(target));
     const sha256 = await copyFile(source, target, signal, report);
     assertListed(source, file, sha256);

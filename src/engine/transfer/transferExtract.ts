@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import { forServer } from '../archive/forServer';
-import { tarForStore } from '../archive/renamed';
+import { adaptArchiveForServer } from '../archive/adaptArchiveForServer';
+import { tarForStore } from '../archive/renameArchive';
 import { writeGzipFile } from '../disk/gzipFile';
 import { BackupError } from '../errors';
 import type { TransferProgress } from '../progress';
@@ -25,8 +25,8 @@ export async function transferExtract(
     const bytes = archive.fileBytes;
     emit({ stream, phase: 'extract', bytes, total: identity.size, archiveBytes: bytes, chunks: 0 });
   };
-  const chunks = forServer(hashed(archive.chunks, hash), stream, changes, indexVersion);
-  const tar = told(tarForStore(chunks, form), report);
+  const chunks = adaptArchiveForServer(hashed(archive.chunks, hash), stream, changes, indexVersion);
+  const tar = withProgress(tarForStore(chunks, form), report);
   if (as === 'tgz') await writeGzipFile(path, tar);
   else await writeStreamFolder(path, tar, owner);
   if (hash.digest('hex') === sha256) return;
@@ -34,7 +34,7 @@ export async function transferExtract(
   throw new BackupError('archiveMismatch', text);
 }
 
-async function* told(chunks: AsyncIterable<Uint8Array>, report: () => void): AsyncGenerator<Uint8Array, void> {
+async function* withProgress(chunks: AsyncIterable<Uint8Array>, report: () => void): AsyncGenerator<Uint8Array, void> {
   for await (const chunk of chunks) {
     report();
     yield chunk;

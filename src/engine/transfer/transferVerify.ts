@@ -3,8 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import type { MessageObserver } from '../archive/bytes/messageObserver';
 import { createArchiveVerifier } from '../archive/open';
 import { fileIdentity, type FileIdentity } from '../disk/archiveFile';
-import { misspelling } from '../config/fields/fieldSpelling';
-import { unreadableValue } from '../config/fields/unreadableValue';
+import { findMisspelling } from '../config/fields/fieldSpelling';
+import { findUnreadableValue } from '../config/fields/unreadableValue';
 import { withoutNull } from '../config/fields/withoutNull';
 import type { ConfigurationKind } from '../configurationResults';
 import { BackupError } from '../errors';
@@ -12,12 +12,12 @@ import type { ArchiveSummary, JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
 import { throwIfAborted } from '../util/abort';
 import { openArchiveStream } from './archiveStream';
-import { hashBeside, hashHere, type Sha256 } from './threads/hashThread';
+import { createThreadedHash, createInlineHash, type Sha256 } from './threads/hashThread';
 import type { VerifyTask, VerifyTaskResult } from './threads/transferTasks';
 import { progressIntervalMs } from './threads/workerProtocol';
 
 /** Minimum archive size for a hash thread. Hashing this much takes much longer than starting the thread. */
-const worthThreadBytes = 256 * 1024 * 1024;
+const minThreadedHashBytes = 256 * 1024 * 1024;
 
 interface VerifyOptions {
   observer?: MessageObserver;
@@ -39,15 +39,15 @@ export async function transferVerify(
   { observer, workerFile }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
   const identity = await fileIdentity(task.archivePath);
-  const isBeside = workerFile !== undefined && identity.size >= worthThreadBytes && availableParallelism() > 1;
+  const shouldUseThread = workerFile !== undefined && identity.size >= minThreadedHashBytes && availableParallelism() > 1;
   // Fall back to inline hashing, because a thread that fails to start must not fail the verification.
-  const hash = isBeside ? await hashBeside(workerFile).catch(hashHere) : hashHere();
+  const hash = shouldUseThread ? await createThreadedHash(workerFile).catch(createInlineHash) : createInlineHash();
   try {
     const summary = await readToEnd(task, { identity, hash, observer }, emit, signal);
     const sha256 = await hash.digest();
     checkHash(task, sha256);
     checkConfigurations(summary);
-    return { summary: nullsLeftOut(summary), sha256, identity };
+    return { summary: removeNullFields(summary), sha256, identity };
   } finally {
     hash.dispose();
   }
@@ -65,7 +65,7 @@ async function readToEnd(
     observer,
   });
   let chunks = 0;
-  const turn = new Turn();
+  const yieldTimer = new YieldTimer();
   const archive = await openArchiveStream(task.archivePath, identity, signal, { inPlace: true });
   const report = () => {
     const { archiveBytes } = verifier;
@@ -75,7 +75,7 @@ async function readToEnd(
   for await (const bytes of archive.chunks) {
     for (let at = 0; at < bytes.length;) {
       at = verifier.writeChunk(bytes, at);
-      if (!turn.isDue()) continue;
+      if (!yieldTimer.isDue()) continue;
       report();
       await setImmediate();
       throwIfAborted(signal, `Verifying ${task.archivePath}`);
@@ -88,7 +88,7 @@ async function readToEnd(
 }
 
 /** Decides when to yield to the event loop, so that aborts are received and progress is delivered. */
-class Turn {
+class YieldTimer {
   private last = performance.now();
 
   isDue(): boolean {
@@ -108,12 +108,12 @@ function checkConfigurations({ format, config, consumers }: ArchiveSummary): voi
   }
 }
 
-function checkConfiguration(kind: ConfigurationKind, config: JsonObject, whose: string, anyWord: boolean): void {
-  const misspelt = misspelling(kind, config);
-  if (misspelt !== undefined) throw new BackupError('archiveDamaged', `The archive's ${whose} ${misspelt.what}`);
-  const field = unreadableValue(kind, config, anyWord);
+function checkConfiguration(kind: ConfigurationKind, config: JsonObject, subject: string, allowUnknownEnumValues: boolean): void {
+  const misspelt = findMisspelling(kind, config);
+  if (misspelt !== undefined) throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelt.what}`);
+  const field = findUnreadableValue(kind, config, allowUnknownEnumValues);
   if (field === undefined) return;
-  const text = `The archive's ${whose} has a value for "${field}" that no server can read. Use another backup.`;
+  const text = `The archive's ${subject} has a value for "${field}" that no server can read. Use another backup.`;
   throw new BackupError('archiveDamaged', text);
 }
 
@@ -121,7 +121,7 @@ function checkConfiguration(kind: ConfigurationKind, config: JsonObject, whose: 
  * Removes null values from the configurations, which a hand-written archive may contain, so that later code does not
  * have to handle them.
  */
-function nullsLeftOut(summary: ArchiveSummary): ArchiveSummary {
+function removeNullFields(summary: ArchiveSummary): ArchiveSummary {
   const { config, consumers } = summary;
   return {
     ...summary,

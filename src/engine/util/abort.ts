@@ -45,36 +45,36 @@ export async function untilAborted<T>(work: Promise<T>, signal: AbortSignal | un
  * Interval and timeout of the liveness probe. Including the remaining cleanup, a run on a hung disk returns within 2
  * seconds.
  */
-const [endMs, answerMs] = [1000, 300];
+const [probeIntervalMs, probeTimeoutMs] = [1000, 300];
 
 /**
  * Settles like `work`, unless the work is stuck on a hung resource after an abort. In that case the work is abandoned
- * and `left` provides the result. Work that is merely slow is awaited, because its own result is the accurate one.
+ * and `fallback` provides the result. Work that is merely slow is awaited, because its own result is the accurate one.
  *
- * @param answers Liveness probe that settles quickly unless the resource hangs.
+ * @param probe Liveness probe that settles quickly unless the resource hangs.
  */
 export async function endSoonAfterAbort<T>(
   work: Promise<T>,
   signal: AbortSignal,
-  answers: () => Promise<unknown>,
-  left: () => T,
+  probe: () => Promise<unknown>,
+  fallback: () => T,
 ): Promise<T> {
-  let isOver = false;
+  let isFinished = false;
   let stopListening: () => void = () => undefined;
   const hangs = new Promise<'hangs'>((resolve) => {
     stopListening = onAbort(signal, () => {
       void (async () => {
-        do await delay(endMs, undefined, { ref: false });
-        while (!isOver && (await settledWithin(answers(), answerMs)));
+        do await delay(probeIntervalMs, undefined, { ref: false });
+        while (!isFinished && (await settledWithin(probe(), probeTimeoutMs)));
         resolve('hangs');
       })();
     });
   });
   try {
     const ended = await Promise.race([work.then((result) => ({ result })), hangs]);
-    return ended === 'hangs' ? left() : ended.result;
+    return ended === 'hangs' ? fallback() : ended.result;
   } finally {
-    isOver = true;
+    isFinished = true;
     stopListening();
   }
 }

@@ -1,4 +1,4 @@
-import { Turns } from './turns';
+import { EventLoopYielder } from './eventLoopYielder';
 
 /**
  * Calls `body` for every item, at most `limit` concurrently, and returns the results in item order. After a failure, no
@@ -10,21 +10,21 @@ export async function inParallel<T, R>(
   limit: number,
   body: (item: T, index: number) => Promise<R>,
 ): Promise<R[]> {
-  const answers = new Array<R>(items.length);
-  const turns = new Turns();
+  const results = new Array<R>(items.length);
+  const yielder = new EventLoopYielder();
   let next = 0;
   const work = async () => {
     try {
       for (let index = next++; index < items.length; index = next++) {
-        answers[index] = await body(items[index] as T, index);
-        if (next < items.length) await turns.next();
+        results[index] = await body(items[index] as T, index);
+        if (next < items.length) await yielder.yieldIfDue();
       }
     } catch (error) {
       next = items.length;
       throw error;
     }
   };
-  const ends = await Promise.allSettled(Array.from({ length: Math.min(limit, items.length) }, work));
-  for (const end of ends) if (end.status === 'rejected') throw end.reason;
-  return answers;
+  const outcomes = await Promise.allSettled(Array.from({ length: Math.min(limit, items.length) }, work));
+  for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  return results;
 }

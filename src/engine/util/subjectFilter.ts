@@ -12,11 +12,11 @@ export function isSubjectFilter(text: string): boolean {
  * tokens.
  */
 export function subjectMatcher(filter: string): (subject: string) => boolean {
-  const wanted = filter.split('.');
-  const isOpen = wanted.at(-1) === '>';
+  const filterTokens = filter.split('.');
+  const hasFullWildcard = filterTokens.at(-1) === '>';
   return (subject) => {
     const tokens = subject.split('.');
-    if (isOpen ? tokens.length < wanted.length : tokens.length !== wanted.length) return false;
-    return wanted.every((token, place) => token === '*' || token === '>' || token === tokens[place]);
+    if (hasFullWildcard ? tokens.length < filterTokens.length : tokens.length !== filterTokens.length) return false;
+    return filterTokens.every((token, index) => token === '*' || token === '>' || token === tokens[index]);
   };
 }

@@ -1,5 +1,5 @@
 /** Characters that would end a token, act as a wildcard, or break the protocol line that contains the token. */
-const refused: readonly [RegExp, string][] = [
+const forbiddenCharacters: readonly [RegExp, string][] = [
   [/\./, 'a dot'],
   [/[*>]/, 'a wildcard'],
   [/[ \t\r\n\f]/, 'a space or line break'],
@@ -13,6 +13,6 @@ const refused: readonly [RegExp, string][] = [
  */
 export function tokenProblem(token: string): string | undefined {
   if (token === '') return 'is empty';
-  const found = refused.find(([pattern]) => pattern.test(token));
+  const found = forbiddenCharacters.find(([pattern]) => pattern.test(token));
   return found === undefined ? undefined : `contains ${found[1]}`;
 }

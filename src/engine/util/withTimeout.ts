@@ -1,8 +1,8 @@
 /** Rejects with `late()` unless `work` settles within `milliseconds`. The work itself is not stopped. */
-export async function withTimeout<T>(work: Promise<T>, milliseconds: number, late: () => Error): Promise<T> {
+export async function withTimeout<T>(work: Promise<T>, milliseconds: number, timeout: () => Error): Promise<T> {
   let timer: NodeJS.Timeout | undefined;
   const tooLate = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(late()), milliseconds);
+    timer = setTimeout(() => reject(timeout()), milliseconds);
   });
   try {
     return await Promise.race([work, tooLate]);
@@ -14,7 +14,7 @@ export async function withTimeout<T>(work: Promise<T>, milliseconds: number, lat
 /** Waits up to `milliseconds` for `work` to resolve or reject, and returns whether it did. */
 export async function settledWithin(work: Promise<unknown>, milliseconds: number): Promise<boolean> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<false>((resolve) => {
+  const timeout = new Promise<false>((resolve) => {
     timer = setTimeout(() => resolve(false), milliseconds);
   });
   const settled = work.then(
@@ -22,7 +22,7 @@ export async function settledWithin(work: Promise<unknown>, milliseconds: number
     () => true,
   );
   try {
-    return await Promise.race([settled, late]);
+    return await Promise.race([settled, timeout]);
   } finally {
     clearTimeout(timer);
   }

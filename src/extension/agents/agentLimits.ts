@@ -28,7 +28,7 @@ export class AgentLimits {
    */
   async assertOpen(context: string): Promise<void> {
     const isConnected = this.connections.stateOf(context).kind === 'connected';
-    if (isConnected || (await this.contexts.mayConnectUnasked(context))) return;
+    if (isConnected || (await this.contexts.canAutoConnect(context))) return;
     const text = t('Context {0} does not connect automatically. Connect it in the Contexts view first.', context);
     throw new BackupError('protectedContext', text);
   }

@@ -4,8 +4,8 @@ import type { JetStreamVerbs } from '../api';
 import type { RawOptions } from '../commands/options/readOptions';
 import { Disposables } from '../services/disposables';
 import { t } from '../ui/l10n';
-import { shown } from '../ui/shown';
-import { answerText } from './answerText';
+import { sanitizeLine } from '../ui/sanitize';
+import { formatToolResult } from './formatToolResult';
 import { createTools, type ToolServices } from './tools';
 
 /** Registers the read-only language model tools. They work only in a trusted workspace. */
@@ -14,12 +14,12 @@ export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Di
   for (const [name, tool] of Object.entries(createTools(verbs, services))) {
     registered.add(
       lm.registerTool<RawOptions>(name, {
-        prepareInvocation: ({ input }) => ({ invocationMessage: shown(tool.title(input)) }),
+        prepareInvocation: ({ input }) => ({ invocationMessage: sanitizeLine(tool.title(input)) }),
         invoke: async ({ input }, token) => {
           if (!workspace.isTrusted) {
             throw new BackupError('notSupported', t('Agents can use the JetStream tools only in a trusted workspace.'));
           }
-          return new LanguageModelToolResult([new LanguageModelTextPart(answerText(await tool.answer(input, token)))]);
+          return new LanguageModelToolResult([new LanguageModelTextPart(formatToolResult(await tool.answer(input, token)))]);
         },
       }),
     );

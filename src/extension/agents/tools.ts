@@ -1,8 +1,8 @@
 import type { CancellationToken } from 'vscode';
 import { groupBy, latestOf, type VerifiedBackup } from '../../engine';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
-import { checkedStreams } from '../commands/options/backupOptions';
-import { flag, optionalText, optionalTexts, refuseOthers, type RawOptions } from '../commands/options/readOptions';
+import { readStreamsOption } from '../commands/options/backupOptions';
+import { flag, optionalText, optionalTexts, rejectUnknownOptions, type RawOptions } from '../commands/options/readOptions';
 import type { BackupSets, ListedBackup } from '../services/backups/backupSets';
 import type { Connections } from '../services/contexts/connections';
 import type { Contexts } from '../services/contexts/contexts';
@@ -10,7 +10,7 @@ import type { ContextAccess } from '../services/runs/contextAccess';
 import type { Settings } from '../services/settings';
 import { t } from '../ui/l10n';
 import { AgentLimits } from './agentLimits';
-import { troubleFirst } from './answerText';
+import { sortProblemsFirst } from './formatToolResult';
 
 /** A tool that an agent can call. No tool changes a server or a backup, or opens an editor. */
 export interface Tool {
@@ -82,7 +82,7 @@ function verifyTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
     title: ({ source }) => t('Verifying {0}', String(source)),
     answer: async (input, token) => {
       const result = await verbs.verifyBackup({ source: await limits.path(input, 'source'), token });
-      const archives = troubleFirst(result.archives, (each) => each.problems.length > 0 || 'notRestorable' in each);
+      const archives = sortProblemsFirst(result.archives, (each) => each.problems.length > 0 || 'notRestorable' in each);
       return { ...result, archives };
     },
   };
@@ -91,16 +91,16 @@ function verifyTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
 function compareTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
   const compare = async (input: RawOptions, token: CancellationToken) => {
     const source = await limits.path(input, 'source');
-    const quietly = { openDiffs: false, token };
+    const sharedOptions = { openDiffs: false, token };
     if (input['other'] !== undefined) {
-      refuseOthers(input, ['source', 'other']);
-      return await verbs.compareBackups({ left: source, right: await limits.path(input, 'other'), ...quietly });
+      rejectUnknownOptions(input, ['source', 'other']);
+      return await verbs.compareBackups({ left: source, right: await limits.path(input, 'other'), ...sharedOptions });
     }
     return await verbs.compareWithLive({
       context: await limits.context(input),
       source,
       ...streamsOf(input),
-      ...quietly,
+      ...sharedOptions,
     });
   };
   return {
@@ -128,7 +128,7 @@ function planTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
       });
       const changes = plan.filter(({ action }) => action !== 'unchanged');
       const unchanged = plan.length - changes.length;
-      return { unchanged, plan: troubleFirst(changes, ({ action }) => action === 'refused'), problems };
+      return { unchanged, plan: sortProblemsFirst(changes, ({ action }) => action === 'refused'), problems };
     },
   };
 }
@@ -150,6 +150,6 @@ function recoveryTool(verbs: JetStreamVerbs, limits: AgentLimits, settings: Sett
 }
 
 function streamsOf(input: RawOptions): { streams?: string[] } {
-  const streams = checkedStreams(input);
+  const streams = readStreamsOption(input);
   return streams === undefined ? {} : { streams };
 }

@@ -40,7 +40,7 @@ import { deleteBackup } from './sets/deleteBackup';
 import { pruneBackups } from './sets/pruneBackups';
 import { renameBackup } from './sets/renameBackup';
 import { cancel } from './cancel';
-import { changeStreams, planChangeOfStreams } from './plan/changeStreams';
+import { changeStreams, createStreamChangePlanner } from './plan/changeStreams';
 import { planChange } from './plan/planChange';
 import type { CommandTable, RowCommand } from './options/command';
 import { compareBackups } from './compare/compareBackups';
@@ -229,7 +229,7 @@ export function createCommands(services: CommandServices): {
     ...messagesCommands(services.messages),
     ...recoveryRowCommands(recoveries, systems),
     planChange: planChange(drafts, {
-      change: planChangeOfStreams(configurationPrompts),
+      change: createStreamChangePlanner(configurationPrompts),
       restore: planEditedRestore((...restore) => restorePrompts.restoreFrom(...restore)),
     }),
     allowProgram: allowProgram(connection, retry),

@@ -2,7 +2,7 @@ import { checkStreamNames } from '../../engine';
 import type { RefreshRequests } from '../services/refreshRequests';
 import { t } from '../ui/l10n';
 import type { Command } from './options/command';
-import { invalidOption, optionalText, rawOptions, refuseOthers } from './options/readOptions';
+import { invalidOption, optionalText, rawOptions, rejectUnknownOptions } from './options/readOptions';
 
 /** Creates the command that reloads one stream, one context, or everything from the servers and from disk. */
 export function refresh(requests: RefreshRequests): Command<'refresh'> {
@@ -12,7 +12,7 @@ export function refresh(requests: RefreshRequests): Command<'refresh'> {
   };
   return {
     run: (options) => {
-      refuseOthers(options, ['context', 'stream']);
+      rejectUnknownOptions(options, ['context', 'stream']);
       const raw = rawOptions(options);
       const context = optionalText(raw, 'context');
       const stream = optionalText(raw, 'stream');

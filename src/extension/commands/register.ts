@@ -15,7 +15,7 @@ import {
 import { Disposables } from '../services/disposables';
 import type { Log } from '../ui/log';
 import type { Notifier } from '../ui/notify';
-import { withWayBack } from '../ui/questions/wayBack';
+import { withBackNavigation } from '../ui/questions/backNavigation';
 import type { CommandTable, RowCommand } from './options/command';
 import { nothingSelected, selectionOf, type Selection } from './options/selection';
 
@@ -40,20 +40,20 @@ export function registerCommands(
     const handler = (...args: unknown[]) => {
       const [first] = args;
       if (isOptions(first)) return withOptions(verb, command, first, ui.log);
-      return shown(verb, ui.notifier, () => command.prompt(selectionOf(args)));
+      return runInteractively(verb, ui.notifier, () => command.prompt(selectionOf(args)));
     };
     registered.add(commands.registerCommand(commandId(verb), handler));
   }
   for (const verb of titleVerbs) {
-    const handler = () => shown(verb, ui.notifier, () => table[verb].prompt(nothingSelected));
+    const handler = () => runInteractively(verb, ui.notifier, () => table[verb].prompt(nothingSelected));
     registered.add(commands.registerCommand(titleCommandId(verb), handler));
   }
-  const needNoRow: readonly (RowVerb | OperationVerb)[] = [...recoveryRowVerbs, ...messagesVerbs, 'resolveOperation'];
+  const commandsWithoutRow: readonly (RowVerb | OperationVerb)[] = [...recoveryRowVerbs, ...messagesVerbs, 'resolveOperation'];
   for (const [verb, run] of Object.entries(rows) as [RowVerb, RowCommand][]) {
     const handler = (...args: unknown[]) =>
-      shown(verb, ui.notifier, async () => {
+      runInteractively(verb, ui.notifier, async () => {
         const selection = selectionOf(args);
-        if (selection !== nothingSelected || needNoRow.includes(verb)) await run(selection);
+        if (selection !== nothingSelected || commandsWithoutRow.includes(verb)) await run(selection);
       });
     registered.add(commands.registerCommand(commandId(verb), handler));
   }
@@ -61,7 +61,7 @@ export function registerCommands(
 }
 
 /** Exposes the commands as functions for the extension's API. */
-export function createVerbs(table: CommandTable, log: Log): JetStreamVerbs {
+export function createApi(table: CommandTable, log: Log): JetStreamVerbs {
   const verbs = (Object.entries(table) as [Verb, AnyCommand][]).map(
     ([verb, command]) => [verb, (options: object = {}) => withOptions(verb, command, options, log)] as const,
   );
@@ -78,9 +78,9 @@ async function withOptions(verb: Verb, command: AnyCommand, options: object, log
   }
 }
 
-async function shown(verb: Verb | RowVerb, notifier: Notifier, run: () => Promise<unknown>): Promise<unknown> {
+async function runInteractively(verb: Verb | RowVerb, notifier: Notifier, run: () => Promise<unknown>): Promise<unknown> {
   try {
-    return await withWayBack(run);
+    return await withBackNavigation(run);
   } catch (error) {
     notifier.error(verb, error);
     return undefined;

@@ -7,7 +7,7 @@ import { CleanMarkdown } from '../ui/markdown';
  * Selector for configuration documents. Files on disk and in Git match by name, and the extension's own documents match
  * by scheme.
  */
-const configurations: DocumentFilter[] = [
+const configurationSelector: DocumentFilter[] = [
   ...['json', 'jsonc'].flatMap((language) => [
     { language, pattern: '**/stream_*.json' },
     { language, scheme: uriSchemes.live },
@@ -21,7 +21,7 @@ const configurations: DocumentFilter[] = [
  * the schema's description.
  */
 export function registerConfigurationHovers(): Disposable {
-  return languages.registerHoverProvider(configurations, {
+  return languages.registerHoverProvider(configurationSelector, {
     provideHover: (document, position) => {
       const found = quantityAt(document.getText(), document.offsetAt(position));
       if (found === undefined) return undefined;

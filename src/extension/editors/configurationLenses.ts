@@ -5,7 +5,7 @@ import { setTimeOf } from '../services/configuration/comparisons';
 import type { FileContexts, ContextOfFile } from '../services/configuration/fileContexts';
 import { Disposables } from '../services/disposables';
 import { t } from '../ui/l10n';
-import { shown, withoutIcons } from '../ui/shown';
+import { sanitizeLine, escapeIcons } from '../ui/sanitize';
 
 /** Command argument for a configuration file. It is a class so that it can be distinguished from an options object. */
 class FileTarget implements CommandTarget {
@@ -19,7 +19,7 @@ class FileTarget implements CommandTarget {
   }
 }
 
-const top = new Range(0, 0, 0, 0);
+const firstLine = new Range(0, 0, 0, 0);
 
 /** Registers CodeLenses that compare a configuration file on disk with the server and apply it. */
 export function registerConfigurationLenses(contexts: FileContexts): Disposable {
@@ -41,16 +41,16 @@ async function lensesOf(document: TextDocument, contexts: FileContexts): Promise
   // The commands read the saved file, not the editor's contents.
   if (document.isDirty) {
     const title = t('Save to Compare or Apply');
-    return [new CodeLens(top, { title, command: 'workbench.action.files.save' })];
+    return [new CodeLens(firstLine, { title, command: 'workbench.action.files.save' })];
   }
   const found = await contexts.of(document.fileName);
   const target = [new FileTarget(document.fileName, found)];
   // A file in a backup can be compared and restored, but must not be presented as a working file to edit and apply.
   const isBackup = found.isBackup ?? setTimeOf(document.fileName) !== undefined;
   return [
-    new CodeLens(top, { title: compareTitle(found), command: commandId('compareWithLive'), arguments: target }),
-    new CodeLens(top, {
-      title: isBackup ? t('Restore Configuration…') : withoutIcons(shown(applyTitle(found))),
+    new CodeLens(firstLine, { title: compareTitle(found), command: commandId('compareWithLive'), arguments: target }),
+    new CodeLens(firstLine, {
+      title: isBackup ? t('Restore Configuration…') : escapeIcons(sanitizeLine(applyTitle(found))),
       command: commandId('restoreConfiguration'),
       arguments: target,
     }),

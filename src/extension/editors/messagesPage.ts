@@ -4,7 +4,7 @@ import { Disposables } from '../services/disposables';
 import type { MessagePages, ShownMessages } from '../services/documents/messagePages';
 import { provideDocuments } from '../ui/documents';
 import { t } from '../ui/l10n';
-import { shown, withoutIcons } from '../ui/shown';
+import { sanitizeLine, escapeIcons } from '../ui/sanitize';
 import { messagesText } from './messagesText';
 
 /** Command argument for a messages document. It is a class so that it can be distinguished from an options object. */
@@ -54,9 +54,9 @@ function lensesOf(page: ShownMessages | undefined, lines: number): CodeLens[] {
   if (page === undefined) return [];
   const { query, form, page: found } = page;
   const target = new MessagesTarget(page.uri.toString());
-  const lens = (line: number, title: string, verb: MessagesVerb) =>
+  const lens = (line: number, title: string, commandName: MessagesVerb) =>
     new CodeLens(new Range(line, 0, line, 0), {
-      ...{ title: withoutIcons(shown(title)), command: commandId(verb), arguments: [target] },
+      ...{ title: escapeIcons(sanitizeLine(title)), command: commandId(commandName), arguments: [target] },
     });
   const older = (line: number) => (found.hasOlder ? [lens(line, t('Older'), 'showOlderMessages')] : []);
   return [

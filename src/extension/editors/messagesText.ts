@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
-import { formatBytes, inTurns, visible, type StoredMessage } from '../../engine';
+import { formatBytes, mapYielding, escapeInvisible, type StoredMessage } from '../../engine';
 import type { BodyForm, ShownMessages } from '../services/documents/messagePages';
 import { describeTime } from '../ui/format';
 import { t } from '../ui/l10n';
-import { spreadJson } from './spreadJson';
+import { prettyPrintJson } from './prettyPrintJson';
 
 /** Maximum number of bytes shown of a binary body. */
-const mostBytes = 1024;
+const maxHexBytes = 1024;
 
 /**
  * Renders a messages document, newest message first. The document's own text is not indented, headers are indented by
@@ -23,47 +23,47 @@ export async function messagesText({
       ? t('Messages of Stream {0} in {1}', of.stream, of.context)
       : t('Messages of Stream {0} in the backup {1}', of.stream, basename(of.source));
   return [
-    visible(title),
-    ...(query.subject === undefined ? [] : [visible(t('Subject filter: {0}', query.subject))]),
+    escapeInvisible(title),
+    ...(query.subject === undefined ? [] : [escapeInvisible(t('Subject filter: {0}', query.subject))]),
     ...(mayHaveRemoved === true
       ? [t('This backup has no up-to-date index, so messages that the server had already deleted may also be shown.')]
       : []),
     ...(messages.length === 0 ? ['', t('No messages found.')] : []),
-    ...(await inTurns(messages.toReversed(), (message) => ['', ...messageLines(message, form)].join('\n'))),
+    ...(await mapYielding(messages.toReversed(), (message) => ['', ...messageLines(message, form)].join('\n'))),
     '',
   ].join('\n');
 }
 
 function messageLines({ seq, subject, time, headers, body, bodySize }: StoredMessage, form: BodyForm): string[] {
   return [
-    `${seq}  ${oneWord(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`,
-    ...headers.map(([name, value]) => `  ${oneWord(name)}: ${visible(value)}`),
+    `${seq}  ${escapeAsOneWord(subject)}  ${describeTime(Date.parse(time))}  ${formatBytes(bodySize)}`,
+    ...headers.map(([name, value]) => `  ${escapeAsOneWord(name)}: ${escapeInvisible(value)}`),
     ...(bodySize === 0 ? [] : bodyLines(body, bodySize, form)),
   ];
 }
 
-function oneWord(text: string): string {
-  return visible(text).replaceAll(' ', '\\u0020');
+function escapeAsOneWord(text: string): string {
+  return escapeInvisible(text).replaceAll(' ', '\\u0020');
 }
 
 function bodyLines(body: Uint8Array, size: number, form: BodyForm): string[] {
-  const text = form === 'bytes' ? undefined : textOf(body, size > body.length);
-  const shown = text === undefined ? Math.min(body.length, mostBytes) : body.length;
-  const lines = text === undefined ? bytesOf(body.subarray(0, shown)).join('\n') : spreadJson(visibleInLines(text));
+  const text = form === 'bytes' ? undefined : decodeText(body, size > body.length);
+  const shown = text === undefined ? Math.min(body.length, maxHexBytes) : body.length;
+  const lines = text === undefined ? hexDumpLines(body.subarray(0, shown)).join('\n') : prettyPrintJson(visibleInLines(text));
   const more = size > shown ? [t('… and {0} more', formatBytes(size - shown))] : [];
   return [`    ${lines.replaceAll('\n', '\n    ')}`, ...more];
 }
 
 /** Escapes invisible characters but preserves tabs and line breaks. */
 function visibleInLines(text: string): string {
-  return text.replaceAll('\r\n', '\n').replace(/[^\t\n]+/g, visible);
+  return text.replaceAll('\r\n', '\n').replace(/[^\t\n]+/g, escapeInvisible);
 }
 
 /** Decodes a body as UTF-8. Returns undefined if the body is not text. */
-function textOf(body: Uint8Array, isCut: boolean): string | undefined {
+function decodeText(body: Uint8Array, isTruncated: boolean): string | undefined {
   try {
     // A truncated body may end in the middle of a character.
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(body, { stream: isCut });
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(body, { stream: isTruncated });
     return text.includes('\0') ? undefined : text;
   } catch {
     return undefined;
@@ -71,7 +71,7 @@ function textOf(body: Uint8Array, isCut: boolean): string | undefined {
 }
 
 /** Formats bytes as hex dump lines: `0010 48 65 6c 6c 6f … Hello`. */
-function bytesOf(bytes: Uint8Array): string[] {
+function hexDumpLines(bytes: Uint8Array): string[] {
   return Array.from({ length: Math.ceil(bytes.length / 16) }, (_, row) => {
     const part = [...bytes.subarray(row * 16, row * 16 + 16)];
     const hex = part.map((byte) => byte.toString(16).padStart(2, '0')).join(' ');

@@ -1,7 +1,7 @@
 import type { AppliedChange, FieldChange, MessagesAtStake, PlainError, PlannedChange } from '../../engine';
 import { countOf, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';
-import { changeLines, shownValue } from './planValues';
+import { changeLines, formatPlanValue } from './planValues';
 
 /** The planned action for one stream or consumer, or its outcome. */
 export type PlanPart =
@@ -20,30 +20,30 @@ export interface PlanEntry {
  * Minimum number of entries with identical details that are collapsed into one group. The threshold is higher for
  * entries that have only a name.
  */
-const alikeFrom = { details: 3, names: 11 };
+const minGroupSize = { details: 3, names: 11 };
 /** Maximum width of a line of names, so that a narrow editor does not wrap within a name. */
-const nameWidth = 44;
+const maxNameLineWidth = 44;
 
 /** Renders the entries as lines, collapsing many entries with identical details into one group. */
 export function entryLines(entries: readonly PlanEntry[]): string[] {
-  const alike = new Map<string, PlanEntry[]>();
+  const entriesByDetails = new Map<string, PlanEntry[]>();
   for (const entry of entries) {
     const key = JSON.stringify([entry.change.kind, detailLines(entry)]);
-    alike.set(key, [...(alike.get(key) ?? []), entry]);
+    entriesByDetails.set(key, [...(entriesByDetails.get(key) ?? []), entry]);
   }
-  return [...alike.values()].flatMap((group) => {
+  return [...entriesByDetails.values()].flatMap((group) => {
     const [first] = group;
     const details = first === undefined ? [] : detailLines(first);
-    const enough = details.length === 0 ? alikeFrom.names : alikeFrom.details;
-    return group.length < enough
+    const threshold = details.length === 0 ? minGroupSize.names : minGroupSize.details;
+    return group.length < threshold
       ? group.flatMap((entry) => [`  ${nameOf(entry.change)}`, ...details])
       : [`  ${groupTitle(group, details.length > 0)}`, ...details, ...nameLines(group)];
   });
 }
 
-function groupTitle(group: readonly PlanEntry[], saysMore: boolean): string {
+function groupTitle(group: readonly PlanEntry[], hasDetails: boolean): string {
   const count = countOf(group.length, group[0]?.change.kind === 'consumer' ? 'consumer' : 'stream');
-  return saysMore ? t('Identical for {0}:', count) : `${count}:`;
+  return hasDetails ? t('Identical for {0}:', count) : `${count}:`;
 }
 
 /** Renders the names of a group, several per line. */
@@ -52,7 +52,7 @@ function nameLines(group: readonly PlanEntry[]): string[] {
   let line = '';
   for (const { change } of group) {
     const name = shortName(change);
-    if (line !== '' && line.length + name.length + 2 > nameWidth) {
+    if (line !== '' && line.length + name.length + 2 > maxNameLineWidth) {
       lines.push(`${line},`);
       line = '';
     }
@@ -66,24 +66,24 @@ function detailLines({ part, change, error, differences }: PlanEntry): string[] 
   const why = error ?? change.error;
   return [
     ...(why === undefined ? [] : [`      ${withLocalTimes(why.message)}`]),
-    ...(deletes === undefined ? [] : [`      ⚠ ${deletion(part, deletes)}`]),
+    ...(deletes === undefined ? [] : [`      ⚠ ${describeDeletion(part, deletes)}`]),
     ...warnings.map((text) => `      ⚠ ${withLocalTimes(text)}`),
     ...differences.map(
       ({ field, sent, returned }) =>
-        `      ! ${t('The server stored {0} as {1}, not {2}.', field, shownValue(returned), shownValue(sent))}`,
+        `      ! ${t('The server stored {0} as {1}, not {2}.', field, formatPlanValue(returned), formatPlanValue(sent))}`,
     ),
     ...fieldLines(change.kind, changes),
   ];
 }
 
-function deletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake): string {
+function describeDeletion(part: PlanPart, { messages, exact, reason }: MessagesAtStake): string {
   const count = countOf(messages, 'message');
   const what = exact ? count : t('about {0}', count);
   if (part === 'update') return t('DELETES {0}: {1}', what, reason);
   return part === 'updated' ? t('Deleted {0}: {1}', what, reason) : t('Would delete {0}: {1}', what, reason);
 }
 
-const verdictWords = {
+const validationLabels = {
   refused: t('rejected'),
   probablyRefused: t('probably rejected'),
   ignored: t('ignored'),
@@ -94,7 +94,7 @@ function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]
   const width = Math.min(24, Math.max(0, ...changes.map(({ field }) => field.length)));
   return changes.flatMap((change) => {
     const { field, verdict, reason } = change;
-    const why = verdict === 'applies' ? reason : `${verdictWords[verdict]}${reason === undefined ? '' : `: ${reason}`}`;
+    const why = verdict === 'applies' ? reason : `${validationLabels[verdict]}${reason === undefined ? '' : `: ${reason}`}`;
     const lines = changeLines(field.padEnd(width), kind, change);
     return why === undefined ? lines : [...lines, `          ${why}`];
   });

@@ -47,8 +47,8 @@ export function registerPlanPages(pages: PlanPages): Disposable {
 function lensesOf(page: PlanPage | undefined): CodeLens[] {
   if (page === undefined) return [];
   const target = new PlanTarget(page.uri.toString());
-  const lens = (line: number, title: string, verb: RowVerb) =>
-    new CodeLens(new Range(line, 0, line, 0), { title, command: commandId(verb), arguments: [target] });
+  const lens = (line: number, title: string, commandName: RowVerb) =>
+    new CodeLens(new Range(line, 0, line, 0), { title, command: commandId(commandName), arguments: [target] });
   const differences = hasDiffs(page) ? [lens(summaryLine, t('Show Differences'), 'showPlanDifferences')] : [];
   if (page.state === 'applied') {
     const created = page.result?.applied.some(({ action }) => action === 'create') === true;

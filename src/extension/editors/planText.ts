@@ -1,7 +1,7 @@
 import {
   describeKnownServer,
   groupDigits,
-  visible,
+  escapeInvisible,
   type PlannedChange,
   type RestoreConfigurationResult,
 } from '../../engine';
@@ -12,7 +12,7 @@ import { t } from '../ui/l10n';
 import { lossByStream } from '../ui/lossByStream';
 import { entryLines, type PlanEntry, type PlanPart } from './planEntries';
 
-interface Words {
+interface SectionLabels {
   /** Section title. */
   title: string;
   /** Label that follows a count in the summary. */
@@ -20,7 +20,7 @@ interface Words {
 }
 
 /** Labels of the plan's sections, in display order. */
-const words: Readonly<Record<PlanPart, Words>> = {
+const sectionLabels: Readonly<Record<PlanPart, SectionLabels>> = {
   failed: { title: t('Failed'), counted: t('failed') },
   refused: { title: t('Rejected by the server: not sent'), counted: t('rejected') },
   update: { title: t('Update'), counted: t('to update') },
@@ -35,9 +35,9 @@ const words: Readonly<Record<PlanPart, Words>> = {
   unchanged: { title: t('Unchanged'), counted: t('unchanged') },
 };
 
-const parts = Object.keys(words) as PlanPart[];
+const parts = Object.keys(sectionLabels) as PlanPart[];
 /** Order of the counts in the summary sentence: changes that are applied come before those that are not. */
-const inSentence: readonly PlanPart[] = [
+const summaryOrder: readonly PlanPart[] = [
   ...(['created', 'create', 'updated', 'update', 'failed', 'refused'] as const),
   ...(['notSent', 'differs', 'unchanged'] as const),
 ];
@@ -73,14 +73,14 @@ export function planText(shown: PlanPage, relative: (path: string) => string): s
     ...problemLines(page, relative),
     ...parts.flatMap((part) => section(part, entries)),
   ]
-    .map(visible)
+    .map(escapeInvisible)
     .join('\n');
 }
 
 /** Drops the result of a failed attempt once the user has started another attempt, because it no longer applies. */
 function withoutEarlierAttempt({ result, ...page }: PlanPage): PlanPage {
-  const isOver = result === undefined || page.state === 'decided' || page.state === 'applying';
-  return isOver ? page : { ...page, result };
+  const isResultObsolete = result === undefined || page.state === 'decided' || page.state === 'applying';
+  return isResultObsolete ? page : { ...page, result };
 }
 
 function entriesOf({ plan, result }: PlanPage): PlanEntry[] {
@@ -114,9 +114,9 @@ function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): 
   switch (state) {
     case 'open':
       if (result !== undefined) return t('Nothing was changed: {0}. Choose Apply to try again.', summary(entries));
-      return t('{0}. Nothing has been sent.', capital(summary(entries)));
+      return t('{0}. Nothing has been sent.', capitalize(summary(entries)));
     case 'decided':
-      return t('{0}. Waiting for confirmation. Nothing has been sent.', capital(summary(entries)));
+      return t('{0}. Waiting for confirmation. Nothing has been sent.', capitalize(summary(entries)));
     case 'applying':
       return t('Applying: {0} …', summary(entries));
     case 'cancelled':
@@ -128,9 +128,9 @@ function stateLine({ state, result }: PlanPage, entries: readonly PlanEntry[]): 
 
 /** Formats the counts, such as `2 to create, 1 to update, 5 unchanged`. */
 function summary(entries: readonly PlanEntry[]): string {
-  const counts = inSentence.flatMap((part) => {
+  const counts = summaryOrder.flatMap((part) => {
     const count = entries.filter((entry) => entry.part === part).length;
-    return count === 0 ? [] : [`${groupDigits(count)} ${words[part].counted}`];
+    return count === 0 ? [] : [`${groupDigits(count)} ${sectionLabels[part].counted}`];
   });
   return counts.length === 0 ? t('nothing') : counts.join(', ');
 }
@@ -141,10 +141,10 @@ function summary(entries: readonly PlanEntry[]): string {
  */
 function deletionLines({ state }: PlanPage, entries: readonly PlanEntry[]): string[] {
   if (state === 'cancelled') return [];
-  const coming = entries.filter(
+  const pendingUpdates = entries.filter(
     ({ part, change }) => part === 'update' || (state === 'open' && change.action === 'update'),
   );
-  const lost = lossByStream(coming.map(({ change }) => change));
+  const lost = lossByStream(pendingUpdates.map(({ change }) => change));
   if (lost.length === 0) return [];
   const first = lost.slice(0, 5).map(({ stream, messages, exact }) => {
     return exact
@@ -183,7 +183,7 @@ function section(part: PlanPart, entries: readonly PlanEntry[]): string[] {
   if (inPart.length === 0) return [];
   // List changes that delete messages first, so that they are not buried among hundreds of others.
   const sorted = [...inPart].sort((a, b) => Number(isDeleting(b)) - Number(isDeleting(a)));
-  return [`${words[part].title} (${groupDigits(inPart.length)})`, ...entryLines(sorted), ''];
+  return [`${sectionLabels[part].title} (${groupDigits(inPart.length)})`, ...entryLines(sorted), ''];
 }
 
 function isDeleting({ change }: PlanEntry): boolean {
@@ -200,6 +200,6 @@ function problemLines({ plan }: PlanPage, relative: (path: string) => string): s
   return [t('Files that could not be used ({0})', lines.length), ...lines, ''];
 }
 
-function capital(text: string): string {
+function capitalize(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -3,12 +3,12 @@ import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 
 /** Maximum number of characters shown of one value. Two values and a field name fit on two lines of a narrow editor. */
-const longest = 60;
+const maxValueLength = 60;
 /** Number of characters shown before the first difference between two long values. */
-const lead = 12;
+const leadingContextLength = 12;
 
 /** Width of an editor that fills half of a small window. VS Code would wrap a longer line at the commas of a number. */
-const narrow = 48;
+const maxLineWidth = 48;
 
 /**
  * Renders a field change, such as `max_age 0 → 86400000000000 (unlimited → 24 h)`. The human-readable part moves to its
@@ -17,45 +17,45 @@ const narrow = 48;
  * @param name The field name, padded.
  */
 export function changeLines(name: string, kind: ConfigurationKind, change: FieldChange): string[] {
-  const line = `      ${name}  ${shownValues(change)}`;
+  const line = `      ${name}  ${formatValueChange(change)}`;
   const meaning = describeChange(kind, change);
   if (meaning === undefined) return [line];
   const long = `${line}  (${meaning})`;
-  return long.length <= narrow ? [long] : [line, `          (${meaning})`];
+  return long.length <= maxLineWidth ? [long] : [line, `          (${meaning})`];
 }
 
 /** Formats a value on one line. */
-export function shownValue(value: PlainValue): string {
-  return cut(textOf(value), 0);
+export function formatPlanValue(value: PlainValue): string {
+  return truncate(textOf(value), 0);
 }
 
 /**
  * Formats the old and new value. Shows the added and removed items of long lists, and the differing part of other long
  * values.
  */
-export function shownValues({ from, to }: Pick<FieldChange, 'from' | 'to'>): string {
+export function formatValueChange({ from, to }: Pick<FieldChange, 'from' | 'to'>): string {
   const [before, after] = [textOf(from), textOf(to)];
-  if (before.length <= longest && after.length <= longest) return `${before} → ${after}`;
-  if (Array.isArray(from) && Array.isArray(to)) return shownLists(from, to);
-  const start = Math.max(0, commonStart(before, after) - lead);
-  return `${cut(before, start)} → ${cut(after, start)}`;
+  if (before.length <= maxValueLength && after.length <= maxValueLength) return `${before} → ${after}`;
+  if (Array.isArray(from) && Array.isArray(to)) return formatListChange(from, to);
+  const start = Math.max(0, commonPrefixLength(before, after) - leadingContextLength);
+  return `${truncate(before, start)} → ${truncate(after, start)}`;
 }
 
-function shownLists(from: PlainValue[], to: PlainValue[]): string {
+function formatListChange(from: PlainValue[], to: PlainValue[]): string {
   const [before, after] = [new Set(from.map(textOf)), new Set(to.map(textOf))];
   const added = [...after].filter((text) => !before.has(text));
   const removed = [...before].filter((text) => !after.has(text));
   const parts = [
     `${groupDigits(from.length)} → ${countOf(to.length, 'value')}`,
-    ...(removed.length === 0 ? [] : [t('removing {0}', shownList(removed))]),
-    ...(added.length === 0 ? [] : [t('adding {0}', shownList(added))]),
+    ...(removed.length === 0 ? [] : [t('removing {0}', formatList(removed))]),
+    ...(added.length === 0 ? [] : [t('adding {0}', formatList(added))]),
     ...(added.length + removed.length === 0 ? [t('reordered')] : []),
   ];
   return parts.join(', ');
 }
 
-function shownList(texts: readonly string[]): string {
-  const shown = texts.slice(0, 3).map((text) => cut(text, 0));
+function formatList(texts: readonly string[]): string {
+  const shown = texts.slice(0, 3).map((text) => truncate(text, 0));
   return texts.length > 3 ? t('{0} and {1} more', shown.join(', '), texts.length - 3) : shown.join(', ');
 }
 
@@ -63,12 +63,12 @@ function textOf(value: PlainValue): string {
   return value === null ? t('not set') : JSON.stringify(value);
 }
 
-function cut(text: string, start: number): string {
-  const end = start + longest;
+function truncate(text: string, start: number): string {
+  const end = start + maxValueLength;
   return `${start > 0 ? '…' : ''}${text.slice(start, end)}${text.length > end ? '…' : ''}`;
 }
 
-function commonStart(a: string, b: string): number {
+function commonPrefixLength(a: string, b: string): number {
   let index = 0;
   while (index < a.length && a[index] === b[index]) index += 1;
   return index;

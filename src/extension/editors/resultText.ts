@@ -1,8 +1,8 @@
-import { inTurns, visible, type StreamRestoreResult } from '../../engine';
+import { mapYielding, escapeInvisible, type StreamRestoreResult } from '../../engine';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countOf, describeTime, streamsOf, withLocalTimes } from '../ui/format';
-import { labelled, streamInformation, type LabelledLine } from '../ui/informationText';
+import { alignLabels, streamInformation, type LabeledLine } from '../ui/informationText';
 import { t } from '../ui/l10n';
 
 /**
@@ -16,7 +16,7 @@ export async function resultPageText(page: ResultPage): Promise<string> {
     describeTime(page.at.getTime()),
     page.from,
   );
-  return [visible(restored), ...(await overview(page)), ...(await inTurns(page.streams, streamText))].join('\n\n');
+  return [escapeInvisible(restored), ...(await overview(page)), ...(await mapYielding(page.streams, streamText))].join('\n\n');
 }
 
 /**
@@ -29,16 +29,16 @@ async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
   if (all < 2) return [];
   const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
   const others = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
-  const lacks = await inTurns(lacking, ({ restoredAs, outcome, error }) =>
-    visible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`),
+  const notRestoredLines = await mapYielding(lacking, ({ restoredAs, outcome, error }) =>
+    escapeInvisible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`),
   );
   const equal = streamsOf(restored.length - others.length, all);
   return [
     others.length + lacking.length === 0
       ? t('Matches the backup: {0}.', equal)
       : t('Only {0} restored and verified against the backup.', equal),
-    ...(others.length === 0 ? [] : [visible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
-    ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...lacks].join('\n')]),
+    ...(others.length === 0 ? [] : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
+    ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...notRestoredLines].join('\n')]),
   ];
 }
 
@@ -48,21 +48,21 @@ function streamText({ result, live }: RestoredStream): string {
     restoredAs === name
       ? t('Information for Stream {0}', restoredAs)
       : t('Information for Stream {0}, named {1} in the backup', restoredAs, name);
-  const told =
+  const informationLines =
     live === undefined
       ? [t('The server did not report the configuration and state of this stream.')]
       : streamInformation(live);
-  return [title, '', ...comparison(result), '', ...told, ''].map(visible).join('\n');
+  return [title, '', ...comparison(result), '', ...informationLines, ''].map(escapeInvisible).join('\n');
 }
 
 function comparison(result: StreamRestoreResult): string[] {
-  const explained = result.explained.map(({ what, expected, actual, because }): LabelledLine => [
+  const explained = result.explained.map(({ what, expected, actual, because }): LabeledLine => [
     what,
     t('backup {0}, server {1}: {2}', expected, actual, because),
   ]);
   return [
     ...compared(result),
-    ...(explained.length === 0 ? [] : ['', t('Expected differences:'), '', ...labelled(explained)]),
+    ...(explained.length === 0 ? [] : ['', t('Expected differences:'), '', ...alignLabels(explained)]),
   ];
 }
 
@@ -83,8 +83,8 @@ function compared({ compared: outcome, notComparedBecause, differences, explaine
   return [
     t('Compared with the backup: {0}.', countOf(differences.length, 'difference')),
     '',
-    ...labelled(
-      differences.map(({ what, expected: wanted, actual }) => [what, t('backup {0}, server {1}', wanted, actual)]),
+    ...alignLabels(
+      differences.map(({ what, expected: expectedValue, actual }) => [what, t('backup {0}, server {1}', expectedValue, actual)]),
     ),
   ];
 }

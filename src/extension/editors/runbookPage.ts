@@ -5,7 +5,7 @@ import { Disposables } from '../services/disposables';
 import type { Runbooks } from '../services/recovery/runbooks';
 import { provideDocuments } from '../ui/documents';
 import { t } from '../ui/l10n';
-import { shown, withoutIcons } from '../ui/shown';
+import { sanitizeLine, escapeIcons } from '../ui/sanitize';
 import { lensTitle, runbookText } from './runbookText';
 
 /** Command argument for the target of a step. It is a class so that it can be distinguished from an options object. */
@@ -42,7 +42,7 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
         onDidChangeCodeLenses: changes.event,
         provideCodeLenses: ({ uri }) => {
           const page = runbooks.find(uri);
-          if (page === undefined) return [openAgain(uri.query)];
+          if (page === undefined) return [reopenLens(uri.query)];
           return runbookText(page).lenses.map(({ line, command }) => lensOf(line, command, page.context));
         },
       },
@@ -58,14 +58,14 @@ export function registerRunbookPages(runbooks: Runbooks): Disposable {
 function lensOf(line: number, command: RunbookCommand, context: string): CodeLens {
   const targets = command.targets.map((target) => new StepTarget(target, command.elsewhere ? undefined : context));
   return new CodeLens(new Range(line, 0, line, 0), {
-    title: withoutIcons(shown(lensTitle(command))),
+    title: escapeIcons(sanitizeLine(lensTitle(command))),
     command: commandId(command.id),
     arguments: [targets[0], targets],
   });
 }
 
-function openAgain(context: string): CodeLens {
-  const title = withoutIcons(shown(t('Open the Runbook for {0}', context)));
+function reopenLens(context: string): CodeLens {
+  const title = escapeIcons(sanitizeLine(t('Open the Runbook for {0}', context)));
   const target = new StepTarget({}, context);
   return new CodeLens(new Range(0, 0, 0, 0), { title, command: commandId('openRunbook'), arguments: [target] });
 }

@@ -1,6 +1,6 @@
 import {
   groupDigits,
-  visible,
+  escapeInvisible,
   type RecoveryReport,
   type RecoveryVerdict,
   type RunbookCommand,
@@ -20,19 +20,19 @@ export interface RunbookText {
 }
 
 /** Maximum number of names that a step includes in its own text. */
-const mostNamed = 3;
+const maxNamesInStep = 3;
 /** Maximum number of names listed on one line. The Recovery view shows all of them. */
-const mostListed = 40;
+const maxListedNames = 40;
 const phases: readonly RunbookPhase[] = ['first', 'ifGone', 'afterwards'];
 /** Recovery statuses of streams that are missing or incomplete. */
-const lost: readonly RecoveryVerdict[] = ['noWayBack', 'behindBackup', 'restoreFromBackup', 'restoreFromMirror'];
-const goesOn = (Object.keys(verdictText) as RecoveryVerdict[]).filter((verdict) => !lost.includes(verdict));
+const lostStatuses: readonly RecoveryVerdict[] = ['noWayBack', 'behindBackup', 'restoreFromBackup', 'restoreFromMirror'];
+const availableStatuses = (Object.keys(verdictText) as RecoveryVerdict[]).filter((verdict) => !lostStatuses.includes(verdict));
 
 /** Renders a runbook: the lost streams, the streams that are still available, and the recovery steps in order. */
 export function runbookText(page: RunbookPage): RunbookText {
   const { context, runbook, offline } = page;
   const text: RunbookText = { lines: [t('Runbook for context {0}', context)], lenses: [] };
-  const add = (...lines: string[]) => void text.lines.push(...lines.map(visible));
+  const add = (...lines: string[]) => void text.lines.push(...lines.map(escapeInvisible));
   if (runbook === undefined && offline === undefined) {
     add('', t('Checking servers and backups…'));
     return text;
@@ -48,7 +48,7 @@ export function runbookText(page: RunbookPage): RunbookText {
         ? t('Checked at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion)
         : t('Last successful check at {0}, nats-server {1}.', describeTime(Date.parse(at)), serverVersion);
     add(offline === undefined ? t('{0} This runbook updates automatically while it is visible.', seen) : seen);
-    add('', ...pictureLines(runbook.report));
+    add('', ...statusLines(runbook.report));
     if (offline === undefined) add(...runbook.report.notKnown.map((text) => `  ${withLocalTimes(text)}`));
     if (runbook.report.clustered && !runbook.report.allServers && offline === undefined) {
       text.lenses.push({ line: text.lines.length - 1, command: { id: 'chooseSystemContext', targets: [{}] } });
@@ -57,9 +57,9 @@ export function runbookText(page: RunbookPage): RunbookText {
   const steps = offline?.steps ?? runbook?.steps ?? [];
   if (steps.length === 0) add('', t('No action is needed.'));
   for (const phase of phases) {
-    const ofPhase = steps.flatMap((step, index) => (step.phase === phase ? [{ step, number: index + 1 }] : []));
-    if (ofPhase.length > 0) add('', titleOf(phase, steps));
-    for (const { step, number } of ofPhase) {
+    const phaseSteps = steps.flatMap((step, index) => (step.phase === phase ? [{ step, number: index + 1 }] : []));
+    if (phaseSteps.length > 0) add('', titleOf(phase, steps));
+    for (const { step, number } of phaseSteps) {
       add('');
       if (step.state === 'open') {
         for (const command of step.commands ?? []) text.lenses.push({ line: text.lines.length, command });
@@ -75,28 +75,28 @@ function titleOf(phase: RunbookPhase, steps: readonly RunbookStep[]): string {
   if (phase !== 'ifGone') return phase === 'first' ? t('First') : t('Afterward');
   const servers = steps.find(({ kind }) => kind === 'startServers')?.open ?? [];
   if (servers.length === 0) return t('If the servers or their data cannot be recovered');
-  return t('If {0} cannot be restarted', listed(servers));
+  return t('If {0} cannot be restarted', formatNames(servers));
 }
 
-function pictureLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): string[] {
+function statusLines({ streams, servers, quorumOfMeta: meta }: RecoveryReport): string[] {
   const group = (title: string, verdicts: readonly RecoveryVerdict[]) => {
     const lines = verdicts.flatMap((verdict) => {
       const names = streams.filter((stream) => stream.verdict === verdict).map(({ name }) => name);
-      return names.length === 0 ? [] : [`  ${verdictText[verdict]}: ${listed(names)}`];
+      return names.length === 0 ? [] : [`  ${verdictText[verdict]}: ${formatNames(names)}`];
     });
     return lines.length === 0 ? [] : [title, ...lines];
   };
-  const away = servers.filter(({ online }) => !online);
-  const silent = (name: string, since: string | undefined) =>
+  const offlineServers = servers.filter(({ online }) => !online);
+  const describeOffline = (name: string, since: string | undefined) =>
     since === undefined
       ? t('{0} is not responding', name)
       : t('{0} has not responded since {1}', name, describeTime(Date.parse(since)));
   return [
-    ...group(t('Lost or unreachable'), lost),
-    ...group(t('Other streams'), goesOn),
+    ...group(t('Lost or unreachable'), lostStatuses),
+    ...group(t('Other streams'), availableStatuses),
     t('Servers'),
-    ...away.map(({ name, offlineSince }) => `  ${silent(name, offlineSince)}`),
-    ...(away.length === 0 ? [`  ${t('all known servers are responding')}`] : []),
+    ...offlineServers.map(({ name, offlineSince }) => `  ${describeOffline(name, offlineSince)}`),
+    ...(offlineServers.length === 0 ? [`  ${t('all known servers are responding')}`] : []),
     ...(meta?.held === false
       ? [`  ${t('the cluster has no quorum: streams cannot be created, moved or restored')}`]
       : []),
@@ -108,25 +108,25 @@ function stepLines(step: RunbookStep, number: number): string[] {
   const mark = state === 'done' ? '✓' : state === 'underWay' ? '…' : ' ';
   const head = `${mark} ${number}. ${withLocalTimes(text)}`;
   if (state === 'done') return [head];
-  const under = (line: string) => `     ${line}`;
-  const isNamed = open.length <= mostNamed || open.every((name) => text.includes(name));
-  const steps = listed(after.map(String));
+  const indent = (line: string) => `     ${line}`;
+  const isNamed = open.length <= maxNamesInStep || open.every((name) => text.includes(name));
+  const steps = formatNames(after.map(String));
   const notBefore = after.length === 1 ? t('Complete step {0} first.', steps) : t('Complete steps {0} first.', steps);
   return [
     head,
-    ...(state === 'waits' ? [under(notBefore)] : []),
-    ...(why === undefined ? [] : [under(withLocalTimes(why))]),
-    ...(isNamed ? [] : [under(listed(open))]),
-    ...(done.length === 0 ? [] : [under(t('Done: {0}', listed(done)))]),
-    ...(underWay.length === 0 ? [] : [under(t('In progress: {0}', listed(underWay)))]),
-    ...typed.map((line) => under(`    ${line}`)),
+    ...(state === 'waits' ? [indent(notBefore)] : []),
+    ...(why === undefined ? [] : [indent(withLocalTimes(why))]),
+    ...(isNamed ? [] : [indent(formatNames(open))]),
+    ...(done.length === 0 ? [] : [indent(t('Done: {0}', formatNames(done)))]),
+    ...(underWay.length === 0 ? [] : [indent(t('In progress: {0}', formatNames(underWay)))]),
+    ...typed.map((line) => indent(`    ${line}`)),
   ];
 }
 
 /** Formats names as `A, B and C`, followed by the number of omitted names. */
-function listed(names: readonly string[]): string {
-  const more = names.length - mostListed;
-  return joinNames(more > 0 ? [...names.slice(0, mostListed), t('{0} others', groupDigits(more))] : names);
+function formatNames(names: readonly string[]): string {
+  const more = names.length - maxListedNames;
+  return joinNames(more > 0 ? [...names.slice(0, maxListedNames), t('{0} others', groupDigits(more))] : names);
 }
 
 /** Returns the CodeLens title for a step's command. */

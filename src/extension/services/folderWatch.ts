@@ -4,21 +4,21 @@ import { EventEmitter, RelativePattern, Uri, workspace, type Disposable, type Ev
 import { Disposables } from './disposables';
 
 /** Debounce delay. Changes arrive in bursts, and one event reports a whole burst. */
-const settleMs = 150;
+const debounceDelayMs = 150;
 /** Maximum delay before an event fires during continuous changes. */
-const longestMs = 1000;
+const maxDelayMs = 1000;
 
 /**
  * Matches paths to ignore: the files of a partial backup, which change constantly and are irrelevant until it gets its
  * final name, and the read locks next to a set.
  */
-const ofRun = /\.partial-[0-9a-f]{8}[\\/]|\.read-[0-9a-f]{8}([\\/]|$)/;
+const ignoredPathPattern = /\.partial-[0-9a-f]{8}[\\/]|\.read-[0-9a-f]{8}([\\/]|$)/;
 
 /**
  * Maximum number of directly watched folders. This is more than a view of backups needs, and it limits the cost of a
  * folder that also has unrelated content.
  */
-const mostVisited = 2000;
+const maxDirectWatchers = 2000;
 
 /**
  * Watches folders recursively, inside or outside the workspace. The folders do not need to exist yet.
@@ -65,8 +65,8 @@ export class FolderWatch implements Disposable {
    * @returns Whether the folder is watched directly.
    */
   visit(folder: string, visitor = ''): boolean {
-    const room = visitor === '' ? mostVisited : mostVisited / 2;
-    return process.platform === 'linux' && this.visits < room && this.watchDirectly(folder, visitor);
+    const limit = visitor === '' ? maxDirectWatchers : maxDirectWatchers / 2;
+    return process.platform === 'linux' && this.visits < limit && this.watchDirectly(folder, visitor);
   }
 
   /** Watches the folder behind a symbolic link on every platform, because VS Code's watcher does not follow links. */
@@ -108,10 +108,10 @@ export class FolderWatch implements Disposable {
    * contents. Inside the workspace it also watches the folder itself, which can be created or deleted as a whole.
    */
   private watchOne(folder: string): void {
-    const around = workspace.getWorkspaceFolder(Uri.file(folder));
+    const workspaceFolder = workspace.getWorkspaceFolder(Uri.file(folder));
     const patterns = [new RelativePattern(Uri.file(folder), '**')];
-    if (around !== undefined && around.uri.fsPath !== folder) {
-      patterns.push(new RelativePattern(around, globOf(workspace.asRelativePath(folder, false))));
+    if (workspaceFolder !== undefined && workspaceFolder.uri.fsPath !== folder) {
+      patterns.push(new RelativePattern(workspaceFolder, globOf(workspace.asRelativePath(folder, false))));
     }
     for (const pattern of patterns) {
       const watcher = this.watchers.add(workspace.createFileSystemWatcher(pattern));
@@ -123,12 +123,12 @@ export class FolderWatch implements Disposable {
   }
 
   private changed(path: string): void {
-    if (ofRun.test(path)) return;
+    if (ignoredPathPattern.test(path)) return;
     this.changes.add(path);
     const now = Date.now();
     if (this.timer === undefined) this.firstOfBurst = now;
     clearTimeout(this.timer);
-    const wait = Math.max(0, Math.min(settleMs, this.firstOfBurst + longestMs - now));
+    const wait = Math.max(0, Math.min(debounceDelayMs, this.firstOfBurst + maxDelayMs - now));
     this.timer = setTimeout(() => {
       this.timer = undefined;
       const changes = [...this.changes];

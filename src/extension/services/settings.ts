@@ -28,12 +28,12 @@ export class Settings {
    * confirm every write.
    */
   protectedContexts(): string[] {
-    return textsOf('protectedContexts');
+    return readStringList('protectedContexts');
   }
 
   /** Returns the names and patterns of the contexts that are never written to. */
   readOnlyContexts(): string[] {
-    return textsOf('readOnlyContexts');
+    return readStringList('readOnlyContexts');
   }
 
   /** Returns a map from each context to a system account context on the same servers. */
@@ -83,7 +83,7 @@ export class Settings {
 }
 
 /** Returns the trimmed strings of a list setting. Ignores entries that are empty or not strings. */
-function textsOf(setting: string): string[] {
+function readStringList(setting: string): string[] {
   const value = section().get<unknown>(setting);
   const list: unknown[] = Array.isArray(value) ? value : [];
   return list.filter((each) => typeof each === 'string' && each.trim() !== '').map((each) => String(each).trim());

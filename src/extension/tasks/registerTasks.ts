@@ -10,7 +10,7 @@ import {
 } from 'vscode';
 import type { JetStreamVerbs } from '../api';
 import type { ContextAccess } from '../services/runs/contextAccess';
-import { shownName } from '../ui/shown';
+import { sanitizeName } from '../ui/sanitize';
 import { TaskTerminal } from '../ui/taskTerminal';
 import { runTask, taskActions, type TaskServices } from './runTask';
 
@@ -37,7 +37,7 @@ export function registerTasks(verbs: JetStreamVerbs, services: TaskServices & { 
       const definitions = contexts.flatMap((context) => taskActions.map((action) => ({ type, action, context })));
       // Task names are not localized, because `dependsOn` refers to tasks by name.
       return (workspace.workspaceFolders ?? []).flatMap((folder) =>
-        definitions.map((each) => createTask(each, `${each.action} ${shownName(each.context)}`, folder)),
+        definitions.map((each) => createTask(each, `${each.action} ${sanitizeName(each.context)}`, folder)),
       );
     },
     resolveTask: ({ definition, name, scope }) => createTask(definition, name, scope ?? TaskScope.Workspace),

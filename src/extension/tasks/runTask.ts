@@ -10,7 +10,7 @@ import {
   type RunReport,
 } from '../../engine';
 import type { JetStreamVerbs } from '../api';
-import { checkedStreams } from '../commands/options/backupOptions';
+import { readStreamsOption } from '../commands/options/backupOptions';
 import { flag, optionalText, requiredText, type RawOptions } from '../commands/options/readOptions';
 import { absolutePath } from '../commands/options/restoreOptions';
 import type { Contexts } from '../services/contexts/contexts';
@@ -49,10 +49,10 @@ export async function runTask(definition: RawOptions, run: TaskRun): Promise<Run
 
 async function backUp(definition: RawOptions, run: TaskRun): Promise<RunReport> {
   const context = requiredText(definition, 'context');
-  const streams = checkedStreams(definition);
+  const streams = readStreamsOption(definition);
   const directory = directoryOf(definition, run);
   const contents = { data: flag(definition, 'data', true), consumers: flag(definition, 'consumers', true) };
-  await askIfProtected(context, run);
+  await confirmConnection(context, run);
   run.print(t('Backing up {0}…', context));
   const options = { context, directory, ...contents, ...(streams && { streams }), token: run.token };
   return reportBackup(await run.verbs.backupAccount(options));
@@ -67,9 +67,9 @@ async function verify(definition: RawOptions, run: TaskRun): Promise<RunReport> 
 
 async function checkDrift(definition: RawOptions, run: TaskRun): Promise<RunReport> {
   const context = requiredText(definition, 'context');
-  const streams = checkedStreams(definition);
+  const streams = readStreamsOption(definition);
   const source = sourceOf(definition, run) ?? configurationFolderOf(directoryOf(definition, run), context);
-  await askIfProtected(context, run);
+  await confirmConnection(context, run);
   run.print(t('Comparing {0} with {1}…', source, context));
   const options = { context, source, ...(streams && { streams }), openDiffs: false, token: run.token };
   return reportDrift(await run.verbs.compareWithLive(options), streams);
@@ -89,8 +89,8 @@ function sourceOf(definition: RawOptions, { folder }: TaskRun): string | undefin
  * Asks the user before a task connects to a context that does not connect automatically. A task is defined by the
  * workspace and can start when the workspace opens, so no task property can give this consent.
  */
-async function askIfProtected(context: string, { contexts }: TaskRun): Promise<void> {
-  if (await contexts.mayConnectUnasked(context)) return;
+async function confirmConnection(context: string, { contexts }: TaskRun): Promise<void> {
+  if (await contexts.canAutoConnect(context)) return;
   const detail = t('This context does not connect automatically. The task changes nothing on the server.');
   if (await confirm(t('Allow this task to connect to {0}?', context), detail, t('Connect'))) return;
   throw new BackupError('cancelled', t('The task was canceled because it was not allowed to connect to {0}.', context));

@@ -8,8 +8,8 @@ import { t } from './l10n';
  *
  * @param takenAt Start time of the last verified backup, in RFC 3339 format.
  */
-export function backupAge(takenAt: string | undefined, overdue = false): string {
+export function backupAge(takenAt: string | undefined, isOverdue = false): string {
   const age = takenAt === undefined ? undefined : describeAge(Date.parse(takenAt), Date.now());
-  if (overdue) return t('backup overdue: {0}', age ?? t('none verified'));
+  if (isOverdue) return t('backup overdue: {0}', age ?? t('none verified'));
   return age === undefined ? '' : t('backup {0}', age);
 }

@@ -61,35 +61,35 @@ export function describeAccount(account: AccountInfo): string {
   const { limits, memory } = account;
   return phrase(
     t('file {0}', bytesOfLimit(account.storage, limits.maxStorage)),
-    memory > 0 || limited(limits.maxMemory) ? t('memory {0}', bytesOfLimit(memory, limits.maxMemory)) : '',
+    memory > 0 || isLimited(limits.maxMemory) ? t('memory {0}', bytesOfLimit(memory, limits.maxMemory)) : '',
     countOfLimit(account.streams, limits.maxStreams, (count) => countOf(count, 'stream')),
     countOfLimit(account.consumers, limits.maxConsumers, (count) => countOf(count, 'consumer')),
   );
 }
 
 /** Returns the highest usage ratio across the account's limits, from 0 to 1. Returns 0 if there are no limits. */
-export function fullness({ memory, storage, streams, consumers, limits }: AccountInfo): number {
+export function maxUsageRatio({ memory, storage, streams, consumers, limits }: AccountInfo): number {
   const parts: [number, Integer][] = [
     [memory, limits.maxMemory],
     [storage, limits.maxStorage],
     [streams, limits.maxStreams],
     [consumers, limits.maxConsumers],
   ];
-  return Math.max(0, ...parts.map(([used, limit]) => (limited(limit) ? used / Number(limit) : 0)));
+  return Math.max(0, ...parts.map(([used, limit]) => (isLimited(limit) ? used / Number(limit) : 0)));
 }
 
 /** Formats usage as `1.2 GiB of 10 GiB`, or only the usage if there is no limit. */
 export function bytesOfLimit(used: number, limit: Integer): string {
-  return limited(limit) ? t('{0} of {1}', formatBytes(used), formatBytes(Number(limit))) : formatBytes(used);
+  return isLimited(limit) ? t('{0} of {1}', formatBytes(used), formatBytes(Number(limit))) : formatBytes(used);
 }
 
-function countOfLimit(used: number, limit: Integer, counted: (count: number) => string): string {
-  if (!limited(limit)) return counted(used);
-  return t('{0} of {1}', groupDigits(used), counted(Number(limit)));
+function countOfLimit(used: number, limit: Integer, formatCount: (count: number) => string): string {
+  if (!isLimited(limit)) return formatCount(used);
+  return t('{0} of {1}', groupDigits(used), formatCount(Number(limit)));
 }
 
 /** Returns whether a limit is in effect. The server reports -1 for unlimited, and 0 if no limit is set. */
-function limited(limit: Integer): boolean {
+function isLimited(limit: Integer): boolean {
   return limit > 0;
 }
 

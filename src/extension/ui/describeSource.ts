@@ -4,7 +4,7 @@ import { andMore, describeTime } from './format';
 import { t } from './l10n';
 
 /** Maximum number of names listed in a sentence. The rest are counted. */
-const mostNames = 3;
+const maxNames = 3;
 
 /** Describes the sources of a plan. If there are several, each set is followed by the streams taken from it. */
 export function describeSources(sources: readonly PlanSource[], shorten: (path: string) => string): string {
@@ -13,14 +13,14 @@ export function describeSources(sources: readonly PlanSource[], shorten: (path: 
     const { set, streams } = source;
     return sources.length === 1 || set === undefined || streams === undefined
       ? name
-      : `${name} (${firstOf(streams, ', ')})`;
+      : `${name} (${joinFirstNames(streams, ', ')})`;
   });
-  return firstOf(names, '; ');
+  return joinFirstNames(names, '; ');
 }
 
-function firstOf(names: readonly string[], between: string): string {
-  const more = names.length - mostNames;
-  const first = names.slice(0, mostNames).join(between);
+function joinFirstNames(names: readonly string[], separator: string): string {
+  const more = names.length - maxNames;
+  const first = names.slice(0, maxNames).join(separator);
   return andMore(first, more);
 }
 

@@ -1,6 +1,6 @@
 // This module must be imported first, because some strings are translated while their modules load.
 import { l10n } from 'vscode';
-import { translateBy } from './l10n';
+import { setTranslator } from './l10n';
 
 // Without a bundle for the display language, VS Code would log a warning for every string of every tree item.
-if (l10n.bundle !== undefined) translateBy(l10n.t);
+if (l10n.bundle !== undefined) setTranslator(l10n.t);

@@ -28,9 +28,9 @@ export function andMore(listed: string, more: number): string {
   return more > 0 ? t('{0} and {1} more', listed, more) : listed;
 }
 
-/** Lists at most `most` names, followed by the number of omitted names. */
-export function firstNames(names: readonly string[], most: number): string {
-  return andMore(names.slice(0, most).join(', '), names.length - most);
+/** Lists at most `maxNames` names, followed by the number of omitted names. */
+export function firstNames(names: readonly string[], maxNames: number): string {
+  return andMore(names.slice(0, maxNames).join(', '), names.length - maxNames);
 }
 
 /** Returns the name of a single stream, or the count of several: `3 streams`. */
@@ -61,9 +61,9 @@ export function describeAge(time: number, now: number): string {
 /** Formats milliseconds since the epoch as `2026-11-23 12:00:00` in the local time zone. */
 export function describeTime(time: number): string {
   const date = new Date(time);
-  const two = (number: number) => String(number).padStart(2, '0');
-  const day = [date.getFullYear(), two(date.getMonth() + 1), two(date.getDate())].join('-');
-  return `${day} ${[date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':')}`;
+  const twoDigits = (number: number) => String(number).padStart(2, '0');
+  const day = [date.getFullYear(), twoDigits(date.getMonth() + 1), twoDigits(date.getDate())].join('-');
+  return `${day} ${[date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(':')}`;
 }
 
 /**

@@ -18,22 +18,22 @@ export interface LiveStream {
 }
 
 /** One label and value line of an information text. */
-export type LabelledLine = readonly [label: string, value: string];
+export type LabeledLine = readonly [label: string, value: string];
 
 /** Renders a stream's configuration, state and consumers in the format of `nats stream info`. */
 export function streamInformation({ info, consumers }: LiveStream): string[] {
   return [
     t('Configuration:'),
     '',
-    ...labelled(configuration(info)),
+    ...alignLabels(configuration(info)),
     '',
     t('State:'),
     '',
-    ...labelled(state(info)),
+    ...alignLabels(state(info)),
     ...replicaLines(info.cluster),
     '',
     consumers.length === 0 ? t('Consumers: none') : t('Consumers: {0}', consumers.length),
-    ...consumers.flatMap((consumer) => ['', ...labelled(positionOf(consumer))]),
+    ...consumers.flatMap((consumer) => ['', ...alignLabels(positionOf(consumer))]),
   ];
 }
 
@@ -43,8 +43,8 @@ export function consumerInformation(consumer: ConsumerInfo): string[] {
   return [
     t('Configuration:'),
     '',
-    ...labelled([
-      ...told(t('Description'), config['description']),
+    ...alignLabels([
+      ...optionalLine(t('Description'), config['description']),
       [
         t('Delivery'),
         typeof config['deliver_subject'] === 'string' ? t('push to {0}', config['deliver_subject']) : t('pull'),
@@ -60,21 +60,21 @@ export function consumerInformation(consumer: ConsumerInfo): string[] {
     '',
     t('State:'),
     '',
-    ...labelled([...positionOf(consumer), [t('Redelivered'), groupDigits(position.redelivered)]]),
+    ...alignLabels([...positionOf(consumer), [t('Redelivered'), groupDigits(position.redelivered)]]),
     ...replicaLines(cluster),
   ];
 }
 
 /** Renders lines with right-aligned labels, as the NATS CLI does. */
-export function labelled(lines: readonly LabelledLine[]): string[] {
+export function alignLabels(lines: readonly LabeledLine[]): string[] {
   const width = Math.max(22, ...lines.map(([label]) => label.length));
   return lines.map(([label, value]) => `${label.padStart(width)}: ${value}`);
 }
 
-function configuration({ config, created, cluster }: StreamInfo): LabelledLine[] {
+function configuration({ config, created, cluster }: StreamInfo): LabeledLine[] {
   const sources = (config.sources ?? []).map(originOf);
   return [
-    ...told(t('Description'), config['description']),
+    ...optionalLine(t('Description'), config['description']),
     [t('Subjects'), (config.subjects ?? []).join(', ') || t('none')],
     ...(config.mirror ? [[t('Mirror of'), originOf(config.mirror)] as const] : []),
     ...(sources.length > 0 ? [[t('Sources'), sources.join(', ')] as const] : []),
@@ -101,7 +101,7 @@ function state({ state: { messages, bytes, firstSeq, firstTime, lastSeq, lastTim
   ] as const;
 }
 
-function positionOf({ name, position, config }: ConsumerInfo): LabelledLine[] {
+function positionOf({ name, position, config }: ConsumerInfo): LabeledLine[] {
   const { ackFloor, delivered, ackPending, pending } = position;
   return [
     [t('Consumer'), config.durable_name === undefined ? t('{0} (ephemeral)', name) : name],
@@ -115,8 +115,8 @@ function positionOf({ name, position, config }: ConsumerInfo): LabelledLine[] {
 /** Renders the replica status. Returns no lines for a standalone server or a group with a single member. */
 function replicaLines(cluster: ClusterInfo | undefined): string[] {
   if (cluster === undefined || cluster.replicas.length === 0) return [];
-  const lines = cluster.replicas.map((replica): LabelledLine => [replica.name, describeReplica(replica)]);
-  return ['', t('Replicas in {0}, led by {1}:', cluster.name, cluster.leader ?? t('none')), '', ...labelled(lines)];
+  const lines = cluster.replicas.map((replica): LabeledLine => [replica.name, describeReplica(replica)]);
+  return ['', t('Replicas in {0}, led by {1}:', cluster.name, cluster.leader ?? t('none')), '', ...alignLabels(lines)];
 }
 
 function describeReplica({ offline, current, lag }: ReplicaInfo): string {
@@ -124,7 +124,7 @@ function describeReplica({ offline, current, lag }: ReplicaInfo): string {
   return phrase(current ? t('current') : t('not current'), lag > 0 ? t('{0} behind', groupDigits(lag)) : '');
 }
 
-function told(label: string, value: unknown): LabelledLine[] {
+function optionalLine(label: string, value: unknown): LabeledLine[] {
   return typeof value === 'string' && value !== '' ? [[label, value]] : [];
 }
 
@@ -137,8 +137,8 @@ function filtersOf({ filter_subject: one, filter_subjects: several }: JsonObject
   return [one, ...(Array.isArray(several) ? several : [])].filter((each): each is string => Boolean(each));
 }
 
-function textOr(value: unknown, otherwise: string): string {
-  return typeof value === 'string' && value !== '' ? value : otherwise;
+function textOr(value: unknown, fallback: string): string {
+  return typeof value === 'string' && value !== '' ? value : fallback;
 }
 
 function limit(value: unknown): string {
@@ -146,8 +146,8 @@ function limit(value: unknown): string {
 }
 
 /** Formats nanoseconds as a human-readable duration. */
-function duration(value: unknown, otherwise = t('unlimited')): string {
-  return isPositive(value) ? formatDuration(value) : otherwise;
+function duration(value: unknown, fallback = t('unlimited')): string {
+  return isPositive(value) ? formatDuration(value) : fallback;
 }
 
 function isPositive(value: unknown): value is number | bigint {

@@ -5,7 +5,7 @@ type Translate = (message: string, ...values: string[]) => string;
 
 /** Substitutes the placeholders without translating the message. */
 export const inEnglish: Translate = (message, ...values) =>
-  message.replace(/\{(\d+)\}/g, (place, index: string) => values[Number(index)] ?? place);
+  message.replace(/\{(\d+)\}/g, (placeholder, index: string) => values[Number(index)] ?? placeholder);
 
 let translate = inEnglish;
 
@@ -20,6 +20,6 @@ export function t(message: string, ...values: Value[]): string {
 }
 
 /** Sets the translator. All messages are in English until this is called. */
-export function translateBy(translator: Translate): void {
+export function setTranslator(translator: Translate): void {
   translate = translator;
 }

@@ -1,5 +1,5 @@
 import { MarkdownString } from 'vscode';
-import { shownLines } from './shown';
+import { sanitizeLines } from './sanitize';
 
 /**
  * Markdown for tooltips and hovers that redacts secrets from appended text. Redaction comes first, because secrets
@@ -7,6 +7,6 @@ import { shownLines } from './shown';
  */
 export class CleanMarkdown extends MarkdownString {
   override appendText(text: string): this {
-    return super.appendText(shownLines(text)) as this;
+    return super.appendText(sanitizeLines(text)) as this;
   }
 }

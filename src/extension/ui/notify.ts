@@ -4,8 +4,8 @@ import { commandId, type CommandTarget } from '../ids';
 import { withLocalTimes } from './format';
 import { t } from './l10n';
 import type { Log } from './log';
-import { shortened } from './shortened';
-import { shown } from './shown';
+import { shortenNotification } from './shortenNotification';
+import { sanitizeLine } from './sanitize';
 
 /** A notification button and its action. */
 export interface Action {
@@ -33,28 +33,28 @@ export class Notifier {
     const context = isBackupError(error) ? error.context : undefined;
     const edit = context === undefined ? [] : [editContext(context)];
     const add = isBackupError(error) && error.code === 'contextNotFound' ? [addContext] : [];
-    this.offer(window.showErrorMessage, messageOf(error), [...actions, ...edit, ...add, this.showLog()]);
+    this.showNotification(window.showErrorMessage, messageOf(error), [...actions, ...edit, ...add, this.showLog()]);
   }
 
   /** Logs and shows a warning. Does not wait for a response, because a notification can stay open for hours. */
   warn(message: string, ...actions: Action[]): void {
     this.log.warn(message);
-    this.offer(window.showWarningMessage, message, actions);
+    this.showNotification(window.showWarningMessage, message, actions);
   }
 
   info(message: string, ...actions: Action[]): void {
     this.log.info(message);
-    this.offer(window.showInformationMessage, message, actions);
+    this.showNotification(window.showInformationMessage, message, actions);
   }
 
   showLog(): Action {
     return { title: t('Show Log'), run: () => this.log.show() };
   }
 
-  private offer(show: typeof window.showErrorMessage, message: string, offered: readonly Action[]): void {
-    const [whole, log] = [shown(withLocalTimes(message)), this.showLog()];
-    const text = shortened(whole);
-    const actions = text === whole ? offered : [...offered.filter(({ title }) => title !== log.title), log];
+  private showNotification(show: typeof window.showErrorMessage, message: string, offered: readonly Action[]): void {
+    const [fullText, log] = [sanitizeLine(withLocalTimes(message)), this.showLog()];
+    const text = shortenNotification(fullText);
+    const actions = text === fullText ? offered : [...offered.filter(({ title }) => title !== log.title), log];
     void show(text, ...actions.map(({ title }) => title)).then(async (title) => {
       try {
         await actions.find((action) => action.title === title)?.run();

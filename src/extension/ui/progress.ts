@@ -4,8 +4,8 @@ import { RateLimiter, type RunProgress } from '../../engine';
 import { commandId, contextKeys, type CommandTarget } from '../ids';
 import { t } from './l10n';
 import type { Log } from './log';
-import { describeProgress, percentOf, quietAfter } from './progressText';
-import { shown, withoutIcons } from './shown';
+import { describeProgress, percentOf, staleAfterSeconds } from './progressText';
+import { sanitizeLine, escapeIcons } from './sanitize';
 
 /** How progress is shown, as set by `jetstream.progress`. */
 export type ProgressStyle = 'notification' | 'log';
@@ -14,20 +14,20 @@ export type ProgressStyle = 'notification' | 'log';
  * Delay in milliseconds before a progress notification appears. For a shorter run, it would disappear before it could
  * be read.
  */
-const briefMs = 1500;
+const notificationDelayMs = 1500;
 
 /**
- * Interval in milliseconds between progress lines in the log. `quietLogIntervalMs` applies while there is no new
+ * Interval in milliseconds between progress lines in the log. `idleLogIntervalMs` applies while there is no new
  * progress.
  */
 const logIntervalMs = 2000;
-const quietLogIntervalMs = 30_000;
+const idleLogIntervalMs = 30_000;
 
 /**
  * Minimum interval in milliseconds between progress updates. A run with thousands of streams reports progress faster
  * than it can be read.
  */
-const drawIntervalMs = 100;
+const renderIntervalMs = 100;
 
 /** Shows the progress of a run until `body` completes. */
 export async function withRunProgress<T>(
@@ -36,61 +36,61 @@ export async function withRunProgress<T>(
   ui: { log: Log; cancel: () => void },
   body: (report: (progress: RunProgress) => void) => Promise<T>,
 ): Promise<T> {
-  const shownTitle = shown(title);
+  const shownTitle = sanitizeLine(title);
   return style === 'notification'
-    ? await inNotification(shownTitle, ui.cancel, body)
-    : await inLog(shownTitle, ui, body);
+    ? await withNotificationProgress(shownTitle, ui.cancel, body)
+    : await withLogProgress(shownTitle, ui, body);
 }
 
 /**
  * Renders a progress report.
  *
- * @param quiet Seconds since `run` was reported.
+ * @param idleSeconds Seconds since `run` was reported.
  */
-type Draw = (run: RunProgress, quiet: number) => void;
+type RenderProgress = (run: RunProgress, idleSeconds: number) => void;
 
 /**
- * Runs `body` and calls `draw` with the latest report. While no new report arrives, the last one is rendered again
+ * Runs `body` and calls `render` with the latest report. While no new report arrives, the last one is rendered again
  * every second.
  */
-async function redrawn<T>(draw: Draw, body: (report: (progress: RunProgress) => void) => Promise<T>): Promise<T> {
+async function withPeriodicRender<T>(render: RenderProgress, body: (report: (progress: RunProgress) => void) => Promise<T>): Promise<T> {
   let last: { run: RunProgress; at: number } | undefined;
-  const news = new RateLimiter((run: RunProgress) => draw(run, 0), drawIntervalMs);
+  const limiter = new RateLimiter((run: RunProgress) => render(run, 0), renderIntervalMs);
   const timer = setInterval(() => {
-    const quiet = last === undefined ? 0 : (performance.now() - last.at) / 1000;
-    if (last !== undefined && quiet >= quietAfter) draw(last.run, quiet);
+    const idleSeconds = last === undefined ? 0 : (performance.now() - last.at) / 1000;
+    if (last !== undefined && idleSeconds >= staleAfterSeconds) render(last.run, idleSeconds);
   }, 1000);
   try {
     return await body((run) => {
       last = { run, at: performance.now() };
-      news.push(run);
+      limiter.push(run);
     });
   } finally {
     clearInterval(timer);
-    news.flush();
+    limiter.flush();
   }
 }
 
 /** Shows progress in the status bar at first. A longer run gets a notification with statistics and a cancel button. */
-async function inNotification<T>(
+async function withNotificationProgress<T>(
   title: string,
   cancel: () => void,
   body: (report: (progress: RunProgress) => void) => Promise<T>,
 ): Promise<T> {
-  let last: Parameters<Draw> | undefined;
-  let draw: Draw = () => undefined;
-  const running = redrawn((...seen) => draw(...(last = seen)), body);
-  if (await isBrief(title, running)) return await running;
+  let last: Parameters<RenderProgress> | undefined;
+  let render: RenderProgress = () => undefined;
+  const running = withPeriodicRender((...args) => render(...(last = args)), body);
+  if (await finishesQuickly(title, running)) return await running;
   const options = { location: ProgressLocation.Notification, title, cancellable: true };
   return await window.withProgress(options, async (progress, token) => {
     token.onCancellationRequested(cancel);
     let shown = 0;
-    draw = (run, quiet) => {
+    render = (run, idleSeconds) => {
       const percent = percentOf(run) ?? shown;
-      progress.report({ message: describeProgress(run, quiet), increment: Math.max(0, percent - shown) });
+      progress.report({ message: describeProgress(run, idleSeconds), increment: Math.max(0, percent - shown) });
       shown = Math.max(shown, percent);
     };
-    if (last !== undefined) draw(...last);
+    if (last !== undefined) render(...last);
     return await running;
   });
 }
@@ -99,10 +99,10 @@ async function inNotification<T>(
  * Numbers of the status bar item IDs in use. VS Code shows only one item per ID, and uses the ID to remember which
  * items the user has hidden.
  */
-const placesTaken = new Set<number>();
+const usedItemNumbers = new Set<number>();
 
 /** Command argument that identifies the run to cancel when its status bar item is clicked. */
-class RunningWork implements CommandTarget {
+class CancelTarget implements CommandTarget {
   constructor(readonly cancel: () => void) {}
 }
 
@@ -110,34 +110,34 @@ class RunningWork implements CommandTarget {
  * Logs progress lines, like `--no-progress` on the command line. A status bar item shows the run and cancels it when
  * clicked.
  */
-async function inLog<T>(
+async function withLogProgress<T>(
   title: string,
   { log, cancel }: { log: Log; cancel: () => void },
   body: (report: (progress: RunProgress) => void) => Promise<T>,
 ): Promise<T> {
-  let place = 1;
-  while (placesTaken.has(place)) place += 1;
-  placesTaken.add(place);
-  const item = window.createStatusBarItem(`jetstream.run${place}`, StatusBarAlignment.Left);
+  let itemNumber = 1;
+  while (usedItemNumbers.has(itemNumber)) itemNumber += 1;
+  usedItemNumbers.add(itemNumber);
+  const item = window.createStatusBarItem(`jetstream.run${itemNumber}`, StatusBarAlignment.Left);
   item.name = 'JetStream';
-  item.text = `$(sync~spin) ${withoutIcons(title)}`;
+  item.text = `$(sync~spin) ${escapeIcons(title)}`;
   item.tooltip = t('Click to cancel');
-  item.command = { command: commandId('cancel'), title: t('Cancel'), arguments: [new RunningWork(cancel)] };
+  item.command = { command: commandId('cancel'), title: t('Cancel'), arguments: [new CancelTarget(cancel)] };
   item.show();
   log.info(title);
   let lastLine = performance.now();
   try {
-    return await redrawn((run, quiet) => {
+    return await withPeriodicRender((run, idleSeconds) => {
       const percent = percentOf(run);
-      item.text = `$(sync~spin) ${withoutIcons(title)}${percent === undefined ? '' : ` ${percent} %`}`;
-      item.tooltip = `${describeProgress(run, quiet)}\n${t('Click to cancel')}`;
-      if (performance.now() - lastLine < (quiet > 0 ? quietLogIntervalMs : logIntervalMs)) return;
+      item.text = `$(sync~spin) ${escapeIcons(title)}${percent === undefined ? '' : ` ${percent} %`}`;
+      item.tooltip = `${describeProgress(run, idleSeconds)}\n${t('Click to cancel')}`;
+      if (performance.now() - lastLine < (idleSeconds > 0 ? idleLogIntervalMs : logIntervalMs)) return;
       lastLine = performance.now();
-      log.info(`${title}: ${describeProgress(run, quiet)}`);
+      log.info(`${title}: ${describeProgress(run, idleSeconds)}`);
     }, body);
   } finally {
     item.dispose();
-    placesTaken.delete(place);
+    usedItemNumbers.delete(itemNumber);
   }
 }
 
@@ -148,22 +148,22 @@ export async function setRunning(running: boolean): Promise<void> {
 
 /** Shows that a response is pending, first in the status bar and then in a notification if it takes long. */
 export async function withWaiting<T>(title: string, work: Promise<T>): Promise<T> {
-  if (await isBrief(title, work)) return await work;
-  return await window.withProgress({ location: ProgressLocation.Notification, title: shown(title) }, () => work);
+  if (await finishesQuickly(title, work)) return await work;
+  return await window.withProgress({ location: ProgressLocation.Notification, title: sanitizeLine(title) }, () => work);
 }
 
 /**
- * Shows progress in the status bar for the first `briefMs` of an operation.
+ * Shows progress in the status bar for the first `notificationDelayMs` of an operation.
  *
  * @returns Whether the operation finished within that time.
  */
-async function isBrief(title: string, work: Promise<unknown>): Promise<boolean> {
+async function finishesQuickly(title: string, work: Promise<unknown>): Promise<boolean> {
   const ended = work.then(
     () => true,
     () => true,
   );
-  const inStatusBar = { location: ProgressLocation.Window, title: withoutIcons(shown(title)) };
-  return await window.withProgress(inStatusBar, () => Promise.race([ended, delay(briefMs, false)]));
+  const inStatusBar = { location: ProgressLocation.Window, title: escapeIcons(sanitizeLine(title)) };
+  return await window.withProgress(inStatusBar, () => Promise.race([ended, delay(notificationDelayMs, false)]));
 }
 
 /** Shows the progress bar below a view's title while `work` runs. */

@@ -1,10 +1,10 @@
 import { formatBytes, groupDigits, type Phase, type RunProgress } from '../../engine';
 import { t } from './l10n';
-import { shown } from './shown';
+import { sanitizeLine } from './sanitize';
 import { countOf } from './format';
 
 /** Number of seconds without a progress report after which the transfer rate is considered stale. */
-export const quietAfter = 3;
+export const staleAfterSeconds = 3;
 
 /**
  * Fixed cost of a stream in bytes: roughly the amount that can be transferred in the time that an empty stream takes.
@@ -12,7 +12,7 @@ export const quietAfter = 3;
 const bytesPerStream = 256 * 1024;
 
 /** Phases that report no progress. */
-const withoutNews: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
+const phasesWithoutProgress: ReadonlySet<Phase> = new Set(['recover', 'wait', 'flush']);
 
 const phaseTexts: Record<Phase, (streams: string) => string> = {
   wait: (streams) => t('Waiting for another operation before processing {0}', streams),
@@ -33,11 +33,11 @@ const phaseTexts: Record<Phase, (streams: string) => string> = {
  * Formats progress as `45 % · 210 MiB of 466 MiB · 95 MiB/s · 3 s left · 2 of 5 streams · Backing up ORDERS`. Unknown
  * values are omitted: a server reports no progress while it recovers a stream, and a stalled transfer has no rate.
  *
- * @param quiet Seconds since this progress was reported.
+ * @param idleSeconds Seconds since this progress was reported.
  */
-export function describeProgress(progress: RunProgress, quiet = 0): string {
+export function describeProgress(progress: RunProgress, idleSeconds = 0): string {
   const { phase, bytes, total, streamsDone, streamsTotal, active } = progress;
-  const isMoving = !withoutNews.has(phase) && quiet < quietAfter;
+  const isMoving = !phasesWithoutProgress.has(phase) && idleSeconds < staleAfterSeconds;
   const { bytesPerSecond, secondsLeft } = isMoving ? progress : { bytesPerSecond: 0, secondsLeft: undefined };
   const percent = percentOf(progress);
   const names = active.length > 2 ? countOf(active.length, 'stream') : active.join(', ');
@@ -47,9 +47,9 @@ export function describeProgress(progress: RunProgress, quiet = 0): string {
     bytesPerSecond > 0 ? `${formatBytes(bytesPerSecond)}/s` : '',
     secondsLeft === undefined ? '' : t('{0} left', describeSeconds(secondsLeft)),
     streamsTotal > 1 ? t('{0} of {1}', groupDigits(streamsDone), countOf(streamsTotal, 'stream')) : '',
-    names === '' && phase !== 'flush' ? '' : describePhase(phase, names, quiet),
+    names === '' && phase !== 'flush' ? '' : describePhase(phase, names, idleSeconds),
   ];
-  return shown(parts.filter((part) => part !== '').join(' · '));
+  return sanitizeLine(parts.filter((part) => part !== '').join(' · '));
 }
 
 /**
@@ -63,12 +63,12 @@ export function percentOf({ bytes, total, streamsDone, streamsTotal }: RunProgre
   return total > 0 ? Math.min(99, Math.floor((done * 100) / all)) : undefined;
 }
 
-function describePhase(phase: Phase, streams: string, quiet: number): string {
-  const doing = phaseTexts[phase](streams);
-  if (quiet < quietAfter) return doing;
-  return withoutNews.has(phase)
-    ? t('{0} for {1}', doing, describeSeconds(quiet))
-    : t('{0}, no progress for {1}', doing, describeSeconds(quiet));
+function describePhase(phase: Phase, streams: string, idleSeconds: number): string {
+  const activity = phaseTexts[phase](streams);
+  if (idleSeconds < staleAfterSeconds) return activity;
+  return phasesWithoutProgress.has(phase)
+    ? t('{0} for {1}', activity, describeSeconds(idleSeconds))
+    : t('{0}, no progress for {1}', activity, describeSeconds(idleSeconds));
 }
 
 function describeSeconds(seconds: number): string {

@@ -1,10 +1,10 @@
 import { CancellationTokenSource, EventEmitter, type CancellationToken, type Pseudoterminal } from 'vscode';
 import { exitCodes, reportError, type RunReport } from '../../engine';
 import { t } from './l10n';
-import { shown } from './shown';
+import { sanitizeLine } from './sanitize';
 
 const controlC = '\x03';
-const colours = { green: '\x1b[32m', red: '\x1b[31m', plain: '\x1b[0m' };
+const colors = { green: '\x1b[32m', red: '\x1b[31m', plain: '\x1b[0m' };
 
 /**
  * The terminal of a task. It prints the report and exits with the report's exit code. Pressing Ctrl+C or closing the
@@ -37,11 +37,11 @@ export class TaskTerminal implements Pseudoterminal {
 
   private end({ status, details, summary }: RunReport): void {
     for (const line of details) this.print(line);
-    this.print(summary, status === 'ok' ? colours.green : colours.red);
+    this.print(summary, status === 'ok' ? colors.green : colors.red);
     this.closes.fire(exitCodes[status]);
   }
 
-  private print(line: string, colour = colours.plain): void {
-    this.writes.fire(`${colour}${shown(line)}${colours.plain}\r\n`);
+  private print(line: string, color = colors.plain): void {
+    this.writes.fire(`${color}${sanitizeLine(line)}${colors.plain}\r\n`);
   }
 }

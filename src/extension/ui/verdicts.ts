@@ -22,19 +22,19 @@ export function worstFirst(a: { verdict: RecoveryVerdict }, b: { verdict: Recove
   return ranks.indexOf(a.verdict) - ranks.indexOf(b.verdict);
 }
 
-type Sorted = Pick<StreamRecovery, 'name' | 'verdict' | 'lastVerifiedBackup'>;
+type SortableStream = Pick<StreamRecovery, 'name' | 'verdict' | 'lastVerifiedBackup'>;
 
 /** The available sort orders for streams. Ties are sorted by name. */
 export const streamOrders = {
   verdict: worstFirst,
   name: () => 0,
   /** Sorts streams without a verified backup first, then by oldest backup. */
-  backup: (a: Sorted, b: Sorted) => timeOf(a) - timeOf(b),
+  backup: (a: SortableStream, b: SortableStream) => timeOf(a) - timeOf(b),
 };
 
 export type StreamOrder = keyof typeof streamOrders;
 
-function timeOf({ lastVerifiedBackup: backup }: Sorted): number {
+function timeOf({ lastVerifiedBackup: backup }: SortableStream): number {
   return backup === undefined ? 0 : Date.parse(backup.takenAt);
 }
 

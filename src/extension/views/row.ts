@@ -3,7 +3,7 @@ import { toBackupError, type BackupError } from '../../engine';
 import type { CommandTarget } from '../ids';
 
 /** Time during which the user may still be reading a tooltip. Rendering the row again would close the tooltip. */
-const readMs = 10_000;
+const tooltipGraceMs = 10_000;
 
 /**
  * A row of a view. Its tree item is created when VS Code requests it. Its children are loaded when it is first
@@ -22,7 +22,7 @@ export abstract class Row implements CommandTarget {
   /** The appearance that was last passed to VS Code. */
   private drawn: string | undefined;
   /** The tooltip text and when it was created. VS Code keeps showing that text until the row is rendered again. */
-  private told: { text: string; at: number } | undefined;
+  private shownTooltip: { text: string; at: number } | undefined;
   /** Whether the rendered appearance is out of date, which can happen through the passage of time alone. */
   isOutdated = false;
   /** Whether the user has collapsed the row since expanding it. */
@@ -38,7 +38,7 @@ export abstract class Row implements CommandTarget {
     const item = this.item();
     this.drawn = this.appearance(item);
     this.isOutdated = false;
-    this.told = undefined;
+    this.shownTooltip = undefined;
     return item;
   }
 
@@ -47,9 +47,9 @@ export abstract class Row implements CommandTarget {
    *
    * @param at Current time, from `performance.now()`.
    */
-  tell(at = performance.now()): MarkdownString | undefined {
+  resolveTooltip(at = performance.now()): MarkdownString | undefined {
     const tooltip = this.tooltip();
-    this.told = tooltip && { text: tooltip.value, at };
+    this.shownTooltip = tooltip && { text: tooltip.value, at };
     return tooltip;
   }
 
@@ -57,7 +57,7 @@ export abstract class Row implements CommandTarget {
    * Returns text equivalents of the icon and decoration. Screen readers announce them between the label and the
    * description.
    */
-  inWords(): readonly (string | undefined)[] {
+  accessibleDetails(): readonly (string | undefined)[] {
     return [];
   }
 
@@ -87,17 +87,17 @@ export abstract class Row implements CommandTarget {
    *
    * @returns Whether the row must be rendered again.
    */
-  protected hasChangedBy(learn: () => void): boolean {
+  protected hasChangedBy(update: () => void): boolean {
     const before = this.appearance();
-    learn();
+    update();
     const after = this.appearance();
     this.isOutdated = this.drawn !== undefined && this.drawn !== after;
-    return after !== before || this.isToldOtherwise;
+    return after !== before || this.isTooltipOutdated;
   }
 
-  private get isToldOtherwise(): boolean {
-    const { told } = this;
-    return told !== undefined && performance.now() - told.at > readMs && this.tooltip()?.value !== told.text;
+  private get isTooltipOutdated(): boolean {
+    const { shownTooltip: told } = this;
+    return told !== undefined && performance.now() - told.at > tooltipGraceMs && this.tooltip()?.value !== told.text;
   }
 
   /** Serializes the visible parts of the row. */

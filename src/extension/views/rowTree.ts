@@ -8,12 +8,12 @@ import {
   type TreeItem,
   type TreeView,
 } from 'vscode';
-import { OneAtATime, toBackupError, Turns } from '../../engine';
+import { CoalescingRunner, toBackupError, EventLoopYielder } from '../../engine';
 import { withLocalTimes } from '../ui/format';
-import { shown, shownName } from '../ui/shown';
+import { sanitizeLine, sanitizeName } from '../ui/sanitize';
 import { ErrorRow } from './noteRows';
 import type { Row } from './row';
-import { takeOver } from './takeOver';
+import { preloadExpandedRows } from './preloadExpandedRows';
 
 /** Creates a tree view. All views are created here, so that secrets are redacted from every row. */
 export function createRowView(
@@ -36,10 +36,10 @@ export function createRowView(
 export class RowTree implements TreeDataProvider<Row>, Disposable {
   private readonly changes = new EventEmitter<Row | undefined>();
   readonly onDidChangeTreeData: Event<Row | undefined> = this.changes.event;
-  private readonly turns = new Turns();
+  private readonly turns = new EventLoopYielder();
   private lastDrawn: Promise<unknown> = Promise.resolve();
-  private readonly renewals = new OneAtATime();
-  private renewed: Promise<unknown> = Promise.resolve();
+  private readonly reloadRunner = new CoalescingRunner();
+  private pendingReloads: Promise<unknown> = Promise.resolve();
   /** The root rows that were last passed to VS Code. */
   private drawn: readonly Row[] = [];
   /** The root rows to pass next, if they were loaded before VS Code requested them. */
@@ -65,16 +65,16 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
    * VS Code is notified, because VS Code has no rows while it waits for new ones, and a command would then not receive
    * the selection.
    */
-  async renew(): Promise<void> {
-    const run = this.renewals.run(async () => {
+  async reload(): Promise<void> {
+    const run = this.reloadRunner.run(async () => {
       const rows = await this.readRoots();
-      if (await takeOver(rows, this.ready ?? this.drawn)) return;
+      if (await preloadExpandedRows(rows, this.ready ?? this.drawn)) return;
       this.ready = rows;
       this.changes.fire(undefined);
     });
     // If another refresh is in progress, it also covers this one.
-    this.renewed = Promise.allSettled([this.renewed, run]).then(() => undefined);
-    await Promise.all([run, this.renewed]);
+    this.pendingReloads = Promise.allSettled([this.pendingReloads, run]).then(() => undefined);
+    await Promise.all([run, this.pendingReloads]);
   }
 
   /**
@@ -83,7 +83,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
    */
   getTreeItem(row: Row): Promise<TreeItem> {
     const drawn = this.lastDrawn.then(async () => {
-      await this.turns.next();
+      await this.turns.yieldIfDue();
       row.selectedWith = this.selectedNow;
       return itemOf(row);
     });
@@ -112,7 +112,7 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
   }
 
   resolveTreeItem(item: TreeItem, row: Row): TreeItem {
-    const tooltip = row.tell();
+    const tooltip = row.resolveTooltip();
     if (tooltip !== undefined) item.tooltip = tooltip;
     return item;
   }
@@ -124,14 +124,14 @@ export class RowTree implements TreeDataProvider<Row>, Disposable {
 
 function itemOf(row: Row): TreeItem {
   const item = row.draw();
-  if (typeof item.label === 'string') item.label = shownName(item.label);
-  if (typeof item.description === 'string') item.description = shown(withLocalTimes(item.description));
-  item.accessibilityInformation ??= { label: spoken(row, item) };
+  if (typeof item.label === 'string') item.label = sanitizeName(item.label);
+  if (typeof item.description === 'string') item.description = sanitizeLine(withLocalTimes(item.description));
+  item.accessibilityInformation ??= { label: accessibleLabelOf(row, item) };
   return item;
 }
 
-function spoken(row: Row, { label, description }: TreeItem): string {
-  const words = row.inWords().map((text) => text && shown(text));
+function accessibleLabelOf(row: Row, { label, description }: TreeItem): string {
+  const words = row.accessibleDetails().map((text) => text && sanitizeLine(text));
   const parts = [typeof label === 'string' ? label : label?.label, ...words, description];
   return parts.filter((part) => typeof part === 'string' && part !== '').join(', ');
 }

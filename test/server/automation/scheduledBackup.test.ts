@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { ScheduledBackup, shortestPauseMs, type BackupRequest } from '../../../src/engine';
+import { ScheduledBackup, minRetryDelayMs, type BackupRequest } from '../../../src/engine';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
@@ -71,6 +71,6 @@ describe('a scheduled backup', () => {
     assert.equal(report?.status, 'failed');
     assert.equal(await inNewWindow().runIfDue(backUp, signal), undefined);
     const { due, attempt } = await inNewWindow().next();
-    assert.deepEqual(attempt, { ended: due - shortestPauseMs, failures: 1, problem: report.summary });
+    assert.deepEqual(attempt, { ended: due - minRetryDelayMs, failures: 1, problem: report.summary });
   });
 });

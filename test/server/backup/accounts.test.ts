@@ -20,8 +20,8 @@ describe('a backup of several accounts', () => {
     withNatsServer({ version, config }, async ({ url }) => {
       const credentials = { user: 'orders', pass: 'p' };
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'NEW', subjects: ['new'] }), credentials);
-      const of = (user: string) => ({ ...plainSettings(url, `the-${user}`), credentials: { user, password: 'p' } });
-      const requests = ['plain', 'orders'].map((user) => backupRequest(of(user), folder('sets')));
+      const settingsFor = (user: string) => ({ ...plainSettings(url, `the-${user}`), credentials: { user, password: 'p' } });
+      const requests = ['plain', 'orders'].map((user) => backupRequest(settingsFor(user), folder('sets')));
       const { result, messages } = await finishRun(backupAccounts(requests, new AbortController().signal));
       const [plain, orders] = result.accounts ?? [];
       assert.match(plain?.error?.message ?? '', /^the-plain: Listing the streams: JetStream not enabled/);

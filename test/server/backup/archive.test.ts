@@ -7,13 +7,13 @@ import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import type { ArchiveSummary, ConsumerSnapshot } from '../../../src/engine/model';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
-import { connectPatiently } from '../../support/servers/patientClient';
+import { connectTestClient } from '../../support/servers/testClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { failureOf, verify } from '../../unit/archive/verify';
 
 /** Creates a stream that exercises one case of the archive format. */
-type Make = (nc: NatsConnection, jsm: JetStreamManager) => Promise<void>;
+type CreateStream = (nc: NatsConnection, jsm: JetStreamManager) => Promise<void>;
 
 async function publish(nc: NatsConnection, subject: (i: number) => string, count: number, body?: Uint8Array) {
   const js = nc.jetstream();
@@ -32,7 +32,7 @@ async function add(jsm: JetStreamManager, name: string, more: Partial<StreamConf
   await jsm.streams.add({ name, subjects: [`${name}.>`], ...more });
 }
 
-const streams: Record<string, Make> = {
+const streams: Record<string, CreateStream> = {
   EMPTY: (_, jsm) => add(jsm, 'EMPTY'),
   async HEADERS(nc, jsm) {
     await add(jsm, 'HEADERS');
@@ -127,7 +127,7 @@ eachServerTiered('snapshot archives', (server, version) => {
   }
 
   before(async () => {
-    nc = await connectPatiently({ servers: server().url });
+    nc = await connectTestClient({ servers: server().url });
     jsm = await nc.jetstreamManager();
     // The server removes the account's folder when its last stream is deleted, and creating a stream at that moment
     // fails. This stream keeps the folder in place.
@@ -140,9 +140,9 @@ eachServerTiered('snapshot archives', (server, version) => {
     for (const stream of await jsm.streams.names().next()) if (stream !== 'ALWAYS') await jsm.streams.delete(stream);
   });
 
-  for (const [stream, make] of Object.entries(streams)) {
+  for (const [stream, createStream] of Object.entries(streams)) {
     it(`summarizes ${stream} to match the server state before the backup and after a restore`, async () => {
-      await make(nc, jsm);
+      await createStream(nc, jsm);
       const live = await stateOf(jsm, stream);
       const archive = await snapshot(stream);
       const summary = await verify(archive, { stream, slice: 100_000 });
@@ -168,12 +168,12 @@ eachServerTiered('snapshot archives', (server, version) => {
     for (let size = 0; size < archive.length; size += 1 + (archive.length >> 6)) {
       assert.equal(await failureOf(archive.subarray(0, size)), 'archiveTruncated', `${size} bytes`);
     }
-    const plain = plainOf(archive);
+    const plain = decompress(archive);
     for (let at = 0; at < archive.length; at += 1 + (archive.length >> 6)) {
       const changed = Buffer.from(archive);
       changed[at]! ^= 0x55;
       // A changed byte can still decode to the same content, in which case the archive is valid.
-      if ((await failureOf(changed)) === undefined) assert.deepEqual(plainOf(changed), plain, `byte ${at}`);
+      if ((await failureOf(changed)) === undefined) assert.deepEqual(decompress(changed), plain, `byte ${at}`);
     }
   });
 
@@ -241,7 +241,7 @@ function archiveIn(folder: string): Buffer {
   return readFileSync(join(folder, file ?? 'no archive'));
 }
 
-function plainOf(archive: Uint8Array): Buffer {
+function decompress(archive: Uint8Array): Buffer {
   const parts: Buffer[] = [];
   const decoder = new S2Decoder((bytes) => parts.push(Buffer.from(bytes)));
   decoder.write(archive);

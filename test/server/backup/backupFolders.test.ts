@@ -12,7 +12,7 @@ import type { ConsumerConfig, StreamConfig } from '../../../src/engine/model';
 import { parseJson } from '../../../src/engine/util/json/losslessJson';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { natsCliOk } from '../../support/servers/natsCli';
-import { connectPatiently } from '../../support/servers/patientClient';
+import { connectTestClient } from '../../support/servers/testClient';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { content, newSet } from '../../unit/backupSet/sampleSet';
@@ -24,10 +24,10 @@ eachServerTiered('backup folders', (server, version) => {
 
   const cli = async (...args: string[]) => await natsCliOk(['--server', server().url, ...args]);
 
-  const ask = async (subject: string, body = '') =>
+  const requestApi = async (subject: string, body = '') =>
     parseJson((await nc.request(`$JS.API.${subject}`, body, { timeout: 5000 })).string()) as { config: StreamConfig };
 
-  const text = async (stream: string) => canonicalStreamConfig((await ask(`STREAM.INFO.${stream}`)).config);
+  const text = async (stream: string) => canonicalStreamConfig((await requestApi(`STREAM.INFO.${stream}`)).config);
 
   async function addStream(name: string, more: object = {}): Promise<void> {
     const jsm = await nc.jetstreamManager();
@@ -42,7 +42,7 @@ eachServerTiered('backup folders', (server, version) => {
   }
 
   /** Adds a stream backup written by the NATS CLI to a backup set, as a backup run would. */
-  async function take(set: BackupSetWriter, stream: string, from: string): Promise<void> {
+  async function addToSet(set: BackupSetWriter, stream: string, from: string): Promise<void> {
     const [found] = (await inspectSource(from)).streams;
     const folder = await set.makeStreamFolder(stream);
     set.addDataFile(stream, writeBackupJson(folder, readFileSync(join(from, 'backup.json'), 'utf8')));
@@ -52,7 +52,7 @@ eachServerTiered('backup folders', (server, version) => {
   }
 
   before(async () => {
-    nc = await connectPatiently({ servers: server().url });
+    nc = await connectTestClient({ servers: server().url });
   });
 
   after(async () => await nc.close());
@@ -96,7 +96,7 @@ eachServerTiered('backup folders', (server, version) => {
       await addStream(name, { subjects: [`s${index}.>`, `${name}.x`] });
       before.set(name, await text(name));
       await cli('backup', 'stream', name, temp(`cli${index}`), '--no-progress');
-      await take(set, name, temp(`cli${index}`));
+      await addToSet(set, name, temp(`cli${index}`));
     }
     const path = await set.finish(content(names));
     await deleteAll();
@@ -111,7 +111,7 @@ eachServerTiered('backup folders', (server, version) => {
     // Create the original consumer with the NATS CLI too, because the CLI adds its own `pause_until`.
     await cli('consumer', 'add', 'ORDERS', 'NEW', '--pull', '--filter', 'ORDERS.x', '--defaults');
     const consumerText = async () => {
-      const { config } = (await ask('CONSUMER.INFO.ORDERS.NEW')) as unknown as { config: ConsumerConfig };
+      const { config } = (await requestApi('CONSUMER.INFO.ORDERS.NEW')) as unknown as { config: ConsumerConfig };
       return canonicalConsumerConfig(config);
     };
     const [stream, consumer] = [await text('ORDERS'), await consumerText()];

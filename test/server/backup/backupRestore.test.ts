@@ -4,7 +4,7 @@ import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../src/engine/jobs/restore/restore';
 import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, restoreRequest } from '../../support/engine/engineRun';
-import { deleteStream, makeSampleStreams, readStream } from '../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
@@ -12,7 +12,7 @@ const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 
 eachServer('backup and restore of an account', (server, version) => {
   const folder = useTempDir();
-  before(() => makeSampleStreams(server().url));
+  before(() => createSampleStreams(server().url));
 
   it('restores every message and consumer unchanged', async () => {
     const signal = new AbortController().signal;

@@ -6,7 +6,7 @@ import type { NatsConnection } from 'nats';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { eachServer } from '../../support/servers/eachServer';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -19,13 +19,13 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
   /** Backs up and restores a stream repeatedly while `write` runs in a loop. Returns the totals. */
   async function backUpUnderLoad(
     stream: string,
-    write: (turn: number) => Promise<unknown>,
+    write: (iteration: number) => Promise<unknown>,
     countLost: (nc: NatsConnection) => Promise<number>,
   ) {
     const totals = { complete: 0, extended: 0, lost: 0 };
     const stop = new AbortController();
     const writing = (async () => {
-      for (let turn = 0; !stop.signal.aborted; turn += 1) await Promise.all([write(turn), delay(10)]);
+      for (let iteration = 0; !stop.signal.aborted; iteration += 1) await Promise.all([write(iteration), delay(10)]);
     })();
     try {
       await withNatsServer({ version }, async ({ url }) => {
@@ -55,7 +55,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
   }
 
   it('contain every key', async function () {
-    this.timeout(patienceMs + backups * 10_000);
+    this.timeout(waitTimeoutMs + backups * 10_000);
     const keys = 40_000;
     await withClient(server().url, async (nc) => {
       const kv = await nc.jetstream().views.kv('B', { history: 1 });
@@ -63,7 +63,7 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
       await kv.put('key.0', 'stored after all the others');
       const { complete, lost } = await backUpUnderLoad(
         'KV_B',
-        (turn) => kv.put(`key.${turn % 50}`, randomBytes(512)),
+        (iteration) => kv.put(`key.${iteration % 50}`, randomBytes(512)),
         async (other) => keys - ((await (await other.jetstreamManager()).streams.info('KV_B')).state.num_subjects ?? 0),
       );
       assert.deepEqual({ complete, lost }, { complete: backups, lost: 0 });
@@ -71,21 +71,21 @@ eachServer('backups of a bucket that is written all the time @full', (server, ve
   });
 
   it('contain every object with all its chunks', async function () {
-    this.timeout(patienceMs + backups * 10_000);
+    this.timeout(waitTimeoutMs + backups * 10_000);
     const names = Array.from({ length: 30 }, (_, id) => `object ${id}`);
     await withClient(server().url, async (nc) => {
       const store = await nc.jetstream().views.os('O');
       for (const name of names) await store.putBlob({ name }, randomBytes(1_000_000));
       const { complete, lost } = await backUpUnderLoad(
         'OBJ_O',
-        (turn) => store.putBlob({ name: `object ${turn % 3}` }, randomBytes(1_000_000)),
+        (iteration) => store.putBlob({ name: `object ${iteration % 3}` }, randomBytes(1_000_000)),
         async (other) => {
-          const whole = new Set<string>();
+          const completeObjects = new Set<string>();
           const { state } = await (await other.jetstreamManager()).streams.info('OBJ_O', { subjects_filter: '>' });
           for (const { name, nuid, chunks } of await (await other.jetstream().views.os('O')).list()) {
-            if (state.subjects?.[`$O.O.C.${nuid}`] === chunks) whole.add(name);
+            if (state.subjects?.[`$O.O.C.${nuid}`] === chunks) completeObjects.add(name);
           }
-          return names.length - whole.size;
+          return names.length - completeObjects.size;
         },
       );
       assert.equal(lost, 0);

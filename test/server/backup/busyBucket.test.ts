@@ -19,7 +19,7 @@ import { readBackups } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { BackupResult } from '../../../src/engine/results';
 import { useTempDir } from '../../support/disk/tempDir';
-import { backUpAround } from '../../support/engine/backUpAround';
+import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
 import { backupRequest, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { startHubAndLeaf } from '../../support/servers/hubAndLeaf';
 import { natsCliOk } from '../../support/servers/natsCli';
@@ -94,7 +94,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
   it('keeps keys that are overwritten during the snapshot and again after it', async () => {
     const kv = await createBucket(nc);
     await (await nc.jetstreamManager()).consumers.add('KV_B', { durable_name: 'READER' });
-    const { result } = await backUpAround(request(), {
+    const { result } = await backUpWithPauses(request(), {
       duringSnapshot: () => rewrite(kv, 'newer').then(() => kv.put('filler.1', 'was already in the snapshot')),
       beforeTail: () => rewrite(kv, 'newest').then(() => kv.put('large', randomBytes(1_000_000))),
     });
@@ -109,12 +109,12 @@ describe('a V2 snapshot during which messages are overwritten', () => {
       await kv.delete('filler.1');
       for (const value of ['2', '3']) await kv.put('filler.2', value);
     };
-    await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result);
+    await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result);
   });
 
   it('completes a bucket in memory @full', async () => {
     const kv = await createBucket(nc, { storage: StorageType.Memory });
-    const { result } = await backUpAround(request(), { duringSnapshot: () => rewrite(kv, 'new') });
+    const { result } = await backUpWithPauses(request(), { duringSnapshot: () => rewrite(kv, 'new') });
     assert.equal(result.streams[0]?.messages, fillerCount + 5);
     await withNatsServer({ version }, async ({ url }) => {
       const [stream] = (await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''))).result.streams;
@@ -129,7 +129,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const rollup = headers();
     rollup.set('Nats-Rollup', 'all');
     const duringSnapshot = () => nc.jetstream().publish('s.größe', 'sum', { headers: rollup });
-    await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result, 'S');
+    await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result, 'S');
   });
 
   it('keeps metadata and chunks consistent when objects are replaced, deleted and renamed @full', async () => {
@@ -145,7 +145,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
       const filter = `$O.O.M.${Buffer.from('renamed').toString('base64')}`;
       await (await nc.jetstreamManager()).streams.purge('OBJ_O', { filter });
     };
-    await assertRestoresLiveStream((await backUpAround(request(), { duringSnapshot })).result, 'OBJ_O');
+    await assertRestoresLiveStream((await backUpWithPauses(request(), { duringSnapshot })).result, 'OBJ_O');
   });
 
   it('attributes only a missing start of the stream to expiry @full', async () => {
@@ -176,7 +176,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     };
     // Job 2 is in the snapshot, and the last one is not. A restore above the limit would drop job 1.
     const actions = { duringSnapshot: () => replaceJob(fillerCount), beforeTail: () => replaceJob(2) };
-    const { result } = await backUpAround(request(), actions);
+    const { result } = await backUpWithPauses(request(), actions);
     assert.equal(reportBackup(result).status, 'ok');
     assert.equal(result.streams[0]?.messages, fillerCount - 1, 'the plain snapshot is kept');
   });
@@ -184,7 +184,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
   it('is incomplete and does not count as a usable backup if the user cannot read messages', async () => {
     const kv = await createBucket(nc);
     const duringSnapshot = () => rewrite(kv, 'new');
-    const { result } = await backUpAround(request(blind), { duringSnapshot });
+    const { result } = await backUpWithPauses(request(blind), { duringSnapshot });
     assertIncomplete(result, /STREAM\.MSG\.GET\.KV_B/);
     assert.ok(result.directory);
     assert.deepEqual([...(await readBackups(result.directory)).keys()], []);
@@ -196,7 +196,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
       await kv.destroy();
       await rewrite(await createBucket(nc), 'of another bucket');
     };
-    const { result } = await backUpAround(request(), { duringSnapshot: () => rewrite(kv, 'new'), beforeTail });
+    const { result } = await backUpWithPauses(request(), { duringSnapshot: () => rewrite(kv, 'new'), beforeTail });
     assertIncomplete(result, /recreated during the backup/);
   });
 
@@ -204,7 +204,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     const kv = await createBucket(nc);
     const abort = new AbortController();
     const actions = { duringSnapshot: () => rewrite(kv, 'new'), beforeTail: () => Promise.resolve(abort.abort()) };
-    const { result } = await backUpAround(request(), actions, abort.signal);
+    const { result } = await backUpWithPauses(request(), actions, abort.signal);
     assert.deepEqual([result.streams[0]?.outcome, result.directory], ['cancelled', undefined]);
   });
 });
@@ -218,7 +218,7 @@ describe('a busy bucket behind a leaf node @full', () => {
       return await withClient(link.settings.servers[0] ?? '', async (nc) => {
         const kv = await createBucket(nc, options, 'hub');
         const request = backupRequest(link.settings, folder('backups'));
-        return (await backUpAround(request, { duringSnapshot: () => rewrite(kv, 'new') })).result;
+        return (await backUpWithPauses(request, { duringSnapshot: () => rewrite(kv, 'new') })).result;
       });
     } finally {
       await link.stop();
@@ -250,7 +250,7 @@ describe('a V1 snapshot during which objects are replaced @full', () => {
         await put('last', 8);
         const request = backupRequest(plainSettings(url), folder());
         const duringSnapshot = () => put('replaced', 2);
-        const { result } = await backUpAround(request, { duringSnapshot });
+        const { result } = await backUpWithPauses(request, { duringSnapshot });
         assert.equal(reportBackup(result).status, 'incomplete');
         assert.match(result.streams[0]?.error?.message ?? '', /may be missing.*needs nats-server 2\.15/);
       });

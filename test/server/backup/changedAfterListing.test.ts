@@ -6,7 +6,7 @@ import { createPausedSubject } from '../../../src/engine/config/names/pausedSubj
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { readBackups } from '../../support/engine/catalogRun';
 import { useTempDir } from '../../support/disk/tempDir';
-import { backUpAround } from '../../support/engine/backUpAround';
+import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -38,7 +38,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
   };
   for (const [how, beforeSnapshot] of Object.entries(changes)) {
     it(`is saved with configuration files that match the snapshot if it was ${how}`, async () => {
-      const { directory = '' } = (await backUpAround(request(), { beforeSnapshot })).result;
+      const { directory = '' } = (await backUpWithPauses(request(), { beforeSnapshot })).result;
       const undisturbed = (await runBackup(request())).result.directory ?? '';
       assert.deepEqual(filesIn(join(directory, 'config')), filesIn(join(undisturbed, 'config')));
       assert.deepEqual([...(await readBackups(directory)).keys()], ['S']);
@@ -51,7 +51,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
     await exportFiles();
     const exported = filesIn(exportRequest.directory);
 
-    const pausedLate = await backUpAround(request(), { beforeSnapshot: () => update(createPausedSubject()) });
+    const pausedLate = await backUpWithPauses(request(), { beforeSnapshot: () => update(createPausedSubject()) });
     const pausedEarly = await runBackup({ ...request(), data: false });
     for (const { result } of [pausedLate, pausedEarly]) {
       assert.match(result.streams[0]?.error?.message ?? '', /does not have its real subjects/);

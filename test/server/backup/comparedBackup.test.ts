@@ -12,13 +12,13 @@ import { backupRequest, plainSettings, runBackup } from '../../support/engine/en
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/relay';
 import { natsServerVersions } from '../../support/servers/tools';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const version = natsServerVersions.at(-1) ?? '';
 const megabyte = 1024 * 1024;
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** Server configuration in which only the administrator can request the info of an individual stream. */
 const config = `authorization { users = [
@@ -30,7 +30,7 @@ describe('comparison of a backup with the server state', () => {
   const folder = useTempDir();
 
   /** Asserts that the manifest records the same comparison fields as the result. */
-  async function assertKept(directory: string | undefined, stream: StreamBackupResult | undefined): Promise<void> {
+  async function assertManifestMatches(directory: string | undefined, stream: StreamBackupResult | undefined): Promise<void> {
     const [entry] = (await readManifest(directory ?? '')).streams;
     for (const field of ['announced', 'compared', 'notComparedBecause', 'differsBecause', 'takenAt'] as const) {
       assert.equal(entry?.[field], stream?.[field], field);
@@ -39,7 +39,7 @@ describe('comparison of a backup with the server state', () => {
 
   it('reports messages removed during the backup and records a consumer created during it', async () => {
     await withNatsServer({ version }, async (server) => {
-      await makeBigStream(server.url, { name: 'BIG', megabytes: 16 });
+      await createBigStream(server.url, { name: 'BIG', megabytes: 16 });
       const relay = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 8 * megabyte });
       try {
         const change = () =>
@@ -61,7 +61,7 @@ describe('comparison of a backup with the server state', () => {
           `${512 - stream.messages} were removed while it was read, by a purge or deletes`,
         );
         assert.match(messages.join('\n'), new RegExp(`BIG: the backup holds ${stream.messages} of 512 messages`));
-        await assertKept(result.directory, stream);
+        await assertManifestMatches(result.directory, stream);
         const [entry] = (await readManifest(result.directory ?? '')).streams;
         const late = (entry?.consumers ?? 0) + (entry?.missingConsumers.length ?? 0);
         assert.equal(late, 1, 'a consumer that was made meanwhile is in the archive or in the manifest');
@@ -73,7 +73,7 @@ describe('comparison of a backup with the server state', () => {
 
   it('keeps the backup if the stream info cannot be requested afterward', async () => {
     await withNatsServer({ version, config }, async (server) => {
-      await makeBigStream(server.url, { name: 'BIG', megabytes: 1, credentials: { user: 'admin', pass: 'secret' } });
+      await createBigStream(server.url, { name: 'BIG', megabytes: 1, credentials: { user: 'admin', pass: 'secret' } });
       const settings = { ...plainSettings(server.url), credentials: { user: 'lister', password: 'secret' } };
       const { result, messages } = await runBackup(backupRequest(settings, folder()));
       const [stream] = result.streams;
@@ -82,21 +82,21 @@ describe('comparison of a backup with the server state', () => {
       assert.equal(stream.compared, 'notCompared');
       assert.match(stream.notComparedBecause ?? '', /no permission for publish on "\$JS.API.STREAM.INFO.BIG"/);
       assert.match(messages.join('\n'), /BIG is backed up and verified, but not compared with the server/);
-      await assertKept(result.directory, stream);
+      await assertManifestMatches(result.directory, stream);
     });
   });
 
   it('rejects an intact archive that lacks a message that the server announced', async () => {
     await withNatsServer({ version }, async ({ url }) => {
       const settings = plainSettings(url);
-      await makeBigStream(url, { name: 'BIG', megabytes: 1 });
+      await createBigStream(url, { name: 'BIG', megabytes: 1 });
       const { result } = await runBackup(backupRequest(settings, folder()));
       const source = (await inspectSource(result.directory ?? '')).streams[0];
       assert.ok(source?.archivePath !== undefined && source.state !== undefined);
       const task = { kind: 'verify', stream: 'BIG', archivePath: source.archivePath } as const;
-      const { summary } = await transferVerify(task, () => undefined, never);
+      const { summary } = await transferVerify(task, () => undefined, neverAborted);
 
-      const server = await ServerWatch.connect({ settings }, never);
+      const server = await ServerWatch.connect({ settings }, neverAborted);
       try {
         const api = await JetStreamApi.open(server.connection);
         const info = await api.streamInfo('BIG');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { eachServer } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { natsCliOk } from '../../support/servers/natsCli';
-import { deleteStream, makeSampleStreams, readStream, type ReadStream } from '../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream, type ReadStream } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
@@ -28,7 +28,7 @@ eachServer('backup compatibility with the NATS CLI', (server) => {
     return directory;
   }
 
-  async function restoreHere(source: string, count: number): Promise<void> {
+  async function restoreWithEngine(source: string, count: number): Promise<void> {
     const { result } = await runRestore(restoreRequest(settings(), source));
     assert.equal(result.streams.length, count);
     for (const stream of result.streams) {
@@ -38,7 +38,7 @@ eachServer('backup compatibility with the NATS CLI', (server) => {
   }
 
   before(async () => {
-    await makeSampleStreams(server().url);
+    await createSampleStreams(server().url);
     original = await readAll();
   });
 
@@ -61,12 +61,12 @@ eachServer('backup compatibility with the NATS CLI', (server) => {
   it('restores stream backups created by the NATS CLI', async () => {
     for (const stream of streams) await cli('stream', stream, folder(stream));
     await deleteAll();
-    for (const stream of streams) await restoreHere(folder(stream), 1);
+    for (const stream of streams) await restoreWithEngine(folder(stream), 1);
   });
 
   it('restores an account backup created by the NATS CLI', async () => {
     await cli('account', '--force', folder('account'));
     await deleteAll();
-    await restoreHere(folder('account'), streams.length);
+    await restoreWithEngine(folder('account'), streams.length);
   });
 });

@@ -3,22 +3,22 @@ import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { ErrorCode } from '../../../src/engine/errors';
 import { backup } from '../../../src/engine/jobs/backup/backup';
 import type { BackupResult } from '../../../src/engine/results';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay, type Relay } from '../../support/servers/relay';
-import { makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
+import { createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 import { canMount, withFullDisk } from '../../support/disk/fullDisk';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
 /** Relay throughput in bytes per second. Keeps the tests short, but lets a fault occur mid-transfer. */
-const slowLink = 8 * 1024 * 1024;
+const relayBytesPerSecond = 8 * 1024 * 1024;
 const megabytes = 16;
 /** Number of bytes transferred before a test injects its fault. */
-const someBytes = 2 * 1024 * 1024;
+const bytesBeforeFault = 2 * 1024 * 1024;
 
 function assertFailed(result: BackupResult, stream: string, code: ErrorCode, text: RegExp): void {
   const found = result.streams.find((each) => each.name === stream);
@@ -34,10 +34,10 @@ eachServerTiered('a backup that fails', (server, version) => {
   const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
   let relay: Relay;
 
-  before(() => makeBigStream(server().url, { name: 'BIG', megabytes }));
+  before(() => createBigStream(server().url, { name: 'BIG', megabytes }));
 
   beforeEach(async () => {
-    relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowLink });
+    relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: relayBytesPerSecond });
   });
   afterEach(() => relay.cut());
 
@@ -50,7 +50,7 @@ eachServerTiered('a backup that fails', (server, version) => {
 
   it('reports a cancellation during the transfer', async () => {
     const cancel = new AbortController();
-    void relay.passed(someBytes).then(() => cancel.abort());
+    void relay.passed(bytesBeforeFault).then(() => cancel.abort());
     const { result } = await runBackup(request(), cancel.signal);
     assertFailed(result, 'BIG', 'cancelled', /cancelled/);
     assert.ok(relay.received < megabytes * 1024 * 1024);
@@ -58,7 +58,7 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   itOnce('keeps completed streams after a cancellation unless keepPartial is false', async () => {
-    await makeBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
+    await createBigStream(server().url, { name: 'SMALL', megabytes: 0.1 });
     for (const keepPartial of [true, false]) {
       const cancel = new AbortController();
       const run = backup(request({ streams: ['BIG', 'SMALL'], keepPartial }), cancel.signal);
@@ -78,14 +78,14 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   itOnce('reports a lost connection', async () => {
-    void relay.passed(someBytes).then(() => relay.cut());
+    void relay.passed(bytesBeforeFault).then(() => relay.cut());
     const { result } = await runBackup(request());
     assertFailed(result, 'BIG', 'connectionLost', /connection to .* was lost in the middle/);
     assertNothingKept(result);
   });
 
   itOnce('reports a stalled server', async () => {
-    void relay.passed(someBytes).then(() => server().signal('SIGSTOP'));
+    void relay.passed(bytesBeforeFault).then(() => server().signal('SIGSTOP'));
     try {
       const { result } = await runBackup(request({ idleTimeoutMs: 1500 }));
       assertFailed(result, 'BIG', 'stalled', /sent nothing for 2 s in the middle/);
@@ -128,8 +128,8 @@ eachServerTiered('a backup that fails', (server, version) => {
   });
 
   it('reports a stream that was deleted during the backup', async () => {
-    await makeBigStream(server().url, { name: 'GOING', megabytes });
-    void relay.passed(someBytes).then(() => withClient(server().url, (_, jsm) => jsm.streams.delete('GOING')));
+    await createBigStream(server().url, { name: 'GOING', megabytes });
+    void relay.passed(bytesBeforeFault).then(() => withClient(server().url, (_, jsm) => jsm.streams.delete('GOING')));
     const { result } = await runBackup(request({ streams: ['GOING'], idleTimeoutMs: 3000 }));
     assertFailed(result, 'GOING', 'streamNotFound', /was deleted while it was backed up/);
     assertNothingKept(result);
@@ -137,9 +137,9 @@ eachServerTiered('a backup that fails', (server, version) => {
 
   itOnce('reports a lost connection if the server is killed during the transfer', async () => {
     await withNatsServer({ version }, async (doomed) => {
-      await makeBigStream(doomed.url, { name: 'BIG', megabytes });
-      const link = await startRelay({ target: new URL(doomed.url).host, bytesPerSecond: slowLink });
-      void link.passed(someBytes).then(() => doomed.signal('SIGKILL'));
+      await createBigStream(doomed.url, { name: 'BIG', megabytes });
+      const link = await startRelay({ target: new URL(doomed.url).host, bytesPerSecond: relayBytesPerSecond });
+      void link.passed(bytesBeforeFault).then(() => doomed.signal('SIGKILL'));
       try {
         const { result } = await runBackup({ ...request(), settings: plainSettings(link.url) });
         assertFailed(result, 'BIG', 'connectionLost', /was lost in the middle/);
@@ -164,9 +164,9 @@ eachServerTiered(
       backupRequest(settings(user, password), folder('backups'), { streams: ['EVENTS', 'ORDERS'] });
 
     before(async () => {
-      await makeSampleStreams(server().url, admin);
+      await createSampleStreams(server().url, admin);
       // Larger than the amount that the server sends without waiting for an acknowledgment.
-      await makeBigStream(server().url, { name: 'BIG', megabytes: 12, credentials: admin });
+      await createBigStream(server().url, { name: 'BIG', megabytes: 12, credentials: admin });
     });
 
     it('rejects wrong credentials', async () => {

@@ -13,7 +13,7 @@ import { withClient } from '../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
 /** Names of all file system calls that modify the disk. */
-const changes = [
+const modifyingCalls = [
   ...['openSync', 'writeSync', 'fsyncSync', 'rmSync'],
   ...['open', 'writeFile', 'sync', 'mkdir', 'rename', 'rm', 'rmdir'],
 ];
@@ -32,7 +32,7 @@ describe('a backup with a fault injected at one file system call @full', () => {
   after(() => server.stop());
 
   it('keeps a complete set, or keeps nothing and reports the cause, whichever call fails', async () => {
-    const failed = await atEachCall(
+    const failed = await injectAtEachCall(
       () => ({ fail: 'ENOSPC' }),
       (error, hit) => {
         assert.equal(error.code, 'diskFull', hit);
@@ -43,7 +43,7 @@ describe('a backup with a fault injected at one file system call @full', () => {
   });
 
   it('keeps a complete set or nothing, whichever call it is canceled at', async () => {
-    await atEachCall(
+    await injectAtEachCall(
       (cancel) => () => Promise.resolve(cancel.abort()),
       (error, hit) => assert.equal(error.code, 'cancelled', hit),
       3,
@@ -70,21 +70,21 @@ describe('a backup with a fault injected at one file system call @full', () => {
    * Runs one backup per file system call (or per `step` calls), injects the effect at that call, and checks what is
    * left on disk. Returns the number of runs that reported an error.
    */
-  async function atEachCall(
+  async function injectAtEachCall(
     effect: (cancel: AbortController) => { fail: string } | (() => Promise<void>),
-    judge: (error: PlainError, hit: string) => void,
+    assertError: (error: PlainError, hit: string) => void,
     step = 1,
   ): Promise<number> {
     for (let nth = 1, failed = 0; ; nth += step) {
       const backupFolder = folder(`backups-${nth}`);
       const cancel = new AbortController();
-      const fault = { calls: changes, place: backupFolder, nth, effect: effect(cancel) };
+      const fault = { calls: modifyingCalls, place: backupFolder, nth, effect: effect(cancel) };
       const { value, hit } = await withFault(fault, () => backUp(backupFolder, cancel.signal));
       if (hit === undefined) return failed;
       const { directory, error } = value;
       if (error !== undefined) {
         failed += 1;
-        judge(error, hit);
+        assertError(error, hit);
         assert.equal(directory, undefined, hit);
         // Cancellation does not wait for a folder creation that is in progress, so the cleanup can finish later.
         await eventually(() =>

@@ -2,30 +2,30 @@ import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 import { EngineProcess } from '../../support/engine/engineProcess';
 import { backupRequest, plainSettings, restoreRequest, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { whyNoSlowDisk, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
-import { keptTempDir } from '../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
 /** Maximum memory of the engine process in MiB, regardless of stream size. */
-const bound = 360;
+const maxMemoryMiB = 360;
 /**
  * Maximum memory growth in MiB while the disk is frozen. Allows for data that the server sends ahead and for delayed
  * garbage collection.
  */
-const standstillBound = 24;
+const maxFrozenGrowthMiB = 24;
 
 const newestV1 = natsServerVersions.filter((version) => !hasArchiveV2(version)).at(-1);
 const newestV2 = natsServerVersions.filter(hasArchiveV2).at(-1);
 
 describe('memory usage of a transfer @full', () => {
-  const temp = keptTempDir();
+  const temp = useSuiteTempDir();
 
   for (const [version, megabytes] of [
     [newestV1, 512],
@@ -34,22 +34,22 @@ describe('memory usage of a transfer @full', () => {
     if (version === undefined) continue;
     it(`stays flat for ${megabytes} MiB on nats-server ${version}, even if the disk cannot keep up`, async () => {
       await withNatsServer({ version }, async (server) => {
-        await makeBigStream(server.url, { name: 'BIG', megabytes, messageSize: 512 * 1024, mixed: true });
-        const why = await whyNoSlowDisk();
-        if (why === undefined) {
-          await withSlowDisk(megabytes + 256, (disk) => takeThereAndBack(server, disk.folder, disk));
+        await createBigStream(server.url, { name: 'BIG', megabytes, messageSize: 512 * 1024, mixed: true });
+        const skipReason = await whyNoSlowDisk();
+        if (skipReason === undefined) {
+          await withSlowDisk(megabytes + 256, (disk) => runRoundTrip(server, disk.folder, disk));
           return;
         }
-        assert.notEqual(process.env['CI'], 'true', why);
-        console.log(`    (a disk that does not keep up is not tested: ${why})`);
-        await takeThereAndBack(server, temp(version));
+        assert.notEqual(process.env['CI'], 'true', skipReason);
+        console.log(`    (a disk that does not keep up is not tested: ${skipReason})`);
+        await runRoundTrip(server, temp(version));
       });
     });
   }
 });
 
 /** Backs up, verifies and restores the stream, checking the peak memory of each step. */
-async function takeThereAndBack(server: NatsServer, folder: string, disk?: SlowDisk): Promise<void> {
+async function runRoundTrip(server: NatsServer, folder: string, disk?: SlowDisk): Promise<void> {
   const settings = plainSettings(server.url);
   const before = await stateOf(server);
   const engine = new EngineProcess();
@@ -78,7 +78,7 @@ async function takeThereAndBack(server: NatsServer, folder: string, disk?: SlowD
 async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowDisk | undefined): Promise<string> {
   const written = new AbortController();
   const backup = engine.backup(request).finally(() => written.abort());
-  const slowness = disk === undefined ? Promise.resolve() : holdUp(engine, disk, written.signal);
+  const slowness = disk === undefined ? Promise.resolve() : throttleDisk(engine, disk, written.signal);
   const [{ streams, directory }] = await Promise.all([backup, slowness]);
   assert.deepEqual(
     streams.map(({ name, outcome, verified, error }) => [name, outcome, verified, error?.message]),
@@ -91,27 +91,27 @@ async function backUp(engine: EngineProcess, request: BackupRequest, disk: SlowD
  * Freezes the disk briefly and checks memory growth, then keeps the disk slower than the server until the backup is
  * written.
  */
-async function holdUp(engine: EngineProcess, disk: SlowDisk, written: AbortSignal): Promise<void> {
+async function throttleDisk(engine: EngineProcess, disk: SlowDisk, written: AbortSignal): Promise<void> {
   await eventually(() => assert.ok(archiveSize(disk.folder) > 32 * 1024 * 1024));
   await disk.freeze();
   // Wait for writes that started before the freeze to finish.
   await delay(300);
   const [size, resident] = [archiveSize(disk.folder), engine.resident];
-  engine.forgetPeak();
+  engine.resetPeak();
   await delay(1000);
   const grown = engine.peak - resident;
   assert.equal(archiveSize(disk.folder), size, 'the disk took something while it stood still');
   await disk.thaw();
   console.log(`    (while the disk stood still: ${grown.toFixed(1)} MiB more)`);
-  assert.ok(grown < standstillBound, `memory was filled while the disk stood still: ${grown.toFixed(1)} MiB`);
+  assert.ok(grown < maxFrozenGrowthMiB, `memory was filled while the disk stood still: ${grown.toFixed(1)} MiB`);
   await disk.stutter(written);
 }
 
 function assertFlat(engine: EngineProcess, what: string): void {
   console.log(`    (${what}: ${engine.peak.toFixed(0)} MiB)`);
   assert.ok(engine.peak > 0, 'nothing is known of the memory');
-  assert.ok(engine.peak < bound, `the ${what} took ${engine.peak.toFixed(0)} MiB of memory`);
-  engine.forgetPeak();
+  assert.ok(engine.peak < maxMemoryMiB, `the ${what} took ${engine.peak.toFixed(0)} MiB of memory`);
+  engine.resetPeak();
 }
 
 /** Returns the size in bytes of the archive that is being written, or 0 if there is none. */

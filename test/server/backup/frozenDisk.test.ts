@@ -8,15 +8,15 @@ import { eventually } from '../../support/eventually';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/relay';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 
 /** Duration of the freeze. Exceeds the 5 s after which a server aborts a snapshot that is not acknowledged. */
 const frozenMs = 7000;
 /** Stream size. Exceeds the amount that is buffered while the disk is frozen. */
 const megabytes = 48;
-const someBytes = 4 * 1024 * 1024;
+const bytesBeforeFreeze = 4 * 1024 * 1024;
 /** Relay throughput in bytes per second. Low enough that most of the data is still pending when the disk is frozen. */
-const linkSpeed = 16 * 1024 * 1024;
+const relayBytesPerSecond = 16 * 1024 * 1024;
 
 const newest = [
   natsServerVersions.filter((version) => !hasArchiveV2(version)).at(-1),
@@ -27,14 +27,14 @@ describe('a backup to a frozen disk @full', () => {
   const servers: NatsServer[] = [];
 
   before(async function () {
-    const why = await whyNoSlowDisk();
-    if (why !== undefined) {
-      assert.notEqual(process.env['CI'], 'true', why);
-      console.log(`    (not tested: ${why})`);
+    const skipReason = await whyNoSlowDisk();
+    if (skipReason !== undefined) {
+      assert.notEqual(process.env['CI'], 'true', skipReason);
+      console.log(`    (not tested: ${skipReason})`);
       this.skip();
     }
     for (const version of newest) servers.push(await startNatsServer({ version }));
-    await Promise.all(servers.map((server) => makeBigStream(server.url, { name: 'BIG', megabytes })));
+    await Promise.all(servers.map((server) => createBigStream(server.url, { name: 'BIG', megabytes })));
   });
   after(async () => {
     for (const server of servers) await server.stop();
@@ -59,8 +59,8 @@ describe('a backup to a frozen disk @full', () => {
       const begin = performance.now();
       cancel.abort();
       for (const { directory, streams } of await results) {
-        const told = streams.map(({ name, outcome, error }) => [name, outcome, error?.code]);
-        assert.deepEqual([directory, told], [undefined, [['BIG', 'cancelled', 'cancelled']]]);
+        const outcomes = streams.map(({ name, outcome, error }) => [name, outcome, error?.code]);
+        assert.deepEqual([directory, outcomes], [undefined, [['BIG', 'cancelled', 'cancelled']]]);
       }
       console.log(`    (${(performance.now() - begin).toFixed(0)} ms from the cancel to the results)`);
       await disk.thaw();
@@ -81,14 +81,14 @@ async function withFrozenBackups(
 ): Promise<void> {
   await withSlowDisk(servers.length * megabytes + 64, async (disk) => {
     const relays = await Promise.all(
-      servers.map(({ url }) => startRelay({ target: new URL(url).host, bytesPerSecond: linkSpeed })),
+      servers.map(({ url }) => startRelay({ target: new URL(url).host, bytesPerSecond: relayBytesPerSecond })),
     );
     const runs = relays.map(({ url }, index) =>
       runBackup(backupRequest(plainSettings(url, `server-${index}`), disk.folder), signal),
     );
     const results = Promise.all(runs).then((ran) => ran.map(({ result }) => result));
     try {
-      await Promise.all(relays.map((relay) => relay.passed(someBytes)));
+      await Promise.all(relays.map((relay) => relay.passed(bytesBeforeFreeze)));
       if (signal !== undefined) for (const server of servers) server.signal('SIGSTOP');
       await disk.freeze();
       for (const server of servers) server.signal('SIGCONT');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamConfig } from 'nats';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
@@ -13,7 +13,7 @@ import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 
 const megabytes = 8;
 /** Relay throughput in bytes per second. Keeps the tests short, but lets the publisher write during the backup. */
-const slowLink = 6 * 1024 * 1024;
+const relayBytesPerSecond = 6 * 1024 * 1024;
 
 interface Publisher {
   published: () => number;
@@ -24,10 +24,10 @@ interface Publisher {
  * Publishes messages sequentially, with a short pause, until stopped. Counts the messages that the server acknowledged.
  */
 async function startPublisher(url: string, subject: string): Promise<Publisher> {
-  let going = true;
+  let isRunning = true;
   let count = 0;
   const work = withClient(url, async (nc) => {
-    while (going) {
+    while (isRunning) {
       await nc.jetstream().publish(subject, Buffer.alloc(2048, count % 256));
       count += 1;
       await delay(2);
@@ -37,7 +37,7 @@ async function startPublisher(url: string, subject: string): Promise<Publisher> 
   return {
     published: () => count,
     stop: async () => {
-      going = false;
+      isRunning = false;
       await work;
     },
   };
@@ -51,9 +51,9 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
    * during the backup.
    */
   async function backUpLive(config: Partial<StreamConfig>) {
-    await makeBigStream(server().url, { name: 'BIG', megabytes });
+    await createBigStream(server().url, { name: 'BIG', megabytes });
     if (Object.keys(config).length > 0) await withClient(server().url, (_, jsm) => jsm.streams.update('BIG', config));
-    const relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: slowLink });
+    const relay = await startRelay({ target: new URL(server().url).host, bytesPerSecond: relayBytesPerSecond });
     const publisher = await startPublisher(server().url, 'big.live');
     try {
       const before = publisher.published();

@@ -32,7 +32,7 @@ describe('many small streams in one account @full', () => {
     it(`are all backed up and all restored: ${count} on nats-server ${version}`, async () => {
       const names = Array.from({ length: count }, (_, index) => `S${String(index).padStart(3, '0')}`);
       const set = await withNatsServer({ version }, async (server) => {
-        await makeStreams(server.url, names);
+        await createStreams(server.url, names);
         const run = await runBackup(backupRequest(plainSettings(server.url), folder('backups'), { parallel: 4 }));
         const failed = run.result.streams.filter(({ outcome, verified }) => outcome !== 'backedUp' || !verified);
         assert.deepEqual(failed, []);
@@ -77,7 +77,7 @@ describe('many small streams in one account @full', () => {
   it('do not leak their archives through the shared connection', async () => {
     const version = natsServerVersions.at(-1) ?? '';
     await withNatsServer({ version }, async ({ url }) => {
-      await makeStreams(url, ['ONE']);
+      await createStreams(url, ['ONE']);
       const connection = await connectServer(plainSettings(url), { purpose: 'transfer' });
       const request = {
         stream: 'ONE',
@@ -104,7 +104,7 @@ describe('many small streams in one account @full', () => {
 
   it('are backed up together with a stream whose consumers make its archive large', async () => {
     await withNatsServer({ version: natsServerVersions[1] ?? '' }, async ({ url }) => {
-      await makeStreams(url, ['FIRST', 'LARGE', 'LAST']);
+      await createStreams(url, ['FIRST', 'LARGE', 'LAST']);
       await withClient(url, async (_, jsm) => {
         for (let id = 0; id < 30; id += 1) {
           const metadata = { text: randomBytes(50_000).toString('hex') };
@@ -136,7 +136,7 @@ function consumersOf(index: number): number {
   return index % 16 === 0 ? 2 : index % 8 === 0 ? 1 : 0;
 }
 
-async function makeStreams(url: string, names: string[]): Promise<void> {
+async function createStreams(url: string, names: string[]): Promise<void> {
   await withClient(url, async (nc, jsm) => {
     await inParallel(names, 8, async (name, index) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });

@@ -12,12 +12,12 @@ import {
   runBackup,
   runRestore,
 } from '../../support/engine/engineRun';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** V1 archives do not include consumers that use memory storage. */
 eachServerTiered('a consumer that the snapshot omits', (server, version) => {
@@ -25,14 +25,14 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
   const settings = () => plainSettings(server().url);
 
   /** Creates a stream of 40 messages with one in-memory consumer that has acknowledged ten of the first twenty. */
-  const makeStream = (config: Partial<StreamConfig> & { name: string }) =>
+  const createStream = (config: Partial<StreamConfig> & { name: string }) =>
     withClient(server().url, async (nc, jsm) => {
       const { name } = config;
       await jsm.streams.add({ subjects: [`${name}.*`], storage: StorageType.File, ...config });
       await jsm.consumers.add(name, { durable_name: 'MEM', ack_policy: AckPolicy.Explicit, mem_storage: true });
       for (let id = 1; id <= 20; id += 1) await nc.jetstream().publish(`${name}.${id % 3}`, `body ${id}`);
       const consumer = await nc.jetstream().consumers.get(name, 'MEM');
-      for await (const message of await consumer.fetch({ max_messages: 10, expires: patienceMs }))
+      for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs }))
         await message.ackAck();
       for (let id = 21; id <= 40; id += 1) await nc.jetstream().publish(`${name}.${id % 3}`, `body ${id}`);
     });
@@ -40,7 +40,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
   /** Backs up, deletes and restores the stream. Returns the first sequence that the consumer delivers afterward. */
   async function nextAfterRestore(
     name: string,
-    staysAsItWas = serverRules(version).consumerResets,
+    shouldKeepDeliverPolicy = serverRules(version).consumerResets,
   ): Promise<number | undefined> {
     const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: [name] }));
     assert.deepEqual(result.streams[0]?.missingConsumers, hasArchiveV2(version) ? [] : ['MEM']);
@@ -55,28 +55,28 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
       const consumer = await nc.jetstream().consumers.get(name, 'MEM');
       const { config } = await consumer.info();
       assert.equal(config.mem_storage, true);
-      if (staysAsItWas) assert.equal(config.deliver_policy, 'all');
-      return (await consumer.next({ expires: patienceMs }))?.seq;
+      if (shouldKeepDeliverPolicy) assert.equal(config.deliver_policy, 'all');
+      return (await consumer.next({ expires: waitTimeoutMs }))?.seq;
     });
   }
 
   it('resumes after its last acknowledged message', async () => {
-    await makeStream({ name: 'PLAIN' });
+    await createStream({ name: 'PLAIN' });
     assert.equal(await nextAfterRestore('PLAIN'), 11);
   });
 
   it('resumes at the oldest message if a limit removed undelivered messages', async () => {
-    await makeStream({ name: 'LIMITED', max_msgs: 15 });
+    await createStream({ name: 'LIMITED', max_msgs: 15 });
     assert.equal(await nextAfterRestore('LIMITED'), 26);
   });
 
   it('resumes with the remaining messages of a work queue', async () => {
-    await makeStream({ name: 'WORK', retention: RetentionPolicy.Workqueue });
+    await createStream({ name: 'WORK', retention: RetentionPolicy.Workqueue });
     assert.equal(await nextAfterRestore('WORK'), 11);
   });
 
   it('resumes after its last acknowledged message in a stream with interest retention', async () => {
-    await makeStream({ name: 'INTEREST', retention: RetentionPolicy.Interest });
+    await createStream({ name: 'INTEREST', retention: RetentionPolicy.Interest });
     assert.equal(await nextAfterRestore('INTEREST'), 11);
   });
 
@@ -95,7 +95,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
    * Restores 40 messages with a consumer that was created, and possibly used, after the snapshot. Returns the first
    * sequence that the consumer delivers.
    */
-  async function restoreWithLater(name: string, more: Partial<ConsumerConfig>, used: bigint) {
+  async function restoreWithLateConsumer(name: string, more: Partial<ConsumerConfig>, used: bigint) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File });
       for (let id = 1; id <= 40; id += 1) await nc.jetstream().publish(`${name}.${id}`, `body ${id}`);
@@ -103,7 +103,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: [name] }));
     await withClient(server().url, (_, jsm) => jsm.streams.delete(name));
     const request = restoreRequest(settings(), result.directory ?? '');
-    const { result: plan } = await finishRun(planRestore(request, never));
+    const { result: plan } = await finishRun(planRestore(request, neverAborted));
     const [planned] = plan.streams;
     assert.ok(planned?.upload);
     const place = { consumer: used, stream: 40n };
@@ -111,21 +111,21 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const position = { delivered: place, ackFloor: place, ackPending: 0, redelivered: 0 };
     planned.expected.consumers = 1;
     planned.upload.source.missingConsumers = [{ name: 'LATER', config, position }];
-    const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
+    const [stream] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
     assert.deepEqual([stream?.compared, stream?.differences], ['equal', []]);
     return await withClient(server().url, async (nc) => {
       await nc.jetstream().publish(`${name}.41`, 'published after the restore');
-      return (await (await nc.jetstream().consumers.get(name, 'LATER')).next({ expires: patienceMs }))?.seq;
+      return (await (await nc.jetstream().consumers.get(name, 'LATER')).next({ expires: waitTimeoutMs }))?.seq;
     });
   }
 
   it('starts according to its configuration if it was never used', async () => {
-    assert.equal(await restoreWithLater('UNUSED', {}, 0n), 1);
+    assert.equal(await restoreWithLateConsumer('UNUSED', {}, 0n), 1);
   });
 
   it('skips no messages published after a restore if its start sequence is past the end of the backup', async () => {
     const start = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 60 };
-    assert.equal(await restoreWithLater('BEHIND', start, 0n), 41);
-    assert.equal(await restoreWithLater('USED', start, 2n), 41);
+    assert.equal(await restoreWithLateConsumer('BEHIND', start, 0n), 41);
+    assert.equal(await restoreWithLateConsumer('USED', start, 2n), 41);
   });
 });

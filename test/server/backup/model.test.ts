@@ -10,8 +10,8 @@ describe('random streams that are backed up and restored @full', () => {
     for (const seed of seeds) {
       it(`match the originals on nats-server ${version}, seed ${seed}`, async () => {
         const lines: string[] = [];
-        const asked = { firstSeed: seed, runs: 1, servers: [version], targets: [version], quiet: true };
-        const faults = await runModels(asked, (line) => lines.push(line));
+        const options = { firstSeed: seed, runs: 1, servers: [version], targets: [version], quiet: true };
+        const faults = await runModels(options, (line) => lines.push(line));
         assert.equal(faults, 0, lines.join('\n'));
       });
     }

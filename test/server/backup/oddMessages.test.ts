@@ -21,7 +21,7 @@ import { withClient } from '../../support/streams/sampleStreams';
  * Publishes messages with invalid and unterminated headers over the raw protocol, because no client library would send
  * them.
  */
-async function publishOdd({ host, port, url }: NatsServer): Promise<void> {
+async function publishMalformedHeaders({ host, port, url }: NatsServer): Promise<void> {
   await withClient(url, async (_, jsm) => {
     await jsm.streams.add({ name: 'ODD', subjects: ['odd'] });
     const socket = connect(port, host);
@@ -43,7 +43,7 @@ eachServerTiered('messages with malformed headers', (server) => {
     (await finishRun(verifyBackup({ source, parallel: 1, workerFile }, new AbortController().signal))).result;
 
   it('pass verification in a backup set, but are reported in a NATS CLI backup, where they could be corruption', async () => {
-    await publishOdd(server());
+    await publishMalformedHeaders(server());
     const settings = plainSettings(server().url);
     const { directory = '', streams } = (await runBackup(backupRequest(settings, temp('backups')))).result;
     assert.equal(streams[0]?.outcome, 'backedUp', streams[0]?.error?.message);

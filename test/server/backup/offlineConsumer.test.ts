@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy, nanos } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
-import { keptTempDir } from '../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,
   finishRun,
@@ -12,21 +12,21 @@ import {
   runRestore,
 } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { eachCluster } from '../../support/servers/cluster';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 eachCluster('the backup of a stream with a consumer whose only server is down @full', (cluster, version) => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
   const settings = () => plainSettings(cluster().url);
   const backUp = async (stream: string, data: boolean) =>
     (await runBackup(backupRequest(settings(), folder('backups'), { streams: [stream], data }))).result;
   const exportFiles = async () => {
     const request = { settings: settings(), directory: folder('config'), removeGone: true };
-    return (await finishRun(backupConfiguration(request, never))).result;
+    return (await finishRun(backupConfiguration(request, neverAborted))).result;
   };
 
   /** Creates an R3 stream with one R1 consumer on n3. The servers choose the placement, so it may take several tries. */
@@ -73,7 +73,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
       assert.equal(restored.streams[0]?.outcome, 'restored', restored.streams[0]?.error?.message);
       await withClient(url, async (nc) => {
         const consumer = await nc.jetstream().consumers.get('ORDERS', 'ONLINE');
-        assert.equal((await consumer.next({ expires: patienceMs }))?.seq, 2);
+        assert.equal((await consumer.next({ expires: waitTimeoutMs }))?.seq, 2);
       });
     });
   });

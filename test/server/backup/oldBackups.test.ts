@@ -21,22 +21,22 @@ import { oldNatsBackup } from '../../support/servers/natsCli';
 import { withNatsServer } from '../../support/servers/natsServer';
 import {
   deleteStream,
-  makeSampleStreams,
+  createSampleStreams,
   readStream,
   withClient,
   type ReadStream,
 } from '../../support/streams/sampleStreams';
-import { keptTempDir, useTempDir } from '../../support/disk/tempDir';
+import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 const streams = ['EVENTS', 'KV_settings', 'ORDERS'];
 const oldest = natsServerVersions[0] ?? '';
 /** Streams whose archives the tests arrange in legacy layouts. Only the configuration of the bucket is used. */
 const data = ['EVENTS', 'ORDERS'];
 
 describe('old backups @full', () => {
-  const kept = keptTempDir();
+  const kept = useSuiteTempDir();
   const original = new Map<string, ReadStream>();
   /** Folder with a backup of the oldest server, written by the real legacy NATS CLI. */
   const old = kept('old');
@@ -45,7 +45,7 @@ describe('old backups @full', () => {
 
   before(async () => {
     await withNatsServer({ version: oldest }, async ({ url }) => {
-      await makeSampleStreams(url);
+      await createSampleStreams(url);
       for (const stream of streams) original.set(stream, await readStream(url, stream));
       await oldNatsBackup(url, old);
       const { result } = await runBackup(backupRequest(plainSettings(url), kept('sets')));
@@ -59,7 +59,7 @@ describe('old backups @full', () => {
 
     async function plan(source: string) {
       const request = { settings: settings(), source, updateStreams: false, workerFile };
-      return (await finishRun(planConfiguration(request, never))).result;
+      return (await finishRun(planConfiguration(request, neverAborted))).result;
     }
 
     /**
@@ -69,14 +69,14 @@ describe('old backups @full', () => {
     async function restoreConfiguration(source: string): Promise<{ created: string[]; problems: string[] }> {
       const made = await plan(source);
       const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(request, made, never))).result;
+      const { applied, failed } = (await finishRun(applyConfiguration(request, made, neverAborted))).result;
       assert.deepEqual(failed, []);
       for (const { differences } of applied) assert.deepEqual(differences, []);
       const created = applied.map(({ action, stream, consumer }) => `${action} ${stream}/${consumer ?? ''}`);
       return { created, problems: made.problems.map(({ message }) => message) };
     }
 
-    async function restored(source: string, count: number): Promise<void> {
+    async function assertRestores(source: string, count: number): Promise<void> {
       const { result } = await runRestore(restoreRequest(settings(), source));
       assert.equal(result.streams.length, count);
       for (const { name, outcome, differences, error } of result.streams) {
@@ -109,7 +109,7 @@ describe('old backups @full', () => {
       const last = source.streams.map(({ name }) => name);
       assert.deepEqual([source.kind, last.length], ['flatFolder', 1]);
       assert.deepEqual([...last, ...(source.configurationOnly ?? [])].sort(), streams);
-      await restored(old, 1);
+      await assertRestores(old, 1);
       const { plan: made } = await runRestore(
         restoreRequest(settings(), old, { streams: source.configurationOnly ?? [] }),
       );
@@ -125,14 +125,14 @@ describe('old backups @full', () => {
       for (const stream of data) copyFileSync(join(old, `stream_${stream}.json`), temp('tgz', `stream_${stream}.json`));
       copyFileSync(join(old, 'stream_KV_settings.json'), temp('tgz', 'stream_KV_settings.json'));
       copyFileSync(raw('EVENTS'), temp('tgz', 'stream_EVENTS.tgz'));
-      writeFileSync(temp('tgz', 'stream_ORDERS.tgz'), gzipSync(plainTar(raw('ORDERS'))));
-      await restored(temp('tgz'), data.length);
+      writeFileSync(temp('tgz', 'stream_ORDERS.tgz'), gzipSync(readDecompressedTar(raw('ORDERS'))));
+      await assertRestores(temp('tgz'), data.length);
       for (const stream of data) await deleteStream(server().url, stream);
       copyFileSync(temp('tgz', 'stream_ORDERS.tgz'), temp('alone', 'stream_ORDERS.tgz'));
       copyFileSync(raw('EVENTS'), temp('alone', 'stream_EVENTS.tgz'));
-      await restored(temp('alone'), data.length);
+      await assertRestores(temp('alone'), data.length);
       for (const stream of data) await deleteStream(server().url, stream);
-      await restored(temp('alone', 'stream_ORDERS.tgz'), 1);
+      await assertRestores(temp('alone', 'stream_ORDERS.tgz'), 1);
     });
 
     it('rejects an archive that is named after another stream', async () => {
@@ -141,24 +141,24 @@ describe('old backups @full', () => {
       const { plan: made } = await runRestore(restoreRequest(settings(), source));
       const named = /stream_X\.tgz is named for stream X, but it is the archive of stream ORDERS/;
       assert.match(made.streams[0]?.error?.message ?? '', named);
-      const verified = await finishRun(verifyBackup({ source, parallel: 1, workerFile }, never));
+      const verified = await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted));
       assert.match(verified.result.archives[0]?.problems[0]?.message ?? '', named);
     });
 
     it('accepts a gzip archive whose tar is padded with zeros', async () => {
-      const tar = plainTar(raw('ORDERS'));
+      const tar = readDecompressedTar(raw('ORDERS'));
       const padded = Buffer.concat([tar, Buffer.alloc(-tar.length & 10239), Buffer.alloc(3 * 1024 * 1024)]);
       writeFileSync(temp('stream_ORDERS.tgz'), gzipSync(padded));
-      await restored(temp(), 1);
+      await assertRestores(temp(), 1);
     });
 
     it('rejects damaged archives without uploading them', async () => {
-      const whole = gzipSync(plainTar(raw('ORDERS')));
+      const intactArchive = gzipSync(readDecompressedTar(raw('ORDERS')));
       const damages: [name: string, bytes: Buffer, code: string][] = [
-        ['cut', whole.subarray(0, whole.length - 100), 'archiveTruncated'],
-        ['flipped', flipped(whole, whole.length >> 1), 'archiveDamaged'],
-        ['checksum', flipped(whole, whole.length - 6), 'archiveDamaged'],
-        ['short', gzipSync(plainTar(raw('ORDERS')).subarray(0, -2048)), 'archiveTruncated'],
+        ['cut', intactArchive.subarray(0, intactArchive.length - 100), 'archiveTruncated'],
+        ['flipped', flipBit(intactArchive, intactArchive.length >> 1), 'archiveDamaged'],
+        ['checksum', flipBit(intactArchive, intactArchive.length - 6), 'archiveDamaged'],
+        ['short', gzipSync(readDecompressedTar(raw('ORDERS')).subarray(0, -2048)), 'archiveTruncated'],
         ['empty', gzipSync(Buffer.alloc(0)), 'archiveTruncated'],
         ['cut S2', readFileSync(raw('ORDERS')).subarray(0, -20), 'archiveTruncated'],
         ['text', Buffer.from('no archive'), 'archiveDamaged'],
@@ -172,14 +172,14 @@ describe('old backups @full', () => {
           `${name}: ${made.streams[0]?.error?.message}`,
         );
         const request = { source: temp(), parallel: 1, workerFile };
-        assert.equal((await finishRun(verifyBackup(request, never))).result.whole, false, name);
+        assert.equal((await finishRun(verifyBackup(request, neverAborted))).result.whole, false, name);
       }
       assert.deepEqual(await streamNames(server().url), []);
     });
 
     it('restores the configuration of consumers that exist only in the archive', async () => {
       mkdirSync(temp('alone'));
-      writeFileSync(temp('alone', 'stream_ORDERS.tgz'), gzipSync(plainTar(raw('ORDERS'))));
+      writeFileSync(temp('alone', 'stream_ORDERS.tgz'), gzipSync(readDecompressedTar(raw('ORDERS'))));
       const expected = ['create ORDERS/', 'create ORDERS/DISPATCH', 'create ORDERS/NEW'];
       assert.deepEqual((await restoreConfiguration(temp('alone'))).created, expected);
       await deleteStream(server().url, 'ORDERS');
@@ -201,7 +201,7 @@ describe('old backups @full', () => {
 
   eachServer('written by the legacy NATS CLI', (server, version) => {
     it('can be created and restored on every server version', async () => {
-      await makeSampleStreams(server().url);
+      await createSampleStreams(server().url);
       const folder = kept(`old ${version}`);
       await oldNatsBackup(server().url, folder);
       const { streams: held } = await inspectSource(folder);
@@ -223,7 +223,7 @@ describe('old backups @full', () => {
 });
 
 /** Returns the decompressed content of an S2 archive. */
-function plainTar(path: string): Buffer {
+function readDecompressedTar(path: string): Buffer {
   const parts: Buffer[] = [];
   const decoder = new S2Decoder((bytes) => parts.push(Buffer.from(bytes)));
   decoder.write(readFileSync(path));
@@ -231,7 +231,7 @@ function plainTar(path: string): Buffer {
   return Buffer.concat(parts);
 }
 
-function flipped(bytes: Buffer, at: number): Buffer {
+function flipBit(bytes: Buffer, at: number): Buffer {
   const copy = Buffer.from(bytes);
   copy.writeUInt8(copy.readUInt8(at) ^ 0x10, at);
   return copy;

@@ -4,7 +4,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { startRelay } from '../../support/servers/relay';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 
 describe('a backup of a stream that is already being backed up @full', () => {
   const temp = useTempDir();
@@ -12,7 +12,7 @@ describe('a backup of a stream that is already being backed up @full', () => {
 
   it('waits for the other snapshot to finish and reports the wait', async () => {
     await withNatsServer({ version }, async (server) => {
-      await makeBigStream(server.url, { name: 'BIG', megabytes: 32 });
+      await createBigStream(server.url, { name: 'BIG', megabytes: 32 });
       const relay = await startRelay({ target: `127.0.0.1:${server.port}`, bytesPerSecond: 5 * 1024 * 1024 });
       try {
         const first = runBackup(backupRequest(plainSettings(relay.url), temp('first')));

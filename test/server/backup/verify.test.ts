@@ -10,16 +10,16 @@ import {
   plainSettings,
   runBackup,
   workerFile,
-  type Ran,
+  type CompletedRun,
 } from '../../support/engine/engineRun';
 import { natsCliOk } from '../../support/servers/natsCli';
-import { makeSampleStreams } from '../../support/streams/sampleStreams';
-import { keptTempDir, useTempDir } from '../../support/disk/tempDir';
+import { createSampleStreams } from '../../support/streams/sampleStreams';
+import { useSuiteTempDir, useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
 const signal = new AbortController().signal;
 
-async function verify(source: string, abort = signal): Promise<Ran<VerifyResult>> {
+async function verify(source: string, abort = signal): Promise<CompletedRun<VerifyResult>> {
   return await finishRun(verifyBackup({ source, parallel: 2, workerFile }, abort));
 }
 
@@ -51,22 +51,22 @@ function replaceIn(file: string, from: string | RegExp, to: string): void {
 eachServerTiered('verification', (server, version) => {
   const archive = hasArchiveV2(version) ? 'stream.arc.s2' : 'stream.tar.s2';
   const other = hasArchiveV2(version) ? 'stream.tar.s2' : 'stream.arc.s2';
-  const made = keptTempDir();
+  const fixtureDir = useSuiteTempDir();
   const temp = useTempDir();
   let set: string;
 
   before(async () => {
-    await makeSampleStreams(server().url);
+    await createSampleStreams(server().url);
     const settings = plainSettings(server().url);
-    const request = backupRequest(settings, made('backups'), {
+    const request = backupRequest(settings, fixtureDir('backups'), {
       streams: ['EVENTS', 'KV_settings', 'ORDERS', 'NOWHERE'],
     });
     const { directory } = (await runBackup(request)).result;
     assert.ok(directory);
     set = directory;
     const cli = (...args: string[]) => natsCliOk(['--server', server().url, ...args]);
-    await cli('backup', 'account', made('account'), '--force');
-    await cli('backup', 'stream', 'ORDERS', made('orders'), '--no-progress');
+    await cli('backup', 'account', fixtureDir('account'), '--force');
+    await cli('backup', 'stream', 'ORDERS', fixtureDir('orders'), '--no-progress');
   });
 
   /** Copies a backup folder so that a test can damage the copy. */
@@ -204,7 +204,7 @@ eachServerTiered('verification', (server, version) => {
   describe('of NATS CLI backups', () => {
     it('reports an account backup and a stream backup as intact', async () => {
       for (const folder of ['account', 'orders']) {
-        const { result } = await verify(made(folder));
+        const { result } = await verify(fixtureDir(folder));
         assert.deepEqual(problemsOf(result), []);
         assert.deepEqual(result.notBackedUp, []);
         const orders = result.archives.find(({ stream }) => stream === 'ORDERS');
@@ -263,7 +263,7 @@ eachServerTiered('verification', (server, version) => {
     ];
     for (const [name, damage, problems] of damages) {
       it(`finds ${name}`, async () => {
-        const copy = copyOf(made('account'));
+        const copy = copyOf(fixtureDir('account'));
         damage(copy);
         const { result } = await verify(copy);
         assert.deepEqual(problemsOf(result), problems);
@@ -272,7 +272,7 @@ eachServerTiered('verification', (server, version) => {
     }
 
     it('warns about a file that prevents the NATS CLI from restoring the account', async () => {
-      const copy = copyOf(made('account'));
+      const copy = copyOf(fixtureDir('account'));
       writeFileSync(join(copy, 'README.md'), 'mine');
       const { result, messages } = await verify(copy);
       assert.equal(result.whole, true);
@@ -283,7 +283,7 @@ eachServerTiered('verification', (server, version) => {
     });
 
     it('detects the archive format from the content, not the file name', async () => {
-      const copy = copyOf(made('orders'));
+      const copy = copyOf(fixtureDir('orders'));
       renameSync(join(copy, archive), join(copy, other));
       const { result } = await verify(copy);
       assert.equal(result.whole, true);
@@ -292,8 +292,8 @@ eachServerTiered('verification', (server, version) => {
 
     if (hasArchiveV2(version)) {
       it('verifies a backup from which the NATS CLI removed messages', async () => {
-        await natsCliOk(['backup', 'edit', made('orders'), temp('edited'), '--first-seq', '100']);
-        await natsCliOk(['backup', 'edit', made('orders'), temp('renumbered'), '--last-seq', '100', '--renumber']);
+        await natsCliOk(['backup', 'edit', fixtureDir('orders'), temp('edited'), '--first-seq', '100']);
+        await natsCliOk(['backup', 'edit', fixtureDir('orders'), temp('renumbered'), '--last-seq', '100', '--renumber']);
         for (const [folder, count] of [
           ['edited', 401],
           ['renumbered', 100],

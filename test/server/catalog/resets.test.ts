@@ -238,7 +238,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
       });
       results.push(await backUp(old.url));
       await old.end();
-      restarted = await old.again();
+      restarted = await old.restart();
       const last = await backUp(old.url);
       await runRestore(restoreRequest(plainSettings(moved.url), last.directory));
       results.push(last, await backUp(moved.url));

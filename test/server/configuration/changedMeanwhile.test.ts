@@ -84,12 +84,12 @@ eachServerTiered('changes between planning and applying', (server, version) => {
   it('does not apply a file that was edited after planning', async () => {
     const file = join(await exportAll(), 'stream_ORDERS.json');
     const text = readFileSync(file, 'utf8');
-    const describe = (what: string) =>
+    const setDescription = (what: string) =>
       writeFileSync(file, text.replace('"name"', `"description": ${JSON.stringify(what)},\n  "name"`));
-    describe('as planned');
+    setDescription('as planned');
     const plan = await planFrom(file);
     assert.equal(plan.items[0]?.change.action, 'update');
-    describe('as shown beside the plan');
+    setDescription('as shown beside the plan');
     const { applied, failed } = await apply(plan);
     assert.deepEqual([applied, failed.map(({ error }) => error.code)], [[], ['changedMeanwhile']]);
     assert.equal((await apply(await planFrom(file))).applied.length, 1);

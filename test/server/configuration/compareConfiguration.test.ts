@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy } from 'nats';
-import { inFormOf } from '../../../src/engine/config/verdict/inFormOf';
+import { formatToMatch } from '../../../src/engine/config/verdict/formatToMatch';
 import type { ComparedConfiguration } from '../../../src/engine/configurationResults';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import {
@@ -18,7 +18,7 @@ import {
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
 import { natsCliOk } from '../../support/servers/natsCli';
-import { deleteStream, makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
@@ -51,7 +51,7 @@ eachServerTiered('configuration comparison', (server) => {
     writeFileSync(file, text.replace(what, by));
   };
 
-  beforeEach(() => makeSampleStreams(server().url));
+  beforeEach(() => createSampleStreams(server().url));
   afterEach(() =>
     withClient(server().url, async (_, jsm) => {
       for (const name of await jsm.streams.names().next()) await jsm.streams.delete(name);
@@ -86,7 +86,7 @@ eachServerTiered('configuration comparison', (server) => {
     const { pairs } = await withLive(folder, { streams: ['ORDERS'] });
     assert.deepEqual(statesOf({ pairs }), ['ORDERS same', 'ORDERS/DISPATCH same', 'ORDERS/NEW onlyLive']);
     const formed = pairs.flatMap(({ left, right, server: facts }) =>
-      left && right ? [inFormOf(right.kind, right.config, readFileSync(left.file, 'utf8'), facts)] : [],
+      left && right ? [formatToMatch(right.kind, right.config, readFileSync(left.file, 'utf8'), facts)] : [],
     );
     assert.deepEqual(formed, Object.values(texts));
     await withClient(server().url, (_, jsm) => jsm.consumers.update('ORDERS', 'DISPATCH', { max_ack_pending: 7 }));
@@ -94,7 +94,7 @@ eachServerTiered('configuration comparison', (server) => {
     assert.deepEqual(dispatch?.compared.changes, [{ field: 'max_ack_pending', from: 1000, to: 7 }]);
     assert.ok(dispatch?.right);
     assert.equal(
-      inFormOf('consumer', dispatch.right.config, texts['stream_ORDERS_consumer_DISPATCH.json'], dispatch.server),
+      formatToMatch('consumer', dispatch.right.config, texts['stream_ORDERS_consumer_DISPATCH.json'], dispatch.server),
       '{"durable_name": "DISPATCH",\r\n "max_deliver": 5,\r\n "ack_policy": "explicit",\r\n "max_ack_pending": 7}\r\n',
     );
   });

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { AckPolicy } from 'nats';
-import { configurationFolderOf } from '../../../src/engine/backupSet/configuration/folder';
-import { undoFolderOf } from '../../../src/engine/backupSet/configuration/saved';
+import { configurationFolderOf } from '../../../src/engine/backupSet/configuration/configurationFolder';
+import { undoFolderOf } from '../../../src/engine/backupSet/configuration/saveConfigurations';
 import type { BackupConfigurationResult, RestoreConfigurationResult } from '../../../src/engine/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import {
@@ -16,7 +16,7 @@ import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/p
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
-import { deleteStream, makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 const never = new AbortController().signal;
@@ -41,7 +41,7 @@ eachServerTiered('configuration backup and restore', (server) => {
   };
 
   const temp = useTempDir();
-  before(() => makeSampleStreams(server().url));
+  before(() => createSampleStreams(server().url));
 
   it('recreates deleted streams and consumers so that the next export is byte-identical', async () => {
     const folder = configurationFolderOf(temp(), 'test');
@@ -85,11 +85,11 @@ eachServerTiered('configuration backup and restore', (server) => {
       writeFileSync(join(folder, name), text);
     }
     const gone = ['stream_EDITED_consumer_c.json', 'stream_GONE.json', 'stream_GONE_consumer_c.json'];
-    const told = (await backUp(folder)).gone;
-    assert.deepEqual(namesOf(told), gone);
+    const reported = (await backUp(folder)).gone;
+    assert.deepEqual(namesOf(reported), gone);
     assert.deepEqual((await backUp(folder, { streams: ['ORDERS'] })).gone, []);
     const before = readAll(folder);
-    const removed = await backUp(folder, { removeGone: told });
+    const removed = await backUp(folder, { removeGone: reported });
     assert.deepEqual([removed.gone, removed.removed], [[], gone]);
     const kept = readAll(removed.replaced ?? '');
     for (const name of gone) assert.equal(kept[name], before[name]);

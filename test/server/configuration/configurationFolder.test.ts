@@ -24,7 +24,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
   const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
     withClient(server().url, (_, manager) => body(manager));
   /** Lists the configurations in a folder as `stream[/consumer]`. */
-  const held = async (path = temp('config')) => {
+  const listConfigurations = async (path = temp('config')) => {
     const { configurations, problems } = await readConfigurations(path);
     assert.deepEqual(problems, []);
     return configurations.map((each) => (each.kind === 'stream' ? each.stream : `${each.stream}/${each.consumer}`));
@@ -63,11 +63,11 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     writeFileSync(file('stream_ORDERS_consumer_NEW.json'), edited);
     const replacing = await backUp();
     assert.deepEqual(replacing.written, ['stream_ORDERS_consumer_NEW.json']);
-    assert.deepEqual(await held(replacing.replaced), ['ORDERS', 'ORDERS/NEW']);
+    assert.deepEqual(await listConfigurations(replacing.replaced), ['ORDERS', 'ORDERS/NEW']);
     await jsm((manager) => manager.consumers.delete('ORDERS', 'OLD'));
     const removing = await backUp({ removeGone: (await backUp()).gone });
     assert.deepEqual(removing.removed, ['stream_ORDERS_consumer_OLD.json']);
-    assert.deepEqual(await held(removing.replaced), ['ORDERS', 'ORDERS/OLD']);
+    assert.deepEqual(await listConfigurations(removing.replaced), ['ORDERS', 'ORDERS/OLD']);
     await jsm(async (manager) => {
       await manager.streams.add({ name: 'LOST', subjects: ['lost'] });
       await manager.consumers.add('LOST', { durable_name: 'C', ack_policy: AckPolicy.Explicit });
@@ -76,7 +76,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     });
     const { gone } = await backUp();
     const both = await backUp({ removeGone: gone });
-    assert.deepEqual(await held(both.replaced), ['LOST', 'LOST/C']);
+    assert.deepEqual(await listConfigurations(both.replaced), ['LOST', 'LOST/C']);
   });
 
   it('keeps one file per stream and consumer if names differ only in case', async () => {
@@ -90,9 +90,9 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     });
     // This backup does not read the other streams, so their files must be unchanged.
     await backUp({ streams: ['orders'] });
-    assert.deepEqual(await held(), ['ORDERS', 'ORDERS/NEW', 'orders', 'orders/NEW']);
+    assert.deepEqual(await listConfigurations(), ['ORDERS', 'ORDERS/NEW', 'orders', 'orders/NEW']);
     await backUp();
-    assert.deepEqual(await held(), ['ORDERS', 'ORDERS/NEW', 'ORDERS/new', 'orders', 'orders/NEW']);
+    assert.deepEqual(await listConfigurations(), ['ORDERS', 'ORDERS/NEW', 'ORDERS/new', 'orders', 'orders/NEW']);
     assert.deepEqual((await backUp()).written, []);
     await jsm(async (manager) => {
       await manager.streams.delete('orders');
@@ -100,7 +100,7 @@ eachServerTiered('repeated backups into a configuration folder', (server) => {
     });
     const { gone, replaced } = await backUp();
     assert.deepEqual([gone.length, replaced], [3, undefined]);
-    assert.deepEqual(await held(), ['ORDERS', 'ORDERS/NEW', 'ORDERS/new', 'orders', 'orders/NEW']);
+    assert.deepEqual(await listConfigurations(), ['ORDERS', 'ORDERS/NEW', 'ORDERS/new', 'orders', 'orders/NEW']);
     await backUp({ removeGone: gone });
     assert.deepEqual(readdirSync(temp('config')), before);
   });

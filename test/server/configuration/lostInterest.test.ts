@@ -59,7 +59,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     return (await finishRun(planConfiguration(request, never))).result;
   }
 
-  const foreseen = ({ items }: ConfigurationPlan) =>
+  const predictedDeletions = ({ items }: ConfigurationPlan) =>
     items.flatMap(({ change: { consumer: name, deletes } }) =>
       deletes === undefined ? [] : [[name, deletes.messages, deletes.exact]],
     );
@@ -74,9 +74,9 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     await fill('C');
     const plan = await planOf(consumer('C', { filter_subject: 'S.a' }));
     if (isAtLeast(version, 10)) {
-      assert.deepEqual(foreseen(plan), [['C', 5, true]]);
+      assert.deepEqual(predictedDeletions(plan), [['C', 5, true]]);
       assert.deepEqual(await apply(plan), ['C confirmationRequired']);
-    } else assert.deepEqual(foreseen(plan), []);
+    } else assert.deepEqual(predictedDeletions(plan), []);
     assert.equal(await messages(), 10);
     assert.deepEqual(await apply(plan, 'S'), []);
     const left = isAtLeast(version, 10) ? 5 : 10;
@@ -87,9 +87,9 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
     if (!isAtLeast(version, 10)) this.skip();
     await fill('A', 'B');
     const narrow = { filter_subject: 'S.a' };
-    assert.deepEqual(foreseen(await planOf(consumer('A', narrow))), []);
+    assert.deepEqual(predictedDeletions(await planOf(consumer('A', narrow))), []);
     const plan = await planOf(consumer('A', narrow), consumer('B', narrow));
-    assert.deepEqual(foreseen(plan), [['B', 5, true]]);
+    assert.deepEqual(predictedDeletions(plan), [['B', 5, true]]);
     assert.deepEqual(await apply(plan), ['B confirmationRequired']);
     assert.equal(await messages(), 10);
   });
@@ -106,7 +106,7 @@ eachServerTiered('consumer changes that delete messages from an interest stream'
   it('counts the messages that are lost when inactive_threshold deletes the consumer', async () => {
     await fill('C');
     const plan = await planOf(consumer('C', { inactive_threshold: 100_000_000 }));
-    assert.deepEqual(foreseen(plan), [['C', 10, true]]);
+    assert.deepEqual(predictedDeletions(plan), [['C', 10, true]]);
     assert.deepEqual(await apply(plan), ['C confirmationRequired']);
     assert.deepEqual(await apply(plan, 'S'), []);
     await eventually(async () => assert.equal(await messages(), 0));

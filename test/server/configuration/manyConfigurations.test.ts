@@ -11,7 +11,7 @@ import { eachServer } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
-import { neverLong } from '../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../support/vscode/threadLoad';
 
 const never = new AbortController().signal;
 const streams = 2000;
@@ -58,7 +58,7 @@ eachServer(`the configuration of ${streams} streams @full`, (server) => {
       [],
     );
     const changes = { ...request, updateStreams: true, overrides: { config: { description: 'reviewed' } } };
-    const all = await neverLong('planning a change of each', () => finishRun(planConfiguration(changes, never)));
+    const all = await assertNonBlocking('planning a change of each', () => finishRun(planConfiguration(changes, never)));
     assert.equal(all.result.items.filter(({ change }) => change.action === 'update').length, streams);
     assert.ok(all.result.asked.questions >= streams);
   });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
-import { messagesAtStake } from '../../../src/engine/jobs/configuration/plan/messagesAtStake';
+import { countMessagesAtRisk } from '../../../src/engine/jobs/configuration/plan/messagesAtRisk';
 import type { MessagesAtStake } from '../../../src/engine/configurationResults';
 import type { StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -10,7 +10,7 @@ import { eachServerTiered } from '../../support/servers/eachServer';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
@@ -45,22 +45,22 @@ eachServerTiered('messagesAtStake', (server, version) => {
     });
 
   /** Applies a change, and returns the prediction and the number of messages that were actually deleted. */
-  async function applied(
+  async function applyChange(
     change: Partial<StreamConfig>,
   ): Promise<{ foreseen: MessagesAtStake | undefined; gone: number }> {
     const info = await api.streamInfo('S');
     const wanted: StreamConfig = { ...info.config, ...change };
-    const foreseen = await messagesAtStake(api, info, wanted);
+    const foreseen = await countMessagesAtRisk(api, info, wanted);
     await api.updateStream(wanted);
     const expected = info.state.messages - (foreseen?.messages ?? 0);
-    return { foreseen, gone: info.state.messages - (await settled(expected)) };
+    return { foreseen, gone: info.state.messages - (await awaitStableCount(expected)) };
   }
 
   /**
    * Returns the message count once it is stable, because some messages are deleted shortly after the server replies.
    * Waits much longer if the count is not the expected one, because a busy server may not have started deleting yet.
    */
-  async function settled(expected: number): Promise<number> {
+  async function awaitStableCount(expected: number): Promise<number> {
     let [messages, since] = [-1, Date.now()];
     return await eventually(async () => {
       const { state } = await api.streamInfo('S');
@@ -70,52 +70,52 @@ eachServerTiered('messagesAtStake', (server, version) => {
     });
   }
 
-  async function exactly(
+  async function assertExactPrediction(
     config: Partial<StreamConfig>,
     change: Partial<StreamConfig>,
     expected: number,
   ): Promise<void> {
     await fill(config);
-    const { foreseen, gone } = await applied(change);
+    const { foreseen, gone } = await applyChange(change);
     assert.equal(gone, expected);
     assert.equal(foreseen?.messages ?? 0, expected, foreseen?.reason);
     if (expected > 0) assert.equal(foreseen?.exact, true);
   }
 
-  const held = 100 - deleted.length;
+  const storedCount = 100 - deleted.length;
   for (const storage of ['file', 'memory'] as const) {
     describe(`with ${storage} storage`, () => {
-      it('counts the messages above max_msgs', () => exactly({ storage }, { max_msgs: 10 }, held - 10));
+      it('counts the messages above max_msgs', () => assertExactPrediction({ storage }, { max_msgs: 10 }, storedCount - 10));
 
       it('counts no messages if the new limit is above the current count', () =>
-        exactly({ storage, max_msgs: 5000 }, { max_msgs: 500 }, 0));
+        assertExactPrediction({ storage, max_msgs: 5000 }, { max_msgs: 500 }, 0));
 
       it('counts the messages above max_msgs with discard "new" only on 2.9', () =>
-        exactly({ storage, discard: 'new' }, { max_msgs: 10 }, isAtLeast(version, 10) ? 0 : held - 10));
+        assertExactPrediction({ storage, discard: 'new' }, { max_msgs: 10 }, isAtLeast(version, 10) ? 0 : storedCount - 10));
 
       it('counts the messages that discard "new" kept if discard changes to "old"', async () => {
         await fill({ storage, discard: 'new' });
-        const first = await applied({ max_msgs: 10 });
-        const second = await applied({ max_msgs: 10, discard: 'old' });
-        assert.equal(first.gone + second.gone, held - 10);
+        const first = await applyChange({ max_msgs: 10 });
+        const second = await applyChange({ max_msgs: 10, discard: 'old' });
+        assert.equal(first.gone + second.gone, storedCount - 10);
         assert.equal(second.foreseen?.messages ?? 0, second.gone);
       });
 
       it('counts the messages above a lowered max_msgs_per_subject', () =>
-        exactly({ storage, max_msgs_per_subject: 50 }, { max_msgs_per_subject: 2 }, held - 14));
+        assertExactPrediction({ storage, max_msgs_per_subject: 50 }, { max_msgs_per_subject: 2 }, storedCount - 14));
 
       it('counts the messages above a newly set max_msgs_per_subject, which servers before 2.12 delete on later publishes', async () => {
-        if (isAtLeast(version, 12)) return await exactly({ storage }, { max_msgs_per_subject: 2 }, held - 14);
+        if (isAtLeast(version, 12)) return await assertExactPrediction({ storage }, { max_msgs_per_subject: 2 }, storedCount - 14);
         await fill({ storage });
-        const { foreseen, gone } = await applied({ max_msgs_per_subject: 2 });
+        const { foreseen, gone } = await applyChange({ max_msgs_per_subject: 2 });
         assert.equal(gone, 0);
-        assert.equal(foreseen?.messages, held - 14);
+        assert.equal(foreseen?.messages, storedCount - 14);
         assert.match(foreseen.reason, /^later, with the next messages of each subject/);
         await publish(7);
         // With file storage each new message evicts one old message. With memory storage it evicts all that exceed the
         // limit.
-        const left = storage === 'file' ? held : 14;
-        assert.equal(await settled(left), left);
+        const left = storage === 'file' ? storedCount : 14;
+        assert.equal(await awaitStableCount(left), left);
       });
 
       it('sends no request if the stream info is sufficient', async () => {
@@ -123,18 +123,18 @@ eachServerTiered('messagesAtStake', (server, version) => {
         const info = await api.streamInfo('S');
         const closed = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
         await closed.connection.close();
-        const stake = (change: Partial<StreamConfig>) => messagesAtStake(closed, info, { ...info.config, ...change });
-        assert.equal((await stake({ max_msgs: 10 }))?.exact, true);
-        assert.equal((await stake({ max_bytes: 10 }))?.exact, false);
-        const none = { max_age: 3600e9, max_msgs_per_subject: held };
-        assert.equal(await stake(none), undefined);
-        assert.match((await stake({ max_msgs_per_subject: 1 }))?.reason ?? '', /cannot be counted/);
+        const predict = (change: Partial<StreamConfig>) => countMessagesAtRisk(closed, info, { ...info.config, ...change });
+        assert.equal((await predict({ max_msgs: 10 }))?.exact, true);
+        assert.equal((await predict({ max_bytes: 10 }))?.exact, false);
+        const none = { max_age: 3600e9, max_msgs_per_subject: storedCount };
+        assert.equal(await predict(none), undefined);
+        assert.match((await predict({ max_msgs_per_subject: 1 }))?.reason ?? '', /cannot be counted/);
       });
 
       it('estimates the messages above max_bytes', async () => {
         await fill({ storage });
         const { bytes } = (await api.streamInfo('S')).state;
-        const { foreseen, gone } = await applied({ max_bytes: Math.floor(bytes / 2) });
+        const { foreseen, gone } = await applyChange({ max_bytes: Math.floor(bytes / 2) });
         assert.equal(foreseen?.exact, false);
         assert.ok(Math.abs((foreseen?.messages ?? 0) - gone) <= 2, `${foreseen?.messages} foreseen, ${gone} gone`);
         assert.ok(gone >= 40, `${gone} gone`);
@@ -142,17 +142,17 @@ eachServerTiered('messagesAtStake', (server, version) => {
 
       it('counts all messages from 2.14 on if a stream without consumers changes to interest retention, which 2.9 rejects', async () => {
         if (isAtLeast(version, 10))
-          return await exactly({ storage }, { retention: 'interest' }, isAtLeast(version, 14) ? held : 0);
+          return await assertExactPrediction({ storage }, { retention: 'interest' }, isAtLeast(version, 14) ? storedCount : 0);
         await fill({ storage });
-        await assert.rejects(applied({ retention: 'interest' }), { serverCode: 10052 });
-        assert.equal(await settled(held), held);
+        await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
+        assert.equal(await awaitStableCount(storedCount), storedCount);
       });
 
       it('counts no messages if unrelated fields change', () =>
-        exactly({ storage }, { description: 'x', deny_delete: true, max_msg_size: 10, duplicate_window: 1e9 }, 0));
+        assertExactPrediction({ storage }, { description: 'x', deny_delete: true, max_msg_size: 10, duplicate_window: 1e9 }, 0));
 
       it('counts no messages if the stream is sealed', () =>
-        exactly({ storage, max_age: 3600e9 }, { sealed: true, max_age: 0 }, 0));
+        assertExactPrediction({ storage, max_age: 3600e9 }, { sealed: true, max_age: 0 }, 0));
     });
   }
 
@@ -176,7 +176,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
         for (let id = 0; id < 20; id += 1) await nc.jetstream().publish(`S.${id % 2}`);
       });
       const limited = { ...config, max_msgs_per_subject: 3 };
-      const foreseen = await messagesAtStake(own, await own.streamInfo('S'), limited);
+      const foreseen = await countMessagesAtRisk(own, await own.streamInfo('S'), limited);
       assert.equal(foreseen?.messages, 14);
       await own.updateStream(limited);
     });
@@ -193,7 +193,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
       const published = Date.now();
       await publish(40);
       const age = Math.round(pause * 0.9);
-      const { foreseen, gone } = await applied({ max_age: age * 1e6, duplicate_window: 1e9 });
+      const { foreseen, gone } = await applyChange({ max_age: age * 1e6, duplicate_window: 1e9 });
       if (Date.now() - published < age) {
         assert.equal(foreseen?.exact, true);
         assert.equal(foreseen?.messages, 57);
@@ -208,7 +208,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
 
   it('returns an upper bound if several limits are lowered together', async () => {
     await fill({ max_msgs_per_subject: 50 });
-    const { foreseen, gone } = await applied({ max_msgs: 50, max_msgs_per_subject: 5 });
+    const { foreseen, gone } = await applyChange({ max_msgs: 50, max_msgs_per_subject: 5 });
     assert.equal(foreseen?.exact, false);
     assert.ok((foreseen?.messages ?? 0) >= gone && gone > 0, `${foreseen?.messages} foreseen, ${gone} gone`);
   });
@@ -218,12 +218,12 @@ eachServerTiered('messagesAtStake', (server, version) => {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.consumers.add('S', { durable_name: 'C', ack_policy: 'all' as never });
       const consumer = await nc.jetstream().consumers.get('S', 'C');
-      for await (const message of await consumer.fetch({ max_messages: 30, expires: patienceMs })) {
+      for await (const message of await consumer.fetch({ max_messages: 30, expires: waitTimeoutMs })) {
         if (message.info.streamSequence >= 32) await message.ackAck();
       }
     });
-    if (!isAtLeast(version, 10)) return await assert.rejects(applied({ retention: 'interest' }), { serverCode: 10052 });
-    const { foreseen, gone } = await applied({ retention: 'interest' });
+    if (!isAtLeast(version, 10)) return await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
+    const { foreseen, gone } = await applyChange({ retention: 'interest' });
     assert.equal(foreseen?.exact, false);
     assert.equal(foreseen?.messages, gone);
     assert.equal(gone, 30);
@@ -236,7 +236,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
       await nc.flush();
     });
     await eventually(async () => assert.equal((await api.streamInfo('S')).state.messages, 3000));
-    const { foreseen, gone } = await applied({ max_msgs_per_subject: 1 });
+    const { foreseen, gone } = await applyChange({ max_msgs_per_subject: 1 });
     assert.deepEqual([foreseen?.messages, foreseen?.exact, gone], [1500, true, 1500]);
   });
 });

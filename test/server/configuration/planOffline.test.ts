@@ -11,14 +11,14 @@ import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { startCluster, type Cluster } from '../../support/servers/cluster';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { keptTempDir } from '../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
 describe(`configuration plans while one server of a nats-server ${version} cluster is down @full`, () => {
-  const temp = keptTempDir();
+  const temp = useSuiteTempDir();
   let cluster: Cluster | undefined;
   let settings: ConnectionSettings;
   let api: JetStreamApi;
@@ -36,16 +36,16 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     const { cluster: home } = await first.createStream({ name: names.alone, subjects: ['alone'] });
     await eventually(() => first.createConsumer(names.alone, consumer('C')));
     const victim = home?.leader ?? '';
-    names.pair = await untilOneOf(
+    names.pair = await createUntilPlaced(
       (name) => first.createStream({ name: `PAIR${name}`, subjects: [`pair.${name}`], num_replicas: 2 }),
       ({ cluster: at }) => [at?.leader, ...(at?.replicas ?? []).map((each) => each.name)].includes(victim),
     ).then(({ config }) => config.name);
     await first.createStream({ name: names.three, subjects: ['three'], num_replicas: 3 });
     const make = (name: string) =>
       eventually(() => first.createConsumer(names.three, { ...consumer(`C${name}`), num_replicas: 1 }));
-    names.lost = (await untilOneOf(make, ({ cluster: at }) => at?.leader === victim)).name;
+    names.lost = (await createUntilPlaced(make, ({ cluster: at }) => at?.leader === victim)).name;
     names.found = (
-      await untilOneOf(
+      await createUntilPlaced(
         (name) => make(`X${name}`),
         ({ cluster: at }) => at?.leader !== victim,
       )
@@ -81,7 +81,7 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   }
 
   /** Creates streams or consumers until one has the required placement, because the cluster chooses the servers. */
-  async function untilOneOf<T>(make: (name: string) => Promise<T>, isWanted: (made: T) => boolean): Promise<T> {
+  async function createUntilPlaced<T>(make: (name: string) => Promise<T>, isWanted: (made: T) => boolean): Promise<T> {
     for (let id = 0; id < 30; id += 1) {
       const made = await make(String(id));
       if (isWanted(made)) return made;

@@ -8,7 +8,7 @@ import {
 } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 
@@ -96,6 +96,6 @@ eachServerTiered('a configuration backup with removeGone: true', (server) => {
 
 async function forward(nc: NatsConnection, message: Msg, rewrite: Rewrite): Promise<void> {
   const subject = message.subject.slice('proxy.'.length);
-  const reply = await nc.request(`$JS.API.${subject}`, message.data, { timeout: patienceMs });
+  const reply = await nc.request(`$JS.API.${subject}`, message.data, { timeout: waitTimeoutMs });
   message.respond(JSON.stringify(rewrite(subject, reply.json())));
 }

@@ -15,7 +15,7 @@ import {
   workerFile,
 } from '../../support/engine/engineRun';
 import { startNatsServer, withNatsServer } from '../../support/servers/natsServer';
-import { makeOperator } from '../../support/servers/operator';
+import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 import { deleteStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
@@ -71,7 +71,7 @@ for (const version of natsServerVersions) {
     });
 
     it("accepts the same server after the user's JWT was renewed", async () => {
-      const operator = makeOperator();
+      const operator = createOperatorSetup();
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
         const settings = () => {
           const { jwt, seed } = operator.makeUser('app');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import { connectServer, pingsOf, type ConnectOptions } from '../../../src/engine/nats/connection/connect';
+import { connectServer, pingOptionsOf, type ConnectOptions } from '../../../src/engine/nats/connection/connect';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { eachServer } from '../../support/servers/eachServer';
@@ -18,7 +18,7 @@ function settingsOf(servers: string[], rest: Partial<ConnectionSettings> = {}): 
 const openSockets = () => process.getActiveResourcesInfo().filter((name) => /TCPSocketWrap|TCPWrap/.test(name)).length;
 
 /** Returns factories for resources that are cleaned up after each test of the enclosing `describe`. */
-function useEnds() {
+function useResources() {
   const keep = useCleanUp();
   return {
     connect: async (settings: ConnectionSettings, options: ConnectOptions) =>
@@ -31,7 +31,7 @@ function useEnds() {
 }
 
 eachServer('a connection', (server, version) => {
-  const { connect, record } = useEnds();
+  const { connect, record } = useResources();
   const settings = () => settingsOf([`127.0.0.1:${server().port}`]);
 
   it("reports the server's version, JetStream support, maximum payload and name", async () => {
@@ -77,7 +77,7 @@ eachServer('a connection', (server, version) => {
 });
 
 describe('a failing connection attempt', () => {
-  const { connect, start, record } = useEnds();
+  const { connect, start, record } = useResources();
   const attempt = (settings: ConnectionSettings, timeoutMs = 5000, signal?: AbortSignal) =>
     connect(settings, { purpose: 'shared', timeoutMs, ...(signal === undefined ? {} : { signal }) });
 
@@ -182,7 +182,7 @@ describe('a failing connection attempt', () => {
 });
 
 describe('a lost connection', () => {
-  const { connect, start, record } = useEnds();
+  const { connect, start, record } = useResources();
   it('closes with the reason if it is a transfer connection', async () => {
     const server = await start();
     const connection = await connect(settingsOf([`127.0.0.1:${server.port}`]), { purpose: 'transfer' });
@@ -195,7 +195,7 @@ describe('a lost connection', () => {
 
   for (const purpose of ['shared', 'transfer'] as const) {
     it(`is detected within a minute for a ${purpose} connection`, () => {
-      const { pingInterval, maxPingOut } = pingsOf({ purpose });
+      const { pingInterval, maxPingOut } = pingOptionsOf({ purpose });
       // The connection may die right after a ping. It is closed only after this many further pings go unanswered.
       assert.ok(pingInterval * (maxPingOut + 2) <= 60_000);
     });
@@ -267,7 +267,7 @@ describe('a lost connection', () => {
   });
 });
 
-type Seen = Parameters<NonNullable<Parameters<typeof connectServer>[1]['onStatus']>>[0];
+type StatusEvent = Parameters<NonNullable<Parameters<typeof connectServer>[1]['onStatus']>>[0];
 
 /** Polls until a condition is true. The test's timeout applies if it never is. */
 async function until(condition: () => boolean): Promise<void> {
@@ -276,7 +276,7 @@ async function until(condition: () => boolean): Promise<void> {
 
 /** Collects the status events of a connection. `next` resolves with the first event of a kind. */
 function watch() {
-  const seen: Seen[] = [];
+  const seen: StatusEvent[] = [];
   const waiting: { kind: string; resolve: (status: { error?: { code: string } }) => void }[] = [];
   const settle = () => {
     for (const { kind, resolve } of waiting) {
@@ -285,11 +285,11 @@ function watch() {
     }
   };
   return {
-    see: (status: Seen) => {
+    see: (status: StatusEvent) => {
       seen.push(status);
       settle();
     },
-    next: (kind: Seen['kind']) =>
+    next: (kind: StatusEvent['kind']) =>
       new Promise<{ error?: { code: string } }>((resolve) => {
         waiting.push({ kind, resolve });
         settle();

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ConnectionSettings, TlsSettings } from '../../../src/engine/model';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { makeCertificate, type Certificate } from '../../support/servers/certificates';
+import { createCertificate, type Certificate } from '../../support/servers/certificates';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { natsCli } from '../../support/servers/natsCli';
 import { startNatsServer } from '../../support/servers/natsServer';
@@ -14,7 +14,7 @@ import { natsServerVersions } from '../../support/servers/tools';
 
 const newest = natsServerVersions.at(-1) ?? '';
 const secrets = { user: 'anna-the-user', password: 'geheim-password', token: 'geheim-token' };
-const authority = makeCertificate('authority');
+const authority = createCertificate('authority');
 const folder = mkdtempSync(join(tmpdir(), 'tls-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
@@ -29,12 +29,12 @@ function tlsBlock({ cert, key }: Certificate, more = ''): string {
 }
 
 function settingsOf(server: string, tls?: Partial<TlsSettings>): ConnectionSettings {
-  const asked = tls === undefined ? {} : { tls: { handshakeFirst: false, ...tls } };
-  return { context: 'test', servers: [server], credentials: secrets, apiPrefix: '$JS.API', ...asked };
+  const tlsSettings = tls === undefined ? {} : { tls: { handshakeFirst: false, ...tls } };
+  return { context: 'test', servers: [server], credentials: secrets, apiPrefix: '$JS.API', ...tlsSettings };
 }
 
 /** Returns factories for resources that are cleaned up after each test of the enclosing `describe`. */
-function useEnds() {
+function useResources() {
   const keep = useCleanUp();
   return {
     connect: async (settings: ConnectionSettings) => {
@@ -53,7 +53,7 @@ function useEnds() {
 }
 
 describe('a connection that requires TLS', () => {
-  const { connect, start, record } = useEnds();
+  const { connect, start, record } = useResources();
   const greetings: [title: string, greeting: string][] = [
     ['offers no TLS', 'INFO {"server_id":"X","version":"2.15.2","proto":1,"max_payload":1048576}\r\n'],
     ['says that TLS is not required', 'INFO {"version":"2.15.2","tls_required":false,"auth_required":true}\r\n'],
@@ -92,7 +92,7 @@ describe('a connection that requires TLS', () => {
   }
 
   it('sends nothing on reconnect if a server without TLS has replaced the original one', async () => {
-    const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
+    const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const server = await start(newest, tlsBlock(certificate));
     const connection = await connect(settingsOf(`127.0.0.1:${server.port}`, { ca: authority.cert }));
     await server.stop();
@@ -105,14 +105,14 @@ describe('a connection that requires TLS', () => {
 });
 
 describe("a server's certificate", () => {
-  const { connect, start } = useEnds();
+  const { connect, start } = useResources();
   const trusted: [title: string, names: string[], host: string][] = [
     ['its IP address', ['127.0.0.1'], '127.0.0.1'],
     ['its name', ['localhost'], 'localhost'],
   ];
   for (const [title, names, host] of trusted) {
     it(`is accepted for ${title}`, async () => {
-      const certificate = makeCertificate('server', { issuer: authority, names });
+      const certificate = createCertificate('server', { issuer: authority, names });
       const { port } = await start(newest, tlsBlock(certificate));
       const connection = await connect(settingsOf(`${host}:${port}`, { ca: authority.cert }));
       await connection.close();
@@ -122,25 +122,25 @@ describe("a server's certificate", () => {
   const refused: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
     [
       'is for a name and the server is dialled by address',
-      makeCertificate('server', { issuer: authority, names: ['localhost'] }),
+      createCertificate('server', { issuer: authority, names: ['localhost'] }),
       '127.0.0.1',
       /certificate is for another name or address/,
     ],
     [
       'is for an address and the server is dialled by name',
-      makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] }),
+      createCertificate('server', { issuer: authority, names: ['127.0.0.1'] }),
       'localhost',
       /certificate is for another name or address/,
     ],
     [
       'has expired',
-      makeCertificate('server', { issuer: authority, names: ['127.0.0.1'], expired: true }),
+      createCertificate('server', { issuer: authority, names: ['127.0.0.1'], expired: true }),
       '127.0.0.1',
       /certificate has expired/,
     ],
     [
       'signed itself',
-      makeCertificate('server', { names: ['127.0.0.1'] }),
+      createCertificate('server', { names: ['127.0.0.1'] }),
       '127.0.0.1',
       /certificate is not trusted\. Set "ca"/,
     ],
@@ -157,7 +157,7 @@ describe("a server's certificate", () => {
   }
 
   it('is rejected as untrusted if the server requires TLS and the context has no TLS settings', async () => {
-    const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
+    const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const { port } = await start(newest, tlsBlock(certificate));
     const settings = settingsOf(`127.0.0.1:${port}`);
     await assert.rejects(connect(settings), { code: 'tlsFailed', message: /not trusted\. Set "ca"/ });
@@ -165,9 +165,9 @@ describe("a server's certificate", () => {
 });
 
 describe('a context without TLS settings', () => {
-  const { connect, start } = useEnds();
+  const { connect, start } = useResources();
   it('connects like the NATS CLI if the server offers TLS without requiring it', async () => {
-    const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
+    const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
     const config = `${tlsBlock(certificate)}\nallow_non_tls: true`;
     const { port } = await start(newest, config);
     const theirs = await natsCli(['--server', `nats://127.0.0.1:${port}`, 'stream', 'list', '--names']);
@@ -178,11 +178,11 @@ describe('a context without TLS settings', () => {
 });
 
 describe('the certificate and key of a context', () => {
-  const { connect, start } = useEnds();
+  const { connect, start } = useResources();
   it('cause a specific error if they do not match', async () => {
-    const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
-    const { cert } = makeCertificate('one', { issuer: authority });
-    const { key } = makeCertificate('another', { issuer: authority });
+    const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
+    const { cert } = createCertificate('one', { issuer: authority });
+    const { key } = createCertificate('another', { issuer: authority });
     const { port } = await start(newest, tlsBlock(certificate));
     const settings = settingsOf(`127.0.0.1:${port}`, { ca: authority.cert, cert, key });
     await assert.rejects(connect(settings), {
@@ -193,8 +193,8 @@ describe('the certificate and key of a context', () => {
 });
 
 describe('TLS termination and handshake order', () => {
-  const { balance, connect, start } = useEnds();
-  const certificate = makeCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
+  const { balance, connect, start } = useResources();
+  const certificate = createCertificate('server', { issuer: authority, names: ['127.0.0.1'] });
   const first = { ca: authority.cert, handshakeFirst: true };
 
   for (const version of natsServerVersions) {

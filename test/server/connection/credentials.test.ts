@@ -7,10 +7,10 @@ import type { ContextFile } from '../../../src/engine/contexts/contextFile';
 import { ContextStore } from '../../../src/engine/contexts/contextStore';
 import { resolveContext } from '../../../src/engine/contexts/resolveContext';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
-import { makeCertificate } from '../../support/servers/certificates';
+import { createCertificate } from '../../support/servers/certificates';
 import { natsCli, natsCliOk } from '../../support/servers/natsCli';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
-import { makeOperator } from '../../support/servers/operator';
+import { createOperatorSetup } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 import { fullTierUnlessNewest } from '../../support/tiers';
 
@@ -18,7 +18,7 @@ import { fullTierUnlessNewest } from '../../support/tiers';
 const folder = mkdtempSync(join(tmpdir(), 'credentials-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-function plant(name: string, text: string): string {
+function writeSecretFile(name: string, text: string): string {
   const path = join(folder, name);
   writeFileSync(path, text, { mode: 0o600 });
   return path;
@@ -40,35 +40,35 @@ interface Kind {
   flags: string[];
 }
 
-const operator = makeOperator();
+const operator = createOperatorSetup();
 const user = operator.makeUser('anna');
 const bearer = operator.makeUser('bearer', { bearer: true });
-const stranger = makeOperator().makeUser('stranger');
+const stranger = createOperatorSetup().makeUser('stranger');
 const expired = operator.makeUser('expired', { expires: Math.floor(Date.now() / 1000) - 60 });
 const pair = createUser();
 const otherPair = createUser();
 const seedOf = (keys: KeyPair) => new TextDecoder().decode(keys.getSeed());
 
-const authority = makeCertificate('authority');
-const stray = makeCertificate('stray authority');
+const authority = createCertificate('authority');
+const stray = createCertificate('stray authority');
 const names = ['127.0.0.1', 'localhost'];
-const server = makeCertificate('server', { issuer: authority, names });
-const client = makeCertificate('client', { issuer: authority, names: ['anna.example'] });
-const strayClient = makeCertificate('client', { issuer: stray });
+const server = createCertificate('server', { issuer: authority, names });
+const client = createCertificate('client', { issuer: authority, names: ['anna.example'] });
+const strayClient = createCertificate('client', { issuer: stray });
 const files = {
-  creds: plant('anna.creds', user.creds),
-  strangerCreds: plant('stranger.creds', stranger.creds),
-  expiredCreds: plant('expired.creds', expired.creds),
-  nkey: plant('anna.nk', seedOf(pair)),
-  otherNkey: plant('other.nk', seedOf(otherPair)),
-  ca: plant('ca.pem', authority.cert),
-  strayCa: plant('stray-ca.pem', stray.cert),
-  cert: plant('client.pem', client.cert),
-  key: plant('client-key.pem', client.key),
-  strayCert: plant('stray.pem', strayClient.cert),
-  strayKey: plant('stray-key.pem', strayClient.key),
+  creds: writeSecretFile('anna.creds', user.creds),
+  strangerCreds: writeSecretFile('stranger.creds', stranger.creds),
+  expiredCreds: writeSecretFile('expired.creds', expired.creds),
+  nkey: writeSecretFile('anna.nk', seedOf(pair)),
+  otherNkey: writeSecretFile('other.nk', seedOf(otherPair)),
+  ca: writeSecretFile('ca.pem', authority.cert),
+  strayCa: writeSecretFile('stray-ca.pem', stray.cert),
+  cert: writeSecretFile('client.pem', client.cert),
+  key: writeSecretFile('client-key.pem', client.key),
+  strayCert: writeSecretFile('stray.pem', strayClient.cert),
+  strayKey: writeSecretFile('stray-key.pem', strayClient.key),
 };
-const tls = `cert_file: "${plant('server.pem', server.cert)}", key_file: "${plant('server-key.pem', server.key)}"`;
+const tls = `cert_file: "${writeSecretFile('server.pem', server.cert)}", key_file: "${writeSecretFile('server-key.pem', server.key)}"`;
 const verifying = `${tls}, ca_file: "${files.ca}", verify: true`;
 
 const kinds: Kind[] = [
@@ -174,10 +174,10 @@ const tlsFirst: Kind = {
 
 for (const version of natsServerVersions) {
   const all = version.startsWith('2.9.') ? kinds : [...kinds, tlsFirst];
-  for (const kind of all) describe(`${kind.title}, required by nats-server ${version}${fullTierUnlessNewest(version)}`, () => demanding(kind, version));
+  for (const kind of all) describe(`${kind.title}, required by nats-server ${version}${fullTierUnlessNewest(version)}`, () => testCredential(kind, version));
 }
 
-function demanding(kind: Kind, version: string): void {
+function testCredential(kind: Kind, version: string): void {
   let running: NatsServer;
   let configHome: string;
   const filled = (file: ContextFile): ContextFile => ({ ...file, url: file.url?.replace('HOST', hostPort()) ?? '' });

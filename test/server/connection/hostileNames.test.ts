@@ -14,7 +14,7 @@ import {
   workerFile,
 } from '../../support/engine/engineRun';
 import { withClient } from '../../support/streams/sampleStreams';
-import { handMadeArchive, writeStreamFolder } from '../../support/streams/streamFolder';
+import { buildSyntheticArchive, writeStreamFolder } from '../../support/streams/streamFolder';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
 
@@ -59,7 +59,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
 
   it('is rejected if it appears only inside a standalone archive', async () => {
     const source = folder('stream_S.tgz');
-    writeFileSync(source, await handMadeArchive({ format: 'v1', config: { name: commands, subjects: ['s'] } }));
+    writeFileSync(source, await buildSyntheticArchive({ format: 'v1', config: { name: commands, subjects: ['s'] } }));
     const { plan } = await restored(source);
     assert.deepEqual(await streams(), ['VICTIM']);
     assert.equal(plan.streams[0]?.action, 'refused');

@@ -18,18 +18,18 @@ const command = '$JS.API.STREAM.DELETE.1';
 eachServerTiered('a reply that names an API command as the data subject', (server) => {
   const settings = (): ConnectionSettings => ({ ...plainSettings(server().url), apiPrefix: 'theirs' });
 
-  /** Runs `ask` while `answer` simulates another account's API, and asserts that the stream still exists afterward. */
-  async function survives(
-    answer: (request: Msg, nc: NatsConnection) => void,
-    ask: (connection: ServerConnection) => Promise<unknown>,
+  /** Runs `operation` while `respond` simulates another account's API, and asserts that the stream still exists afterward. */
+  async function assertStreamSurvives(
+    respond: (request: Msg, nc: NatsConnection) => void,
+    operation: (connection: ServerConnection) => Promise<unknown>,
   ) {
     await withClient(server().url, async (nc, jsm) => {
       await jsm.streams.add({ name: '1', subjects: ['victim'] });
-      nc.subscribe('theirs.>', { callback: (_, request) => answer(request, nc) });
+      nc.subscribe('theirs.>', { callback: (_, request) => respond(request, nc) });
       await nc.flush();
       const connection = await connectServer(settings(), { purpose: 'transfer' });
       try {
-        await assert.rejects(ask(connection), { code: 'serverError', message: /names "\$JS\.API.* for the data/ });
+        await assert.rejects(operation(connection), { code: 'serverError', message: /names "\$JS\.API.* for the data/ });
         await connection.flush();
       } finally {
         await connection.close();
@@ -41,7 +41,7 @@ eachServerTiered('a reply that names an API command as the data subject', (serve
   it('makes a restore fail without publishing to that subject', async () => {
     const source = { next: () => Promise.resolve(undefined), checkSent: () => undefined };
     const listener = { reached: () => undefined, uploaded: () => undefined, refused: () => undefined };
-    await survives(
+    await assertStreamSurvives(
       (request) => request.respond(JSON.stringify({ deliver_subject: command })),
       (connection) =>
         restoreStream(connection, rules, { stream: 'S', config: { name: 'S' }, state: {} }, source, listener),
@@ -57,10 +57,10 @@ eachServerTiered('a reply that names an API command as the data subject', (serve
       room: Infinity,
       failed: new Promise<never>(() => undefined),
     };
-    await survives(
-      (asked, nc) => {
-        asked.respond('{"config":{"name":"S"},"state":{}}');
-        nc.publish(asked.json<{ deliver_subject: string }>().deliver_subject, 'chunk', { reply: command });
+    await assertStreamSurvives(
+      (snapshotRequest, nc) => {
+        snapshotRequest.respond('{"config":{"name":"S"},"state":{}}');
+        nc.publish(snapshotRequest.json<{ deliver_subject: string }>().deliver_subject, 'chunk', { reply: command });
       },
       (connection) => takeSnapshot(connection, rules, request, sink),
     );

@@ -19,7 +19,7 @@ describe('a connection that receives oversized protocol data', () => {
         const inbox = connection.newInbox();
         connection.subscribeInPlace(inbox, () => undefined);
         await connection.flush();
-        relay.say(text(inbox));
+        relay.sendToClients(text(inbox));
         const cause = await connection.closed;
         assert.equal(cause?.code, 'connectionLost');
         assert.match(cause.message, /was lost: the server began a (message|line) of/);

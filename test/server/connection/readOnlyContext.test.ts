@@ -5,14 +5,14 @@ import { isBackupError } from '../../../src/engine/errors';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eachServer } from '../../support/servers/eachServer';
-import { deleteStream, makeSampleStreams, readStream } from '../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream } from '../../support/streams/sampleStreams';
 
 eachServer('a read-only context', (server) => {
   const tempDir = useTempDir();
   const settings = () => ({ ...plainSettings(server().url), readOnly: true });
 
   it('allows backups but rejects every change', async () => {
-    await makeSampleStreams(server().url);
+    await createSampleStreams(server().url);
     const before = await readStream(server().url, 'ORDERS');
     const { result } = await runBackup(backupRequest(settings(), tempDir('sets')));
     assert.ok(result.streams.every(({ outcome }) => outcome === 'backedUp'));

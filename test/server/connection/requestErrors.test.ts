@@ -45,10 +45,10 @@ eachServerTiered('a request of a canceled operation', (server) => {
   it('fails with "cancelled" instead of a lost connection', async () => {
     const cancel = new AbortController();
     const connection = await connectServer(settingsOf(server()), { purpose: 'shared', signal: cancel.signal });
-    const underWay = failureOf(connection, 'nobody.answers');
+    const inFlight = failureOf(connection, 'nobody.answers');
     cancel.abort();
     const later = failureOf(connection, '$JS.API.STREAM.NAMES');
-    for (const failure of await Promise.all([underWay, later])) {
+    for (const failure of await Promise.all([inFlight, later])) {
       assert.equal((failure as { code?: string }).code, 'cancelled');
     }
     await connection.closed;
@@ -139,7 +139,7 @@ eachServerTiered('a request on a lost connection', (server) => {
     const connection = await connectServer(settingsOf(server()), { purpose: 'transfer' });
     connection.subscribe(parseSubject('slow'), () => undefined);
     await connection.flush();
-    const failure = unanswered(connection);
+    const failure = rawErrorOfPendingRequest(connection);
     await server().stop();
     await connection.closed;
     const error = toNatsError(await failure, what, connection.lost);
@@ -150,7 +150,7 @@ eachServerTiered('a request on a lost connection', (server) => {
 });
 
 /** Returns the client's raw error for a request that never gets a reply. */
-async function unanswered(connection: ServerConnection): Promise<unknown> {
+async function rawErrorOfPendingRequest(connection: ServerConnection): Promise<unknown> {
   return connection.request(parseSubject('slow'), '', 60_000).then(
     () => assert.fail('the request was answered'),
     (error: unknown) => error,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import { hearStreams } from '../../../src/engine/nats/api/streamAdvisories';
+import { subscribeToStreamAdvisories } from '../../../src/engine/nats/api/streamAdvisories';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -26,18 +26,18 @@ eachServerTiered(
 
     it('are received when a stream is created, updated or deleted, but not for messages', async () => {
       const connection = await connectServer(as('all'), { purpose: 'shared' });
-      let heard = 0;
-      const end = hearStreams(connection, () => (heard += 1));
+      let advisoryCount = 0;
+      const end = subscribeToStreamAdvisories(connection, () => (advisoryCount += 1));
       await connection.flush();
       const next = async (work: Parameters<typeof withClient>[1]) => {
-        const before = heard;
+        const before = advisoryCount;
         await withClient(server().url, work, admin);
-        await eventually(() => assert.ok(heard > before));
+        await eventually(() => assert.ok(advisoryCount > before));
       };
       await next(async (_, jsm) => void (await jsm.streams.add({ name: 'A', subjects: ['a'] })));
-      const afterMaking = heard;
+      const afterCreate = advisoryCount;
       await withClient(server().url, async (nc) => void (await nc.jetstream().publish('a')), admin);
-      assert.equal(heard, afterMaking);
+      assert.equal(advisoryCount, afterCreate);
       await next(async (_, jsm) => void (await jsm.streams.update('A', { max_msgs: 5 })));
       await next(async (_, jsm) => void (await jsm.streams.delete('A')));
       end();
@@ -51,7 +51,7 @@ eachServerTiered(
         purpose: 'shared',
         onStatus: ({ kind }) => states.push(kind),
       });
-      hearStreams(connection, () => assert.fail('it was heard'));
+      subscribeToStreamAdvisories(connection, () => assert.fail('it was heard'));
       for (const times of [1, 2]) {
         await connection.flush();
         await connection.request(connection.apiSubject('INFO'));

@@ -8,12 +8,12 @@ import type { ExtractToStoreRequest } from '../../../src/engine/jobs/extract/ext
 import { extractToStore } from '../../../src/engine/jobs/extract/extractToStore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { isBackupError, type ErrorCode } from '../../../src/engine/errors';
-import { keptTempDir } from '../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { hasArchiveV2, natsServerVersions } from '../../support/servers/tools';
-import { makeSampleStreams, readStream, withClient, type ReadStream } from '../../support/streams/sampleStreams';
+import { createSampleStreams, readStream, withClient, type ReadStream } from '../../support/streams/sampleStreams';
 import { writeStreamFolder } from '../../support/streams/streamFolder';
 
 const never = new AbortController().signal;
@@ -30,13 +30,13 @@ async function intoStore(request: Omit<ExtractToStoreRequest, 'account' | 'paral
   return (await finishRun(extractToStore(full, never))).result;
 }
 
-function refusal(code: ErrorCode, text: RegExp) {
+function matchesError(code: ErrorCode, text: RegExp) {
   return (error: unknown) => isBackupError(error) && error.code === code && text.test(error.message);
 }
 
 for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) {
   describe(`the data directory of a stopped nats-server ${version}`, () => {
-    const temp = keptTempDir();
+    const temp = useSuiteTempDir();
     const original = new Map<string, ReadStream>();
     let source = '';
 
@@ -50,7 +50,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
 
     before(async () => {
       await withNatsServer({ version, storeDirectory: temp('first') }, async ({ url }) => {
-        await makeSampleStreams(url);
+        await createSampleStreams(url);
         // Messages removed by a limit are recorded only in the index.
         await withClient(url, async (nc, jsm) => {
           await jsm.streams.add({ name: 'LIMITED', subjects: ['limited.*'], max_msgs: 10 });
@@ -61,7 +61,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         await withClient(url, async (nc, jsm) => {
           await jsm.consumers.add('ORDERS', { durable_name: 'MEM', ack_policy: AckPolicy.Explicit, mem_storage: true });
           const consumer = await nc.jetstream().consumers.get('ORDERS', 'MEM');
-          for await (const message of await consumer.fetch({ max_messages: 10, expires: patienceMs })) {
+          for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs })) {
             await message.ackAck();
           }
         });
@@ -70,7 +70,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         const store = { source, storeDirectory: temp('first') };
         await assert.rejects(
           intoStore(store),
-          refusal('fileAccess', /is in use: nats-server \(process \d+\) has files/),
+          matchesError('fileAccess', /is in use: nats-server \(process \d+\) has files/),
         );
       });
     });
@@ -140,11 +140,11 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         'server_name: a\ncluster { name: c, listen: "127.0.0.1:-1", routes: ["nats-route://127.0.0.1:1"] }';
       await withNatsServer({ version, storeDirectory: temp('cluster'), config }, () => Promise.resolve());
       const clustered = { source, storeDirectory: temp('cluster') };
-      await assert.rejects(intoStore(clustered), refusal('notSupported', /is of a server in a cluster/));
+      await assert.rejects(intoStore(clustered), matchesError('notSupported', /is of a server in a cluster/));
       const other = { source, storeDirectory: temp('first'), account: 'APP' };
-      await assert.rejects(intoStore(other), refusal('invalidOption', /holds streams of \$G, and none of account APP/));
+      await assert.rejects(intoStore(other), matchesError('invalidOption', /holds streams of \$G, and none of account APP/));
       const none = { source, storeDirectory: temp('sets') };
-      await assert.rejects(intoStore(none), refusal('invalidOption', /is no data directory of a nats-server/));
+      await assert.rejects(intoStore(none), matchesError('invalidOption', /is no data directory of a nats-server/));
       assert.equal(existsSync(temp('cluster', 'jetstream', '$G', 'streams', 'ORDERS')), false);
     });
   });

@@ -14,7 +14,7 @@ import {
 import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import { keptTempDir } from '../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
 import { withFault } from '../../support/faults/withFault';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -54,7 +54,7 @@ function comparable({ messages, hasOlder, hasNewer }: MessagePage): MessagePage 
 }
 
 eachServerTiered('a page of messages in a backup', (server, version) => {
-  const temp = keptTempDir();
+  const temp = useSuiteTempDir();
   const reader = new BackupMessages(workerFile);
   let api: JetStreamApi;
   let set: string;

@@ -11,11 +11,11 @@ import { withClient } from '../../support/streams/sampleStreams';
 const never = new AbortController().signal;
 
 /** The subjects of the remaining messages, by sequence. */
-type Left = Map<number, string>;
+type RemainingMessages = Map<number, string>;
 
 eachServerTiered('a page of live messages', (server) => {
   let api: JetStreamApi;
-  const left: Left = new Map();
+  const remaining: RemainingMessages = new Map();
   before(async () => {
     api = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
     await withClient(server().url, async (nc, jsm) => {
@@ -24,24 +24,24 @@ eachServerTiered('a page of live messages', (server) => {
       const js = nc.jetstream();
       const subjectOf = (seq: number) => (seq % 97 === 0 ? 'log.rare' : `log.${seq % 3}`);
       for (let seq = 1; seq <= 900; seq++) {
-        left.set(seq, subjectOf(seq));
+        remaining.set(seq, subjectOf(seq));
         await js.publish(subjectOf(seq), `{"seq":${seq}}`);
       }
       // Create a gap that is wider than a page, another at the end, and single deletions.
-      const isGone = (seq: number) => (seq > 300 && seq <= 700) || seq > 890 || seq % 10 === 0;
-      for (const seq of [...left.keys()].filter(isGone)) {
+      const isDeleted = (seq: number) => (seq > 300 && seq <= 700) || seq > 890 || seq % 10 === 0;
+      for (const seq of [...remaining.keys()].filter(isDeleted)) {
         await jsm.streams.deleteMessage('LOG', seq);
-        left.delete(seq);
+        remaining.delete(seq);
       }
       await jsm.streams.purge('LOG', { seq: 21 });
-      for (const seq of [...left.keys()].filter((each) => each < 21)) left.delete(seq);
+      for (const seq of [...remaining.keys()].filter((each) => each < 21)) remaining.delete(seq);
     });
   });
   after(() => api?.connection.close());
 
   const read = (query: Partial<MessageQuery>) => readLiveMessages(api, 'LOG', { limit: 7, ...query });
   const sequences = ({ messages }: MessagePage) => messages.map(({ seq }) => Number(seq));
-  const matching = (subject?: string) => [...left].flatMap(([seq, each]) => (each === (subject ?? each) ? [seq] : []));
+  const matching = (subject?: string) => [...remaining].flatMap(([seq, each]) => (each === (subject ?? each) ? [seq] : []));
 
   for (const subject of [undefined, 'log.rare', 'log.1']) {
     it(`supports paging back to the first message and forward to the last, for ${subject ?? 'every subject'}`, async () => {

@@ -35,16 +35,16 @@ eachServerTiered('removeFromStreams', (server, version) => {
   };
 
   /** Runs a removal and applies `change` on the server after the safety snapshot, while it is being flushed. */
-  const removeAfter = async (change: Parameters<typeof withClient>[1], ...asked: Parameters<typeof remove>) => {
+  const removeAfter = async (change: Parameters<typeof withClient>[1], ...args: Parameters<typeof remove>) => {
     const effect = async () => void (await withClient(server().url, change));
     const { value, hit } = await withFault({ calls: ['sync'], place: temp('safe'), nth: 1, effect }, () =>
-      remove(...asked),
+      remove(...args),
     );
     assert.ok(hit);
     return value;
   };
   const publish: Parameters<typeof withClient>[1] = (nc) => nc.jetstream().publish('log.1', 'late');
-  const makeAnew = (retention = RetentionPolicy.Limits) =>
+  const recreateStream = (retention = RetentionPolicy.Limits) =>
     withClient(server().url, async (_, jsm) => {
       await jsm.streams.delete('LOG');
       await jsm.streams.add({ name: 'LOG', subjects: ['log.*'], retention });
@@ -52,18 +52,18 @@ eachServerTiered('removeFromStreams', (server, version) => {
     });
 
   it('keeps the first message of a stream that was empty when it was backed up', async () => {
-    await makeAnew();
+    await recreateStream();
     const purged = await removeAfter(publish, { kind: 'messages' });
     assert.deepEqual([purged.outcome, purged.messages, await messages()], ['removed', 0, 1]);
   });
 
   it('deletes nothing from a stream that was recreated after the backup', async () => {
-    const { error } = await removeAfter((...client) => makeAnew().then(() => publish(...client)), { kind: 'messages' });
+    const { error } = await removeAfter((...client) => recreateStream().then(() => publish(...client)), { kind: 'messages' });
     assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
   });
 
   it('keeps a consumer if deleting it would remove a message published after the backup', async () => {
-    await makeAnew(RetentionPolicy.Interest);
+    await recreateStream(RetentionPolicy.Interest);
     const { error } = await removeAfter(publish, { kind: 'consumer', consumer: 'READER' });
     assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
   });

@@ -4,7 +4,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
 import { eachCluster } from '../../support/servers/cluster';
 import { startRelay, type Relay } from '../../support/servers/relay';
-import { makeBigStream } from '../../support/streams/bigStream';
+import { createBigStream } from '../../support/streams/bigStream';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const megabytes = 12;
@@ -24,7 +24,7 @@ eachCluster('a leader change during a transfer @full', (cluster) => {
   };
 
   it('completes the backup, and either completes the restore or fails it without leftovers', async () => {
-    await makeBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
+    await createBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
     const messages = (megabytes * 1024) / 32;
     const request = backupRequest(plainSettings(relay.url), temp('sets'));
     const [{ result: saved }, moved] = await Promise.all([runBackup(request), moveAfter(4 * 1024 * 1024)]);

@@ -29,14 +29,14 @@ for (const version of natsServerVersions) {
 
     it('steps down the leaders of a stream, a consumer and the meta group', async () => {
       const { settings, systemSettings } = cluster;
-      await cluster.make('LED', ['n1', 'n2', 'n3']);
+      await cluster.createStream('LED', ['n1', 'n2', 'n3']);
       await withClient(cluster.cluster.url, (_, jsm) =>
         jsm.consumers.add('LED', { durable_name: 'READER', ack_policy: AckPolicy.Explicit, num_replicas: 3 }),
       );
       const { leader: before } = (await cluster.assess()).streams.find(({ name }) => name === 'LED') ?? {};
       const preferred = ['n1', 'n2', 'n3'].find((name) => name !== before) ?? '';
       const chosen = stepDown({ settings, stream: 'LED', preferred }, never);
-      if (serverRules(version).choosesLeader) {
+      if (serverRules(version).supportsPreferredLeader) {
         assert.deepEqual(await chosen, { from: before, to: preferred });
       } else {
         await assert.rejects(chosen, /elects the next leader itself/);
@@ -55,11 +55,11 @@ for (const version of natsServerVersions) {
     });
 
     it('removes a lost server from the streams that lose no data, then from the cluster with the planned consequences', async () => {
-      await cluster.make('ONE', ['n3']);
-      await cluster.make('BUSY', ['n3']);
+      await cluster.createStream('ONE', ['n3']);
+      await cluster.createStream('BUSY', ['n3']);
       // Wherever the second replica is placed, one spare server remains.
-      await cluster.make('PAIR', ['n3', 'any']);
-      await cluster.make('THREE', ['n1', 'n2', 'n3']);
+      await cluster.createStream('PAIR', ['n3', 'any']);
+      await cluster.createStream('THREE', ['n1', 'n2', 'n3']);
       const healthy = await cluster.assess();
       const [refused] = planStreamRemoval(healthy, { streams: ['PAIR'], peer: 'n3' });
       assert.match(refused?.error?.message ?? '', /n3 is not taken out of stream PAIR: it answers/);
@@ -83,7 +83,7 @@ for (const version of natsServerVersions) {
       if (stalled !== undefined) {
         // nats-server 2.9.10 occasionally stalls here. Follow the advice in the result, which must resolve it.
         await cluster.server(stalled).end();
-        restarted.push(await cluster.server(stalled).again());
+        restarted.push(await cluster.server(stalled).restart());
         result = await remove();
       }
       assert.deepEqual(

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { serverAccounts } from '../../../src/engine/jobs/peers/serverAccounts';
+import { readServerAccounts } from '../../../src/engine/jobs/peers/readServerAccounts';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useCleanUp } from '../../support/disk/cleanUp';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer, type NatsServer, type NatsServerOptions } from '../../support/servers/natsServer';
-import { makeOperator, type OperatorUser } from '../../support/servers/operator';
+import { createOperatorSetup, type OperatorUser } from '../../support/servers/operator';
 import { withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
@@ -42,7 +42,7 @@ eachServerTiered(
     const start = async (options: Omit<NatsServerOptions, 'version'>) =>
       cleanUp(await startNatsServer({ version, ...options }), (each) => each.stop());
     const pair = (settings: ConnectionSettings, system = server()) =>
-      serverAccounts({ settings, systemSettings: settingsOf(system, 'sys') }, never);
+      readServerAccounts({ settings, systemSettings: settingsOf(system, 'sys') }, never);
 
     /** Starts a leaf node whose account BILLING is connected to the hub's account APP. */
     const startLeaf = async (sharesSystemAccount: boolean) => {
@@ -102,11 +102,11 @@ eachServerTiered(
     });
 
     it('identifies an account by its public key in operator mode @full', async () => {
-      const operator = makeOperator();
+      const operator = createOperatorSetup();
       const { url } = await start({ config: operator.config });
       const as = ({ jwt, seed }: OperatorUser) => ({ ...plainSettings(url), credentials: { jwt, seed } });
       const paired = { settings: as(operator.makeUser('app')), systemSettings: as(operator.makeSystemUser()) };
-      const { account = '', mayOmitAccounts } = await serverAccounts(paired, never);
+      const { account = '', mayOmitAccounts } = await readServerAccounts(paired, never);
       assert.match(account, /A[A-Z2-7]{55}/);
       assert.equal(mayOmitAccounts, !version.startsWith('2.9.'));
     });

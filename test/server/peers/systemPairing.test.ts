@@ -23,8 +23,8 @@ for (const version of natsServerVersions) {
       prod = await AccountCluster.start(version);
       staging = await AccountCluster.start(version);
       for (const cluster of [prod, staging]) {
-        await cluster.make('ORDERS', ['n3']);
-        await cluster.make('PAIR', ['n1', 'any']);
+        await cluster.createStream('ORDERS', ['n3']);
+        await cluster.createStream('PAIR', ['n1', 'any']);
       }
     });
     after(async () => {

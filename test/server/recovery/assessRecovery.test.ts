@@ -57,7 +57,7 @@ for (const version of natsServerVersions.slice(1)) {
     const systemSettings = () => ({ ...settings(), context: 'system', credentials: { user: 'sys', password: 'sys' } });
 
     /** Creates a stream on the tagged servers, then removes the placement so that other servers can take over. */
-    const make = (name: string, replicas: number, tag?: string, more: Partial<StreamConfig> = {}) =>
+    const createStream = (name: string, replicas: number, tag?: string, more: Partial<StreamConfig> = {}) =>
       client(async (nc, jsm) => {
         const subjects = more.mirror === undefined ? { subjects: [name] } : {};
         const config = { name, ...subjects, num_replicas: replicas, ...more };
@@ -84,12 +84,12 @@ for (const version of natsServerVersions.slice(1)) {
       const request = { settings: settings(), backups, ...(asSystem ? { systemSettings: systemSettings() } : {}) };
       return (await finishRun(assessRecovery(request, never))).result;
     };
-    const inShort = ({ streams }: RecoveryReport) =>
+    const summarizeStatuses = ({ streams }: RecoveryReport) =>
       Object.fromEntries(streams.map(({ name, verdict, command }) => [name, `${verdict} ${command?.id ?? '-'}`]));
-    const shows = (expected: Record<string, string>) =>
+    const waitForStatuses = (expected: Record<string, string>) =>
       eventually(async () => {
         const report = await assess();
-        assert.deepEqual(inShort(report), expected, JSON.stringify(report, undefined, 1));
+        assert.deepEqual(summarizeStatuses(report), expected, JSON.stringify(report, undefined, 1));
         return report;
       });
     const find = ({ streams }: RecoveryReport, name: string): StreamRecovery => {
@@ -109,8 +109,8 @@ for (const version of natsServerVersions.slice(1)) {
       assert.ok(found);
       return found;
     };
-    const startAgain = async (name: string) => {
-      const again = await server(name).again();
+    const restartServer = async (name: string) => {
+      const again = await server(name).restart();
       started.push(again);
       running.set(name, again);
     };
@@ -118,21 +118,21 @@ for (const version of natsServerVersions.slice(1)) {
     // A cluster takes at least 10 seconds to detect a lost quorum, so test only one version.
     if (version === natsServerVersions.at(-1)) {
       it('distinguishes a lost quorum from lost data, and detects a stream that restarts empty after losing its store', async () => {
-        await make('THREE', 3);
-        await make('LEFT', 1, 'n3');
-        await make('OTHER', 1, 'n2');
+        await createStream('THREE', 3);
+        await createStream('LEFT', 1, 'n3');
+        await createStream('OTHER', 1, 'n2');
         await backUp('LEFT');
-        const { created } = find(await shows({ LEFT: 'healthy -', OTHER: unsaved, THREE: unsaved }), 'LEFT');
+        const { created } = find(await waitForStatuses({ LEFT: 'healthy -', OTHER: unsaved, THREE: unsaved }), 'LEFT');
         for (const name of ['n2', 'n3']) server(name).signal('SIGKILL');
         // OTHER is not listed, because it has no responding replica and no backup.
-        const report = await shows({ LEFT: 'restoreFromBackup restoreStream', THREE: 'waitsForPeerRemoval -' });
+        const report = await waitForStatuses({ LEFT: 'restoreFromBackup restoreStream', THREE: 'waitsForPeerRemoval -' });
         assert.equal(report.quorumOfMeta?.held, false);
         assert.match(report.notKnown.join(), /nobody lists the streams/);
         assert.equal(find(report, 'THREE').conditions.quorum.state, 'notMet');
 
         rmSync(server('n3').storeDirectory, { recursive: true });
-        await Promise.all(['n2', 'n3'].map(startAgain));
-        const back = await shows({ LEFT: 'behindBackup restoreStream', OTHER: unsaved, THREE: unsaved });
+        await Promise.all(['n2', 'n3'].map(restartServer));
+        const back = await waitForStatuses({ LEFT: 'behindBackup restoreStream', OTHER: unsaved, THREE: unsaved });
         // A replica that lost its store is reported as current before it has caught up.
         await eventually(async () => {
           const held = find(await assess(), 'THREE').peers.map(({ holds }) => holds?.messages);
@@ -147,14 +147,14 @@ for (const version of natsServerVersions.slice(1)) {
     }
 
     it('predicts the effects of losing a server and recommends commands that recover the streams', async () => {
-      await make('THREE', 3);
-      await make('PAIR', 2, 'pair');
-      for (const name of ['SAVED', 'LEFT', 'COPIED', 'UNSAVED']) await make(name, 1, 'n3');
-      await make('COPY', 1, 'n1', { mirror: { name: 'COPIED' } });
+      await createStream('THREE', 3);
+      await createStream('PAIR', 2, 'pair');
+      for (const name of ['SAVED', 'LEFT', 'COPIED', 'UNSAVED']) await createStream(name, 1, 'n3');
+      await createStream('COPY', 1, 'n1', { mirror: { name: 'COPIED' } });
       await backUp('SAVED', 'LEFT');
 
       const others = { COPIED: unsaved, COPY: unsaved, PAIR: unsaved, THREE: unsaved, UNSAVED: unsaved };
-      const healthy = await shows({ ...others, LEFT: 'healthy -', SAVED: 'healthy -' });
+      const healthy = await waitForStatuses({ ...others, LEFT: 'healthy -', SAVED: 'healthy -' });
       const lost = {
         COPIED: 'restoreFromMirror promoteMirror',
         COPY: unsaved,
@@ -164,9 +164,9 @@ for (const version of natsServerVersions.slice(1)) {
         THREE: 'noFreeServer -',
         UNSAVED: 'noWayBack -',
       };
-      assert.deepEqual(inShort(await withoutServers(healthy, ['n3'])), lost);
+      assert.deepEqual(summarizeStatuses(await withoutServers(healthy, ['n3'])), lost);
       server('n3').signal('SIGTERM');
-      const report = await shows(lost);
+      const report = await waitForStatuses(lost);
       assert.deepEqual(
         report.servers.map(({ name, online }) => `${name} ${online}`),
         ['n1 true', 'n2 true', 'n3 false'],
@@ -181,7 +181,7 @@ for (const version of natsServerVersions.slice(1)) {
         const reply = await nc.request('$JS.API.STREAM.PEER.REMOVE.PAIR', body, { timeout: 30_000 });
         assert.match(reply.string(), /"success":true/);
       });
-      const healed = await shows({ ...lost, PAIR: unsaved });
+      const healed = await waitForStatuses({ ...lost, PAIR: unsaved });
       assert.equal(find(healed, 'PAIR').holds?.messages, messages);
       assert.equal(find(healed, 'COPY').holds?.messages, messages, 'what it would be copied from');
 
@@ -189,7 +189,7 @@ for (const version of natsServerVersions.slice(1)) {
       const source = find(report, 'SAVED').lastVerifiedBackup?.directory ?? '';
       const { result } = await runRestore(restoreRequest(settings(), source, { streams: ['SAVED'] }));
       assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
-      await shows({ ...lost, PAIR: unsaved, SAVED: 'healthy -' });
+      await waitForStatuses({ ...lost, PAIR: unsaved, SAVED: 'healthy -' });
 
       // Streams that were only on the removed server restart empty on another one, with no trace of the loss.
       await removeServer('n3');
@@ -199,13 +199,13 @@ for (const version of natsServerVersions.slice(1)) {
         SAVED: 'healthy -',
         THREE: 'noFreeServer -',
       };
-      const removed = await shows(afterwards);
+      const removed = await waitForStatuses(afterwards);
       assert.equal(find(removed, 'LEFT').created, find(healthy, 'LEFT').created);
       assert.equal(find(removed, 'UNSAVED').holds?.messages, 0);
 
-      await startAgain('n3');
+      await restartServer('n3');
       const { removedServersReturn } = serverRules(version);
-      const back = await shows({ ...afterwards, THREE: removedServersReturn ? unsaved : 'noFreeServer -' });
+      const back = await waitForStatuses({ ...afterwards, THREE: removedServersReturn ? unsaved : 'noFreeServer -' });
       assert.ok(back.servers.every(({ online }) => online));
       assert.equal(find(back, 'LEFT').holds?.messages, 0, 'what it had is not taken back');
     });

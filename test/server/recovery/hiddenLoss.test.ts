@@ -13,7 +13,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
   const publish = async (nc: NatsConnection, count: number) => {
     for (let id = 1; id <= count; id += 1) await nc.jetstream().publish('orders', `order ${id}`);
   };
-  const make = (jsm: JetStreamManager) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
+  const createStream = (jsm: JetStreamManager) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] });
   const assess = async () => {
     const settings = plainSettings(server().url);
     const backups = await readBackups(folder('backups'), settings.context);
@@ -24,7 +24,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
 
   it("reports a reset for a recreated stream, even past the backup's last sequence, but not for a purged one", async () => {
     await withClient(server().url, async (nc, jsm) => {
-      await make(jsm);
+      await createStream(jsm);
       await publish(nc, 10);
       const { result } = await runBackup(backupRequest(plainSettings(server().url), folder('backups')));
       assert.equal(result.streams[0]?.outcome, 'backedUp', result.streams[0]?.error?.message);
@@ -35,7 +35,7 @@ eachServerTiered('recovery assessment of a recreated stream', (server) => {
       assert.match(await assess(), /^healthy/);
 
       await jsm.streams.delete('ORDERS');
-      await make(jsm);
+      await createStream(jsm);
       assert.match(await assess(), /^behindBackup: .*ends at sequence 0, but it had reached 10/);
       await publish(nc, 12);
       assert.match(await assess(), /^behindBackup: .*sequence 1 is now a different message/);

@@ -6,8 +6,8 @@ import { cleanUpRestore } from '../../../src/engine/jobs/recovery/cleanUpRestore
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { eachCluster } from '../../support/servers/cluster';
-import { untilLedWithoutOne } from '../../support/servers/ledWithoutOne';
-import { restorePart, takeSnapshot } from '../../support/servers/rawArchive';
+import { waitForLeaderWithMissingPeer } from '../../support/servers/waitForLeaderWithMissingPeer';
+import { startPartialRestore, takeSnapshot } from '../../support/servers/rawArchive';
 import { hasArchiveV2 } from '../../support/servers/tools';
 import { withClient } from '../../support/streams/sampleStreams';
 
@@ -20,7 +20,7 @@ const messageSize = 50_000;
 
 eachCluster('leftovers of a failed restore', (cluster, version) => {
   const connections: NatsConnection[] = [];
-  let goOn: NodeJS.Timeout | undefined;
+  let uploadTimer: NodeJS.Timeout | undefined;
 
   before(async () => {
     const nc = await connect({ servers: cluster().url });
@@ -33,13 +33,13 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     });
     const half = archive.bytes.length / 2;
     const part = (name: string, num_replicas: number, upTo = half) =>
-      restorePart(nc, archive, { name, subjects: [name], num_replicas }, upTo);
+      startPartialRestore(nc, archive, { name, subjects: [name], num_replicas }, upTo);
     await part('ONE', 1);
     await part('THREE', 3);
     await part('USED', 3);
-    const going = await part('GOING', 1, 1000);
+    const uploadSubject = await part('GOING', 1, 1000);
     let at = 1000;
-    goOn = setInterval(() => void nc.request(going, archive.bytes.subarray(at, (at += 1))).catch(() => undefined), 500);
+    uploadTimer = setInterval(() => void nc.request(uploadSubject, archive.bytes.subarray(at, (at += 1))).catch(() => undefined), 500);
     await withClient(cluster().url, async (_, jsm) => {
       for (const [name, num_replicas] of Object.entries({ KNOWN: 1, NEW1: 1, NEW3: 3 })) {
         await jsm.streams.add({ name, subjects: [name], num_replicas });
@@ -47,13 +47,13 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     });
   });
   after(async () => {
-    clearInterval(goOn);
+    clearInterval(uploadTimer);
     for (const nc of connections) await nc.close();
   });
 
   it('are distinguished from new streams and restores in progress, and are deleted only if unused', async () => {
     const one = hasArchiveV2(version) ? 'partial' : 'name';
-    for (const name of ['THREE', 'USED']) await withClient(cluster().url, (nc) => untilLedWithoutOne(nc, name));
+    for (const name of ['THREE', 'USED']) await withClient(cluster().url, (nc) => waitForLeaderWithMissingPeer(nc, name));
     await withClient(cluster().url, (nc) => eventually(() => nc.jetstream().publish('USED', 'one')));
     const long = { began: '2026-01-01T00:00:00Z', ended: '2026-01-01T00:01:00Z' };
     const failures = new Map([

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { lookAtMirror } from '../../../src/engine/jobs/replace/lookAtMirror';
+import { inspectMirror } from '../../../src/engine/jobs/replace/inspectMirror';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
-import { requireNewerServer } from '../../support/streams/keptOffline';
+import { requireNewerServer } from '../../support/streams/requireNewerServer';
 import { withClient } from '../../support/streams/sampleStreams';
 
 for (const version of natsServerVersions.slice(1)) {
@@ -19,7 +19,7 @@ for (const version of natsServerVersions.slice(1)) {
       server.signal('SIGTERM');
       await eventually(() => assert.throws(() => process.kill(server.pid, 0)));
       requireNewerServer(server, 'AHEAD');
-      const again = await server.again();
+      const again = await server.restart();
       try {
         const request = { settings: plainSettings(again.url), backups: new Map() };
         const { result } = await finishRun(assessRecovery(request, new AbortController().signal));
@@ -31,7 +31,7 @@ for (const version of natsServerVersions.slice(1)) {
           ],
         );
         assert.match(result.streams[0]?.why ?? '', /required API level: 99/);
-        const looked = lookAtMirror({ settings: request.settings, stream: 'KNOWN' }, new AbortController().signal);
+        const looked = inspectMirror({ settings: request.settings, stream: 'KNOWN' }, new AbortController().signal);
         assert.equal((await finishRun(looked)).result.originIs, 'there');
       } finally {
         await again.stop();

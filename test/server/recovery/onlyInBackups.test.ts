@@ -5,7 +5,7 @@ import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
 import { natsServerVersions } from '../../support/servers/tools';
-import { deleteStream, makeSampleStreams } from '../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams } from '../../support/streams/sampleStreams';
 
 describe('recovery assessment of a server that has lost streams', () => {
   const temp = useTempDir();
@@ -16,7 +16,7 @@ describe('recovery assessment of a server that has lost streams', () => {
   after(() => server.stop());
 
   it('lists the streams that exist only in backups', async () => {
-    await makeSampleStreams(server.url);
+    await createSampleStreams(server.url);
     const settings = plainSettings(server.url);
     const { directory } = (await runBackup(backupRequest(settings, temp('backups'), { streams: ['EVENTS', 'ORDERS'] })))
       .result;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { AckPolicy, type StreamConfig } from 'nats';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { failBackSteps, promotionSteps } from '../../../src/engine/jobs/recovery/promotionSteps';
-import { lookAtMirror } from '../../../src/engine/jobs/replace/lookAtMirror';
+import { inspectMirror } from '../../../src/engine/jobs/replace/inspectMirror';
 import type { SeenMirror } from '../../../src/engine/recoveryResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
@@ -11,16 +11,16 @@ import { eventually } from '../../support/eventually';
 import { startCluster } from '../../support/servers/cluster';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { startNatsServer } from '../../support/servers/natsServer';
-import { steadyPort } from '../../support/servers/steadyPort';
+import { pickStablePort } from '../../support/servers/stablePort';
 import { natsServerVersions } from '../../support/servers/tools';
-import { makeSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
+import { createSampleStreams, readStream, withClient } from '../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 const messages = 20;
 const worker = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit };
 
 const look = async (url: string, stream: string): Promise<SeenMirror> =>
-  (await finishRun(lookAtMirror({ settings: plainSettings(url), stream }, never))).result;
+  (await finishRun(inspectMirror({ settings: plainSettings(url), stream }, never))).result;
 const read = async (url: string, stream: string) => (await readStream(url, stream)).messages;
 const publish = (url: string, count: number) =>
   withClient(url, async (nc) => {
@@ -68,7 +68,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
     const started = [third];
     try {
       const places = { here: plainSettings(url), folder: temp(version) };
-      const make = (config: Partial<StreamConfig> & { name: string }, tag: string) =>
+      const createStream = (config: Partial<StreamConfig> & { name: string }, tag: string) =>
         withClient(url, async (_, jsm) => {
           await jsm.streams.add({ ...config, placement: { cluster: cluster.name, tags: [tag] } });
           const anywhere: object = { placement: undefined };
@@ -77,9 +77,9 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       const hasAll = (reader: string, of: string) =>
         eventually(async () => assert.deepEqual(await read(url, reader), await read(url, of)));
 
-      await make({ name: 'ORDERS', subjects: ['orders.>'] }, 'n3');
-      await make({ name: 'MIRROR', mirror: { name: 'ORDERS' } }, 'n1');
-      await make({ name: 'OTHER', mirror: { name: 'ORDERS' } }, 'n2');
+      await createStream({ name: 'ORDERS', subjects: ['orders.>'] }, 'n3');
+      await createStream({ name: 'MIRROR', mirror: { name: 'ORDERS' } }, 'n1');
+      await createStream({ name: 'OTHER', mirror: { name: 'ORDERS' } }, 'n2');
       await publish(url, messages);
       for (const mirror of ['MIRROR', 'OTHER']) await hasAll(mirror, 'ORDERS');
       await withClient(url, (_, jsm) => jsm.consumers.add('ORDERS', worker));
@@ -106,7 +106,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.deepEqual(grown.slice(0, messages), before);
       assert.equal(grown.length, messages + 2);
       // The origin's old data stays deleted even if its server comes back.
-      if (as === 'MIRROR') started.push(await third?.again());
+      if (as === 'MIRROR') started.push(await third?.restart());
       await runSteps(failBackSteps(seen, as), places);
       assert.deepEqual(await read(url, 'ORDERS'), grown);
       await publish(url, 1);
@@ -122,7 +122,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
    * same name.
    */
   const acrossDomains = async (version: string) => {
-    const leafNodes = `127.0.0.1:${steadyPort()}`;
+    const leafNodes = `127.0.0.1:${pickStablePort()}`;
     const home = await startNatsServer({ version, domain: 'home', config: `leafnodes { listen: "${leafNodes}" }` });
     const started = [home];
     try {
@@ -149,7 +149,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.deepEqual(grown.slice(0, messages), before);
       assert.equal(grown.length, messages + 2);
 
-      const back = await home.again();
+      const back = await home.restart();
       started.push(back);
       await runSteps(failBackSteps(seen, 'ORDERS'), { ...places, home: plainSettings(back.url) });
       assert.deepEqual(await read(back.url, 'ORDERS'), grown);
@@ -167,7 +167,7 @@ eachServerTiered('promotion of the mirror of a deleted KV bucket', (server, vers
 
   it("produces a working bucket under the origin's name", async () => {
     const { url } = server();
-    await makeSampleStreams(url);
+    await createSampleStreams(url);
     await withClient(url, async (_, jsm) => {
       // Without this setting, a mirror on server 2.9 omits purge markers but still reports that it is current.
       const allowed = version === natsServerVersions[0] ? { allow_rollup_hdrs: true } : {};

@@ -61,7 +61,7 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
   /**
    * Polls until the runbook has the expected steps. `+` marks a step as done, `…` as in progress and `-` as waiting.
    */
-  const shows = (...expected: string[]) =>
+  const waitForSteps = (...expected: string[]) =>
     eventually(async () => {
       const settings = plainSettings(cluster.url);
       const systemSettings = { ...settings, context: 'system', credentials: { user: 'sys', password: 'sys' } };
@@ -91,22 +91,22 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
   it('recovers or deletes the streams that only a lost server held before that server is removed', async () => {
     const streams = ['THREE', 'SAVED'];
     await runBackup(backupRequest(plainSettings(cluster.url), folder('backups'), { streams }));
-    await shows('backUp UNSAVED');
+    await waitForSteps('backUp UNSAVED');
     cluster.servers[2]?.signal('SIGTERM');
     const spare = ['addServer THREE', '-removeServer n3', '-compare SAVED'];
-    const lost = await shows('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...spare);
+    const lost = await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...spare);
 
     const [, restore, keepDisks] = lost.steps;
     const [{ source = '' } = {}] = restore?.commands?.[0]?.targets ?? [];
     await typed('nats stream rm SAVED');
-    await shows('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...spare);
+    await waitForSteps('startServers n3', 'restore SAVED', 'keepDisks UNSAVED', ...spare);
     await runRestore(restoreRequest(plainSettings(cluster.url), source, { streams: ['SAVED'] }));
     await typed(keepDisks?.typed?.[0]);
     const settled = ['+restore SAVED', '+keepDisks UNSAVED'];
-    await shows('startServers n3', ...settled, ...spare.slice(0, 2), 'compare SAVED');
+    await waitForSteps('startServers n3', ...settled, ...spare.slice(0, 2), 'compare SAVED');
 
     await asSystem('$JS.API.SERVER.REMOVE', { peer: 'n3' });
-    await shows(...settled, 'addServer THREE', '+removeServer n3', 'compare SAVED');
+    await waitForSteps(...settled, 'addServer THREE', '+removeServer n3', 'compare SAVED');
   });
 
   if (serverRules(version).rescuesMeta) {
@@ -114,12 +114,12 @@ describe(`runbook for a nats-server ${version} cluster @full`, () => {
       runbook = undefined;
       await withClient(cluster.url, (_, jsm) => jsm.streams.delete('SAVED'));
       cluster.servers[1]?.signal('SIGTERM');
-      await shows('startServers n2', 'regainMajority n2', '-removeServer n2');
+      await waitForSteps('startServers n2', 'regainMajority n2', '-removeServer n2');
       // The request is rejected until the server no longer recognizes a leader.
       await eventually(() => asSystem('$JS.API.META.RESCUE', { quorum_needed: 1 }));
-      await shows('startServers n2', '+regainMajority n2', 'removeServer n2');
+      await waitForSteps('startServers n2', '+regainMajority n2', 'removeServer n2');
       await asSystem('$JS.API.SERVER.REMOVE', { peer: 'n2' });
-      await shows('saveFirst THREE', '+regainMajority n2', 'addServer THREE', '+removeServer n2');
+      await waitForSteps('saveFirst THREE', '+regainMajority n2', 'addServer THREE', '+removeServer n2');
     });
   }
 });

@@ -32,10 +32,10 @@ eachServerTiered(
 
     it('adds server details, and still reports the streams if the system context is unusable', async () => {
       await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'S', subjects: ['s'] }));
-      const told = await assess('sys');
-      assert.deepEqual(told.notKnown, []);
-      assert.equal(told.servers[0]?.version, server().version);
-      assert.equal(told.streams[0]?.peers[0]?.holds?.messages, 0);
+      const report = await assess('sys');
+      assert.deepEqual(report.notKnown, []);
+      assert.equal(report.servers[0]?.version, server().version);
+      assert.equal(report.streams[0]?.peers[0]?.holds?.messages, 0);
       const reasons = { app: /"app" is not of the system account/, mute: /no permission/, wrong: /"wrong".*refuse/ };
       for (const [user, reason] of Object.entries(reasons)) {
         const { notKnown, streams } = await assess(user);

@@ -13,7 +13,7 @@ import {
   runRestore,
 } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
-import { patienceMs } from '../../support/patience';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { readStream, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../support/servers/tools';
@@ -43,8 +43,8 @@ eachCluster('backup and restore', (cluster, version) => {
 
   it('reports consumers that a snapshot omits, stores them in the manifest and recreates them @full', async () => {
     const elsewhere = await client(async (nc, jsm) => {
-      await makeStream(nc, jsm, 'SHARED', 3);
-      return await makeLonelyConsumers(nc, jsm);
+      await createStream(nc, jsm, 'SHARED', 3);
+      return await createSingleReplicaConsumers(nc, jsm);
     });
     const before = await readStream(cluster().url, 'SHARED');
     const { backedUp, set } = await backUp('SHARED');
@@ -85,12 +85,12 @@ eachCluster('backup and restore', (cluster, version) => {
   it('restores with three replicas and waits for consumers that the cluster creates one by one', async () => {
     const names = Array.from({ length: 24 }, (_, index) => `DURABLE-${String(index + 1).padStart(2, '0')}`);
     await client(async (nc, jsm) => {
-      await makeStream(nc, jsm, 'WIDE', 1);
+      await createStream(nc, jsm, 'WIDE', 1);
       for (const name of names) {
         await jsm.consumers.add('WIDE', { durable_name: name, ack_policy: AckPolicy.Explicit });
       }
       const consumer = await nc.jetstream().consumers.get('WIDE', 'DURABLE-07');
-      for await (const message of await consumer.fetch({ max_messages: 30, expires: patienceMs })) {
+      for await (const message of await consumer.fetch({ max_messages: 30, expires: waitTimeoutMs })) {
         // Creates an ack floor with gaps above it.
         if (message.seq <= 20 || message.seq % 2 === 0) await message.ackAck();
       }
@@ -136,10 +136,10 @@ eachCluster('backup and restore', (cluster, version) => {
 
   it('replaces a stream with three replicas and restores a copy under a new name', async () => {
     await client(async (nc, jsm) => {
-      await makeStream(nc, jsm, 'SPREAD', 3);
+      await createStream(nc, jsm, 'SPREAD', 3);
       await jsm.consumers.add('SPREAD', { durable_name: 'DONE', ack_policy: AckPolicy.Explicit });
       const consumer = await nc.jetstream().consumers.get('SPREAD', 'DONE');
-      for await (const message of await consumer.fetch({ max_messages: 10, expires: patienceMs }))
+      for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs }))
         await message.ackAck();
     });
     const { set } = await backUp('SPREAD');
@@ -161,7 +161,7 @@ eachCluster('backup and restore', (cluster, version) => {
   });
 
   it('warns in the plan that only the cluster can determine whether a placement is satisfiable @full', async () => {
-    await client((nc, jsm) => makeStream(nc, jsm, 'PLACED', 1));
+    await client((nc, jsm) => createStream(nc, jsm, 'PLACED', 1));
     const { set } = await backUp('PLACED');
     await client((_, jsm) => jsm.streams.delete('PLACED'));
     const nowhere = restoreRequest(settings(), set, { overrides: { tags: ['nowhere'] } });
@@ -179,7 +179,7 @@ eachCluster('backup and restore', (cluster, version) => {
 });
 
 /** Creates a stream whose messages have IDs, and deletes three of the messages. */
-async function makeStream(nc: NatsConnection, jsm: JetStreamManager, name: string, replicas: number): Promise<void> {
+async function createStream(nc: NatsConnection, jsm: JetStreamManager, name: string, replicas: number): Promise<void> {
   await jsm.streams.add({ name, subjects: [`${name}.*`], storage: StorageType.File, num_replicas: replicas });
   const js = nc.jetstream();
   for (let id = 1; id <= messages; id += 1) await js.publish(`${name}.${id % 9}`, `body ${id}`, { msgID: `id-${id}` });
@@ -192,7 +192,7 @@ async function makeStream(nc: NatsConnection, jsm: JetStreamManager, name: strin
  *
  * @returns The sorted names of the consumers on other servers.
  */
-async function makeLonelyConsumers(nc: NatsConnection, jsm: JetStreamManager): Promise<string[]> {
+async function createSingleReplicaConsumers(nc: NatsConnection, jsm: JetStreamManager): Promise<string[]> {
   const leader = (await jsm.streams.info('SHARED')).cluster?.leader;
   assert.ok(leader);
   const homes = new Map<string, string>();
@@ -200,7 +200,7 @@ async function makeLonelyConsumers(nc: NatsConnection, jsm: JetStreamManager): P
     const name = `LONELY-${String(id).padStart(2, '0')}`;
     await jsm.consumers.add('SHARED', { durable_name: name, ack_policy: AckPolicy.Explicit, num_replicas: 1 });
     const consumer = await nc.jetstream().consumers.get('SHARED', name);
-    for await (const message of await consumer.fetch({ max_messages: 10, expires: patienceMs })) await message.ackAck();
+    for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs })) await message.ackAck();
     const home = (await consumer.info()).cluster?.leader;
     homes.set(name, home === leader ? 'here' : 'elsewhere');
   }

@@ -5,8 +5,8 @@ import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
 import { archiveNames, backupJsonName } from '../../../src/engine/backupSet/layout/layout';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../support/engine/engineRun';
-import { filesOf, tarBytes } from '../../support/mutation/mutateTar';
-import { patienceMs } from '../../support/patience';
+import { parseTarFiles, tarBytes } from '../../support/mutation/mutateTar';
+import { waitTimeoutMs } from '../../support/waitTimeout';
 import { withNatsServer } from '../../support/servers/natsServer';
 import { takeSnapshot, type RawArchive } from '../../support/servers/rawArchive';
 import { withClient } from '../../support/streams/sampleStreams';
@@ -25,7 +25,7 @@ async function publish(nc: NatsConnection, count: number): Promise<void> {
 }
 
 /** Fetches up to `count` messages, acknowledges those that match `acknowledged`, and returns all fetched sequences. */
-async function take(
+async function fetchMessages(
   nc: NatsConnection,
   name: string,
   count: number,
@@ -33,7 +33,7 @@ async function take(
 ) {
   const consumer = await nc.jetstream().consumers.get('BUSY', name);
   const taken: number[] = [];
-  for await (const message of await consumer.fetch({ max_messages: count, expires: patienceMs })) {
+  for await (const message of await consumer.fetch({ max_messages: count, expires: waitTimeoutMs })) {
     taken.push(message.seq);
     if (acknowledged(message.seq)) await message.ackAck();
   }
@@ -43,11 +43,11 @@ async function take(
 /**
  * Combines the messages of one snapshot with the consumers of a later one, to simulate a snapshot of a stream in use.
  */
-function inUse(earlier: RawArchive, later: RawArchive): RawArchive {
+function mergeSnapshots(earlier: RawArchive, later: RawArchive): RawArchive {
   const files = ({ bytes }: RawArchive) => {
     const plain: Buffer[] = [];
     new S2Decoder((each) => plain.push(Buffer.from(each))).write(bytes);
-    return filesOf(Buffer.concat(plain));
+    return parseTarFiles(Buffer.concat(plain));
   };
   const isConsumer = ({ path }: { path: string }) => path.startsWith('obs/');
   const both = [...files(earlier).filter((file) => !isConsumer(file)), ...files(later).filter(isConsumer)];
@@ -65,12 +65,12 @@ describe('consumers that were saved after the messages', () => {
           await jsm.consumers.add('BUSY', { durable_name: name, ack_policy: AckPolicy.Explicit });
         }
         await publish(nc, 20);
-        await take(nc, 'SLOW', 10, (seq) => seq !== 5);
+        await fetchMessages(nc, 'SLOW', 10, (seq) => seq !== 5);
         const earlier = await takeSnapshot(nc, 'BUSY');
         await publish(nc, 20);
-        await take(nc, 'QUICK', 30);
-        await take(nc, 'SLOW', 20, (seq) => seq < 25);
-        return inUse(earlier, await takeSnapshot(nc, 'BUSY'));
+        await fetchMessages(nc, 'QUICK', 30);
+        await fetchMessages(nc, 'SLOW', 20, (seq) => seq < 25);
+        return mergeSnapshots(earlier, await takeSnapshot(nc, 'BUSY'));
       }),
     );
     mkdirSync(folder('BUSY'));
@@ -90,7 +90,7 @@ describe('consumers that were saved after the messages', () => {
           const { num_ack_pending: waiting } = await jsm.consumers.info('BUSY', 'SLOW');
           assert.equal(waiting, 1, 'message 5 alone waits for its answer');
           await publish(nc, 5);
-          for (const name of ['QUICK', 'SLOW']) assert.deepEqual(await take(nc, name, 5), [21, 22, 23, 24, 25]);
+          for (const name of ['QUICK', 'SLOW']) assert.deepEqual(await fetchMessages(nc, name, 5), [21, 22, 23, 24, 25]);
         });
         const again = await runBackup(backupRequest(plainSettings(url), folder('again')));
         assert.equal(again.result.streams[0]?.compared, 'equal');

@@ -34,7 +34,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
   const settings = () => plainSettings(server().url);
 
   /** Creates a stream, backs it up and deletes it. Returns the backup directory. */
-  async function backedUp(
+  async function backUpAndDelete(
     name: string,
     config: Partial<StreamConfig>,
     consumer?: Partial<ConsumerConfig>,
@@ -54,7 +54,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
 
   it('succeeds if a subscriber has already consumed the messages of the work queue', async () => {
     const consumer = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit, deliver_subject: 'to.worker' };
-    const set = await backedUp('JOBS', { retention: RetentionPolicy.Workqueue }, consumer);
+    const set = await backUpAndDelete('JOBS', { retention: RetentionPolicy.Workqueue }, consumer);
     await withClient(server().url, async (nc) => {
       nc.subscribe('to.worker', { callback: (_, message) => void message.respond('+ACK') });
       await nc.flush();
@@ -67,7 +67,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
   });
 
   it('succeeds if the overridden configuration retains fewer messages', async () => {
-    const set = await backedUp('LAST', {});
+    const set = await backUpAndDelete('LAST', {});
     const overrides: RestoreOverrides = { config: { max_msgs_per_subject: 1 } };
     const [stream] = (await runRestore(restoreRequest(settings(), set, { overrides }))).result.streams;
     assert.equal(stream?.outcome, 'restored', stream?.error?.message);
@@ -77,7 +77,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
 
   if (isAtLeast(version, 11)) {
     it('counts the messages that may expire because of a per-message TTL', async () => {
-      const set = await backedUp('TTL', { allow_msg_ttl: true } as Partial<StreamConfig>, undefined, async (js) => {
+      const set = await backUpAndDelete('TTL', { allow_msg_ttl: true } as Partial<StreamConfig>, undefined, async (js) => {
         const ttl = headers();
         ttl.set('Nats-TTL', '1h');
         for (let id = 0; id < 7; id += 1) await js.publish('TTL.x', `${id}`, { headers: ttl });
@@ -93,7 +93,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
   // this.
   if (!hasArchiveV2(version)) {
     it('fails with restoredDiffers if the limits do not explain the missing messages', async () => {
-      const set = await backedUp('LOST', {});
+      const set = await backUpAndDelete('LOST', {});
       const never = new AbortController().signal;
       const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), never));
       const [planned] = plan.streams;

@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
 import {
-  judgeConsumerUpdate,
-  judgeCreate,
-  judgeStreamUpdate,
-  type JudgedServer,
-} from '../../../src/engine/config/verdict/judge';
+  evaluateConsumerUpdate,
+  evaluateCreate,
+  evaluateStreamUpdate,
+  type RuleContext,
+} from '../../../src/engine/config/verdict/evaluateConfiguration';
 import type { FieldChange } from '../../../src/engine/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
-import { askAboutConsumer } from '../../../src/engine/nats/api/dryRun';
+import { dryRunConsumer } from '../../../src/engine/nats/api/dryRun';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
@@ -51,12 +51,12 @@ eachServerTiered(
     const temp = useTempDir();
     afterEach(() => api.connection.close());
 
-    async function enter(user: Account): Promise<void> {
+    async function connectAs(user: Account): Promise<void> {
       const settings = { ...plainSettings(server().url), credentials: { user, password: 'x' } };
       api = await JetStreamApi.open(await connectForRun(settings, never));
     }
 
-    async function judged(name: string, more: Partial<JudgedServer> = {}): Promise<JudgedServer> {
+    async function readValidationContext(name: string, more: Partial<RuleContext> = {}): Promise<RuleContext> {
       const [account, { streams }] = await Promise.all([api.accountInfo(), api.listStreams()]);
       assert.equal(account.tiers, undefined);
       const others = streams.map(({ config }) => config).filter((config) => config.name !== name);
@@ -70,8 +70,8 @@ eachServerTiered(
     });
 
     /** Checks a prediction against the server's response. Returns the `err_code`, or undefined on success. */
-    async function outcome(foreseen: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
-      const refused = foreseen.filter(({ verdict }) => verdict === 'refused');
+    async function checkPrediction(predicted: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
+      const refused = predicted.filter(({ verdict }) => verdict === 'refused');
       const code = await request.then(
         () => undefined,
         (error: unknown) => {
@@ -79,7 +79,7 @@ eachServerTiered(
           throw error;
         },
       );
-      assert.equal(refused.length > 0, code !== undefined, `${code}: ${JSON.stringify(foreseen)}`);
+      assert.equal(refused.length > 0, code !== undefined, `${code}: ${JSON.stringify(predicted)}`);
       if (code !== undefined) {
         assert.equal(refused.length, 1, JSON.stringify(refused));
         assert.match(refused[0]?.reason ?? '', new RegExp(`\\(${code}\\)`));
@@ -87,57 +87,57 @@ eachServerTiered(
       return code;
     }
 
-    const creates = async (config: StreamConfig) =>
-      outcome(judgeCreate('stream', config, await judged(config.name)), api.createStream(config));
-    const updates = async (config: StreamConfig) => {
+    const tryCreate = async (config: StreamConfig) =>
+      checkPrediction(evaluateCreate('stream', config, await readValidationContext(config.name)), api.createStream(config));
+    const tryUpdate = async (config: StreamConfig) => {
       const live = (await api.streamInfo(config.name)).config;
-      return outcome(judgeStreamUpdate(live, config, await judged(config.name)), api.updateStream(config));
+      return checkPrediction(evaluateStreamUpdate(live, config, await readValidationContext(config.name)), api.updateStream(config));
     };
 
     it('rejects a stream above max_streams but allows updates to existing streams', async () => {
-      await enter('COUNT');
-      assert.equal(await creates(stream('A')), undefined);
-      assert.equal(await creates(stream('B')), undefined);
-      assert.equal(await creates(stream('C')), 10027);
-      assert.equal(await updates(stream('B', { max_msgs: 5 })), undefined);
+      await connectAs('COUNT');
+      assert.equal(await tryCreate(stream('A')), undefined);
+      assert.equal(await tryCreate(stream('B')), undefined);
+      assert.equal(await tryCreate(stream('C')), 10027);
+      assert.equal(await tryUpdate(stream('B', { max_msgs: 5 })), undefined);
     });
 
     it('rejects a stream whose max_bytes is missing or above the per-stream limit', async () => {
-      await enter('SIZE');
-      assert.equal(await creates(stream('A')), 10113);
-      assert.equal(await creates(stream('A', { max_bytes: 1_000_001 })), 10122);
-      assert.equal(await creates(stream('M', { max_bytes: 1001, storage: 'memory' })), 10122);
-      assert.equal(await creates(stream('M', { max_bytes: 1000, storage: 'memory' })), undefined);
-      assert.equal(await creates(stream('A', { max_bytes: 1_000_000 })), undefined);
-      assert.equal(await updates(stream('A', { max_bytes: 5000 })), undefined);
-      assert.equal(await updates(stream('A')), 10113);
-      assert.equal(await updates(stream('A', { max_bytes: 2_000_000 })), 10122);
+      await connectAs('SIZE');
+      assert.equal(await tryCreate(stream('A')), 10113);
+      assert.equal(await tryCreate(stream('A', { max_bytes: 1_000_001 })), 10122);
+      assert.equal(await tryCreate(stream('M', { max_bytes: 1001, storage: 'memory' })), 10122);
+      assert.equal(await tryCreate(stream('M', { max_bytes: 1000, storage: 'memory' })), undefined);
+      assert.equal(await tryCreate(stream('A', { max_bytes: 1_000_000 })), undefined);
+      assert.equal(await tryUpdate(stream('A', { max_bytes: 5000 })), undefined);
+      assert.equal(await tryUpdate(stream('A')), 10113);
+      assert.equal(await tryUpdate(stream('A', { max_bytes: 2_000_000 })), 10122);
     });
 
-    for (const [storage, most, code] of [
+    for (const [storage, limit, code] of [
       ['file', 10_000, 10047],
       ['memory', 5000, 10028],
     ] as const) {
       it(`rejects a stream that needs more ${storage} storage than other streams leave unreserved`, async () => {
-        await enter(`ROOM_${storage}`);
+        await connectAs(`ROOM_${storage}`);
         const sized = (name: string, bytes: number) => stream(name, { storage, max_bytes: bytes });
-        assert.equal(await creates(sized('A', most + 1)), code);
-        assert.equal(await creates(sized('A', most - 1000)), undefined);
-        assert.equal(await creates(sized('B', 1001)), code);
-        assert.equal(await creates(sized('B', 500)), undefined);
-        assert.equal(await updates(sized('B', 1001)), code);
-        assert.equal(await updates(sized('B', 1000)), undefined);
-        assert.equal(await creates(stream('C', { storage })), code);
-        assert.equal(await updates(sized('B', 999)), undefined);
-        assert.equal(await creates(stream('C', { storage })), undefined);
-        assert.equal(await updates(sized('C', 1)), undefined);
-        assert.equal(await updates(sized('C', 2)), code);
-        assert.equal(await updates(stream('A', { storage })), undefined);
+        assert.equal(await tryCreate(sized('A', limit + 1)), code);
+        assert.equal(await tryCreate(sized('A', limit - 1000)), undefined);
+        assert.equal(await tryCreate(sized('B', 1001)), code);
+        assert.equal(await tryCreate(sized('B', 500)), undefined);
+        assert.equal(await tryUpdate(sized('B', 1001)), code);
+        assert.equal(await tryUpdate(sized('B', 1000)), undefined);
+        assert.equal(await tryCreate(stream('C', { storage })), code);
+        assert.equal(await tryUpdate(sized('B', 999)), undefined);
+        assert.equal(await tryCreate(stream('C', { storage })), undefined);
+        assert.equal(await tryUpdate(sized('C', 1)), undefined);
+        assert.equal(await tryUpdate(sized('C', 2)), code);
+        assert.equal(await tryUpdate(stream('A', { storage })), undefined);
       });
     }
 
     it('adds up the reservations of all streams that a plan creates', async () => {
-      await enter('ROOM_plan');
+      await connectAs('ROOM_plan');
       await api.createStream(stream('OLD', { max_bytes: 3000 }));
       const sizes = { A: 4000, B: 4000, C: 2000 };
       for (const [name, bytes] of Object.entries(sizes)) {
@@ -164,7 +164,7 @@ eachServerTiered(
     });
 
     it('lets a stream reserve storage that another stream releases in the same plan', async () => {
-      await enter('ROOM_handed');
+      await connectAs('ROOM_handed');
       const names = Array.from({ length: 5 }, (_, index) => [`A${index}`, `B${index}`] as const);
       for (const [small, large] of names) {
         await api.createStream(stream(small, { max_bytes: 500 }));
@@ -180,47 +180,47 @@ eachServerTiered(
     });
 
     it("rejects a max_consumers above the account's limit", async () => {
-      await enter('STREAMS');
-      assert.equal(await creates(stream('A', { max_consumers: 3 })), 10026);
-      assert.equal(await creates(stream('A', { max_consumers: 2 })), undefined);
+      await connectAs('STREAMS');
+      assert.equal(await tryCreate(stream('A', { max_consumers: 3 })), 10026);
+      assert.equal(await tryCreate(stream('A', { max_consumers: 2 })), undefined);
       if (version.startsWith('2.9.')) return;
-      assert.equal(await updates(stream('A', { max_consumers: 3 })), 10026);
-      assert.equal(await updates(stream('A', { max_consumers: 1 })), undefined);
+      assert.equal(await tryUpdate(stream('A', { max_consumers: 3 })), 10026);
+      assert.equal(await tryUpdate(stream('A', { max_consumers: 1 })), undefined);
     });
 
     it('rejects consumers that exceed max_consumers or max_ack_pending', async () => {
-      await enter('CONSUMERS');
+      await connectAs('CONSUMERS');
       const one = (durable: string, more: JsonObject = {}): ConsumerConfig => ({
         durable_name: durable,
         ack_policy: 'explicit',
         ...more,
       });
-      for (const most of [-1, 1, 2]) {
-        const name = `S${most}`;
-        const { config } = await api.createStream(stream(name, { max_consumers: most }));
+      for (const limit of [-1, 1, 2]) {
+        const name = `S${limit}`;
+        const { config } = await api.createStream(stream(name, { max_consumers: limit }));
         const make = async (consumer: ConsumerConfig) => {
           const consumers = (await api.listConsumers(name)).map((each) => each.config);
-          const judge = await judged('', { stream: config, consumers });
-          return outcome(judgeCreate('consumer', consumer, judge), api.createConsumer(name, consumer));
+          const validationContext = await readValidationContext('', { stream: config, consumers });
+          return checkPrediction(evaluateCreate('consumer', consumer, validationContext), api.createConsumer(name, consumer));
         };
         assert.equal(await make(one('A', { max_ack_pending: 101 })), 10121);
         if (api.rules.consumerActions) {
-          const answer = await askAboutConsumer(api, name, one('A', { max_ack_pending: 101 }));
+          const answer = await dryRunConsumer(api, name, one('A', { max_ack_pending: 101 }));
           assert.equal(answer.valid || answer.code, 10121, 'a server that is asked needs no rule for it');
         }
         assert.equal(await make(one('A')), undefined);
         const [live] = await api.listConsumers(name);
         assert.equal(live?.config['max_ack_pending'], 100, 'the default is what the account allows');
-        const judge = await judged('', { stream: config });
-        assert.deepEqual(judgeConsumerUpdate(live.config, one('A'), judge), []);
+        const validationContext = await readValidationContext('', { stream: config });
+        assert.deepEqual(evaluateConsumerUpdate(live.config, one('A'), validationContext), []);
         for (const [pending, code] of [
           [50, undefined],
           [101, 10121],
         ] as const) {
           const to = one('A', { max_ack_pending: pending });
-          assert.equal(await outcome(judgeConsumerUpdate(live.config, to, judge), api.updateConsumer(name, to)), code);
+          assert.equal(await checkPrediction(evaluateConsumerUpdate(live.config, to, validationContext), api.updateConsumer(name, to)), code);
         }
-        if (most !== 1) assert.equal(await make(one('B')), undefined);
+        if (limit !== 1) assert.equal(await make(one('B')), undefined);
         assert.equal(await make(one('C')), 10026);
       }
     });

@@ -11,8 +11,8 @@ import {
 } from '../../support/verdicts/configurationSchemas';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
-import { askServer, makeRichStreams } from '../../support/streams/richStreams';
-import { makeSampleStreams, withClient } from '../../support/streams/sampleStreams';
+import { sendRawApiRequest, createRichStreams } from '../../support/streams/richStreams';
+import { createSampleStreams, withClient } from '../../support/streams/sampleStreams';
 import { useTempDir } from '../../support/disk/tempDir';
 
 /** Error codes for a request that the server can parse but that does not match its subject. */
@@ -24,8 +24,8 @@ eachServerTiered('configuration schemas', (server, version) => {
   const temp = useTempDir();
 
   it('accept every exported file', async () => {
-    await makeSampleStreams(server().url);
-    await withClient(server().url, (nc) => makeRichStreams(nc, minor));
+    await createSampleStreams(server().url);
+    await withClient(server().url, (nc) => createRichStreams(nc, minor));
     const directory = join(temp(), 'config');
     const run = backupConfiguration({ settings: plainSettings(server().url), directory }, new AbortController().signal);
     const { result } = await finishRun(run);
@@ -41,10 +41,10 @@ eachServerTiered('configuration schemas', (server, version) => {
       const listed = schemaFields(kind);
       const unlisted = [...seen[kind]].filter((path) => !path.startsWith('metadata.') && !listed.has(path));
       assert.deepEqual(unlisted, [], `fields of a ${kind} that the schema does not list`);
-      const young = [...seen[kind]].filter(
+      const tooNew = [...seen[kind]].filter(
         (path) => listed.has(path) && !isKnownTo(minor, String(listed.get(path)?.markdownDescription)),
       );
-      assert.deepEqual(young, [], `fields that the schema says a server ${version} does not know`);
+      assert.deepEqual(tooNew, [], `fields that the schema says a server ${version} does not know`);
     }
   });
 
@@ -56,9 +56,9 @@ eachServerTiered('configuration schemas', (server, version) => {
           const meanings = schema['markdownEnumDescriptions'] as string[];
           for (const [index, value] of (values as string[]).entries()) {
             const expected = isKnownTo(minor, meanings[index] ?? '') ? 'read' : 'not read';
-            assert.equal(await howIsRead(nc, kind, field, value), expected, `${field} ${value}`);
+            assert.equal(await probeValue(nc, kind, field, value), expected, `${field} ${value}`);
           }
-          assert.equal(await howIsRead(nc, kind, field, 'no such value'), 'not read', field);
+          assert.equal(await probeValue(nc, kind, field, 'no such value'), 'not read', field);
         }
       });
     });
@@ -68,7 +68,7 @@ eachServerTiered('configuration schemas', (server, version) => {
         for (const [field, { type, markdownDescription }] of schemaFields(kind)) {
           if (type === undefined || field.includes('.') || !isKnownTo(minor, String(markdownDescription))) continue;
           const wrong = type === 'string' ? 7 : 'text';
-          assert.equal(await howIsRead(nc, kind, field, wrong), 'not read', `${field} ${wrong}`);
+          assert.equal(await probeValue(nc, kind, field, wrong), 'not read', `${field} ${wrong}`);
         }
       });
     });
@@ -76,12 +76,12 @@ eachServerTiered('configuration schemas', (server, version) => {
 });
 
 /** Returns whether the server can parse a value. Creates nothing, because the request body contradicts its subject. */
-async function howIsRead(nc: NatsConnection, kind: ConfigurationKind, field: string, value: unknown): Promise<string> {
+async function probeValue(nc: NatsConnection, kind: ConfigurationKind, field: string, value: unknown): Promise<string> {
   const [subject, request] =
     kind === 'stream'
       ? ['STREAM.CREATE.ONE', { name: 'TWO', [field]: value }]
       : ['CONSUMER.DURABLE.CREATE.ORDERS.C', { stream_name: 'OTHER', config: { durable_name: 'C', [field]: value } }];
-  const { error } = await askServer(nc, subject, request);
+  const { error } = await sendRawApiRequest(nc, subject, request);
   if (error?.err_code === invalidJson) return 'not read';
   assert.ok(
     error !== undefined && mismatches.includes(error.err_code),

@@ -9,7 +9,7 @@ import { startCluster } from '../../support/servers/cluster';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';
-import { connectPatiently } from '../../support/servers/patientClient';
+import { connectTestClient } from '../../support/servers/testClient';
 import { natsServerVersions } from '../../support/servers/tools';
 import { fullTierUnlessNewest } from '../../support/tiers';
 
@@ -35,7 +35,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       });
       afterEach(() => api.deleteStream('S'));
 
-      async function planned(change: JsonObject): Promise<PlannedChange> {
+      async function planChange(change: JsonObject): Promise<PlannedChange> {
         const { result } = await finishRun(planStreamChange({ settings, streams: ['S'], change }, never));
         const [item] = result.items;
         assert.ok(item !== undefined);
@@ -43,8 +43,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       }
 
       /** Plans the change, then sends it regardless of the plan and checks that the server agrees. */
-      async function tried(limits: JsonObject): Promise<{ refused: string[]; failed: boolean }> {
-        const { changes } = await planned({ consumer_limits: limits });
+      async function planAndSend(limits: JsonObject): Promise<{ refused: string[]; failed: boolean }> {
+        const { changes } = await planChange({ consumer_limits: limits });
         const refused = changes.flatMap(({ verdict, reason }) => (verdict === 'refused' ? [reason ?? ''] : []));
         const { config } = await api.streamInfo('S');
         const failed = await api.updateStream({ ...config, consumer_limits: limits }).then(
@@ -59,24 +59,24 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         await api.createStream({ name: 'S', subjects: ['S.>'], consumer_limits: { max_ack_pending: 5000 } });
         const durable = { durable_name: 'D', ack_policy: 'explicit', max_ack_pending: 500 };
         await eventually(() => api.createConsumer('S', { ...durable, inactive_threshold: 60e9 }));
-        assert.equal((await tried({ max_ack_pending: 500 })).failed, false);
-        const below = await tried({ max_ack_pending: 499 });
+        assert.equal((await planAndSend({ max_ack_pending: 500 })).failed, false);
+        const below = await planAndSend({ max_ack_pending: 499 });
         assert.deepEqual(below.refused, [
           'max_ack_pending of consumer D is above 499. Lower it there first, or raise the limit.',
         ]);
-        assert.equal((await tried({ max_ack_pending: 500, inactive_threshold: 59e9 })).failed, true);
-        assert.equal((await tried({ max_ack_pending: 500, inactive_threshold: 60e9 })).failed, false);
-        assert.equal((await tried({})).failed, false, 'no limit at all');
-        const nc = await connectPatiently({ servers: settings.servers });
+        assert.equal((await planAndSend({ max_ack_pending: 500, inactive_threshold: 59e9 })).failed, true);
+        assert.equal((await planAndSend({ max_ack_pending: 500, inactive_threshold: 60e9 })).failed, false);
+        assert.equal((await planAndSend({})).failed, false, 'no limit at all');
+        const nc = await connectTestClient({ servers: settings.servers });
         try {
           const jsm = await nc.jetstreamManager();
           const { name } = await jsm.consumers.add('S', { ack_policy: AckPolicy.Explicit, max_ack_pending: 700 });
-          const above = await tried({ max_ack_pending: 499 });
+          const above = await planAndSend({ max_ack_pending: 499 });
           assert.equal(above.refused.length, 1);
           assert.match(above.refused[0] ?? '', new RegExp(`of consumers .*${name}`));
           assert.match(above.refused[0] ?? '', /\bD\b/);
-          assert.match((await tried({ max_ack_pending: 600 })).refused[0] ?? '', new RegExp(`of consumer ${name} is`));
-          assert.equal((await tried({ max_ack_pending: 700 })).failed, false);
+          assert.match((await planAndSend({ max_ack_pending: 600 })).refused[0] ?? '', new RegExp(`of consumer ${name} is`));
+          assert.equal((await planAndSend({ max_ack_pending: 700 })).failed, false);
         } finally {
           await nc.close();
         }
@@ -87,7 +87,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         await eventually(() =>
           api.createConsumer('S', { durable_name: 'D', ack_policy: 'explicit', max_ack_pending: -1 }),
         );
-        assert.equal((await tried({ max_ack_pending: 10 })).failed, false);
+        assert.equal((await planAndSend({ max_ack_pending: 10 })).failed, false);
       });
     });
   }

@@ -24,7 +24,7 @@ const texts = [
   '"metadata":{"a":"1","A":"2"}',
   '"sources":[{"name":"X"},{"name":"Y","Name":"Z"}]',
 ];
-const looked = ['max_msgs', 'no_ack', 'description', 'republish', 'sources'];
+const comparedFields = ['max_msgs', 'no_ack', 'description', 'republish', 'sources'];
 
 eachServer('configuration field names', (server) => {
   let nc: NatsConnection | undefined;
@@ -32,18 +32,18 @@ eachServer('configuration field names', (server) => {
   after(() => nc?.close());
 
   /** Returns the configuration that the server parses from the raw text, or undefined if the server rejects it. */
-  async function taken(text: string): Promise<JsonObject | undefined> {
+  async function parseOnServer(text: string): Promise<JsonObject | undefined> {
     const reply = parseReplyJson((await nc!.request('$JS.API.STREAM.CREATE.NAMES', text)).string()) as JsonObject;
     await nc!.request('$JS.API.STREAM.DELETE.NAMES');
     return reply['config'] as JsonObject | undefined;
   }
 
   it('are accepted only if the server interprets them the same way', async () => {
-    const unset = (await taken('{"name":"NAMES"}')) ?? {};
+    const unset = (await parseOnServer('{"name":"NAMES"}')) ?? {};
     const accepted: string[] = [];
     for (const members of texts) {
       const text = `{"name":"NAMES","max_bytes":-1,${members}}`;
-      const config = await taken(text);
+      const config = await parseOnServer(text);
       let ours: JsonObject;
       try {
         ours = parseConfiguration(text, 'stream_NAMES.json').config;
@@ -52,7 +52,7 @@ eachServer('configuration field names', (server) => {
       }
       accepted.push(members);
       if (config === undefined) continue;
-      for (const field of looked) {
+      for (const field of comparedFields) {
         assert.deepEqual(config[field], ours[field] ?? unset[field], `${field} of ${members}`);
       }
     }

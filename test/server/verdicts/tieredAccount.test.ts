@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeCreate, judgeStreamUpdate, type JudgedServer } from '../../../src/engine/config/verdict/judge';
+import { evaluateCreate, evaluateStreamUpdate, type RuleContext } from '../../../src/engine/config/verdict/evaluateConfiguration';
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
 import type { FieldChange } from '../../../src/engine/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
@@ -8,17 +8,17 @@ import type { StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
-import { makeOperator, type TieredLimits } from '../../support/servers/operator';
+import { createOperatorSetup, type TieredLimits } from '../../support/servers/operator';
 import { natsServerVersions } from '../../support/servers/tools';
 
 const never = new AbortController().signal;
-const ofOne = { mem_storage: 5000, disk_storage: 10_000, streams: 3, consumer: 2, max_ack_pending: 100 };
+const tierLimits = { mem_storage: 5000, disk_storage: 10_000, streams: 3, consumer: 2, max_ack_pending: 100 };
 
 /** Each prediction is compared with the server's actual response. */
 for (const version of natsServerVersions) {
   describe(`validation in an account with tiered limits on nats-server ${version}`, () => {
     async function inAccount(tiers: TieredLimits, body: (api: JetStreamApi) => Promise<void>): Promise<void> {
-      const operator = makeOperator(tiers);
+      const operator = createOperatorSetup(tiers);
       await withNatsServer({ version, config: operator.config }, async ({ url }) => {
         const { jwt, seed } = operator.makeUser('app');
         const api = await JetStreamApi.open(
@@ -29,12 +29,12 @@ for (const version of natsServerVersions) {
     }
 
     /** Returns the server's `err_code`, or undefined on success. Asserts that the prediction names the same code. */
-    async function outcome(foreseen: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
+    async function checkPrediction(predicted: FieldChange[], request: Promise<unknown>): Promise<number | undefined> {
       const code = await request.then(
         () => undefined,
         (error: unknown) => (isBackupError(error) ? error.serverCode : assert.fail(String(error))),
       );
-      const refused = foreseen.filter(({ verdict }) => verdict === 'refused').map(({ reason }) => reason);
+      const refused = predicted.filter(({ verdict }) => verdict === 'refused').map(({ reason }) => reason);
       assert.deepEqual(
         refused.map((reason) => /\((\d+)\)/.exec(reason ?? '')?.[1]),
         code ? [String(code)] : [],
@@ -42,7 +42,7 @@ for (const version of natsServerVersions) {
       return code;
     }
 
-    async function judged(api: JetStreamApi, more: Partial<JudgedServer> = {}): Promise<JudgedServer> {
+    async function readValidationContext(api: JetStreamApi, more: Partial<RuleContext> = {}): Promise<RuleContext> {
       const [account, { streams }] = await Promise.all([api.accountInfo(), api.listStreams()]);
       return {
         version,
@@ -54,15 +54,15 @@ for (const version of natsServerVersions) {
     }
 
     it('applies the R1 limits to streams with one replica', async () => {
-      await inAccount({ R1: ofOne, R3: { disk_storage: 1, streams: 1 } }, async (api) => {
-        const creates = async (config: StreamConfig) =>
-          outcome(judgeCreate('stream', config, await judged(api)), api.createStream(config));
+      await inAccount({ R1: tierLimits, R3: { disk_storage: 1, streams: 1 } }, async (api) => {
+        const tryCreate = async (config: StreamConfig) =>
+          checkPrediction(evaluateCreate('stream', config, await readValidationContext(api)), api.createStream(config));
         const stream = (name: string, max_bytes: number) => ({ name, subjects: [name], max_bytes, num_replicas: 1 });
-        assert.equal(await creates(stream('A', 10_001)), 10047);
-        assert.equal(await creates(stream('A', 9000)), undefined);
-        assert.equal(await creates(stream('B', 1001)), 10047);
-        assert.equal(await creates({ ...stream('B', 500), max_consumers: 3 }), 10026);
-        assert.equal(await creates(stream('B', 500)), undefined);
+        assert.equal(await tryCreate(stream('A', 10_001)), 10047);
+        assert.equal(await tryCreate(stream('A', 9000)), undefined);
+        assert.equal(await tryCreate(stream('B', 1001)), 10047);
+        assert.equal(await tryCreate({ ...stream('B', 500), max_consumers: 3 }), 10026);
+        assert.equal(await tryCreate(stream('B', 500)), undefined);
         const { config } = await api.streamInfo('B');
         for (const [bytes, code] of [
           [1001, 10047],
@@ -70,28 +70,28 @@ for (const version of natsServerVersions) {
         ] as const) {
           const wanted = stream('B', bytes);
           assert.equal(
-            await outcome(judgeStreamUpdate(config, wanted, await judged(api)), api.updateStream(wanted)),
+            await checkPrediction(evaluateStreamUpdate(config, wanted, await readValidationContext(api)), api.updateStream(wanted)),
             code,
           );
         }
-        assert.equal(await creates({ ...stream('C', 5001), storage: 'memory' }), 10028);
+        assert.equal(await tryCreate({ ...stream('C', 5001), storage: 'memory' }), 10028);
         const consumer = { durable_name: 'c', ack_policy: 'explicit', max_ack_pending: 101 };
-        const judge = await judged(api, { stream: config, consumers: [] });
-        assert.equal(await outcome(judgeCreate('consumer', consumer, judge), api.createConsumer('B', consumer)), 10121);
+        const validationContext = await readValidationContext(api, { stream: config, consumers: [] });
+        assert.equal(await checkPrediction(evaluateCreate('consumer', consumer, validationContext), api.createConsumer('B', consumer)), 10121);
       });
     });
 
     it("rejects a stream that has no matching tier or exceeds the tier's stream limit", async () => {
       // Set `num_replicas` explicitly, because 2.9 finds no tier if it is omitted.
       const stream = (name: string) => ({ name, subjects: [name], num_replicas: 1 });
-      await inAccount({ R3: { ...ofOne, disk_storage: -1 } }, async (api) => {
-        const foreseen = judgeCreate('stream', stream('A'), await judged(api));
-        assert.equal(await outcome(foreseen, api.createStream(stream('A'))), 10120);
+      await inAccount({ R3: { ...tierLimits, disk_storage: -1 } }, async (api) => {
+        const predicted = evaluateCreate('stream', stream('A'), await readValidationContext(api));
+        assert.equal(await checkPrediction(predicted, api.createStream(stream('A'))), 10120);
       });
       await inAccount({ R1: { disk_storage: -1, streams: 1 } }, async (api) => {
         await api.createStream(stream('A'));
-        const foreseen = judgeCreate('stream', stream('B'), await judged(api));
-        assert.equal(await outcome(foreseen, api.createStream(stream('B'))), 10027);
+        const predicted = evaluateCreate('stream', stream('B'), await readValidationContext(api));
+        assert.equal(await checkPrediction(predicted, api.createStream(stream('B'))), 10027);
       });
     });
   });

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
-import { judgeConsumerUpdate, judgeStreamUpdate } from '../../../src/engine/config/verdict/judge';
+import { evaluateConsumerUpdate, evaluateStreamUpdate } from '../../../src/engine/config/verdict/evaluateConfiguration';
 import { fieldsOf } from '../../../src/engine/config/fields/knownFields';
-import { isKnown } from '../../../src/engine/config/fields/serverFields';
+import { isFieldSupported } from '../../../src/engine/config/fields/serverFields';
 import type { StreamConfig } from '../../../src/engine/model';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { itProvesVerdicts, verdictCases } from '../../support/verdicts/itProvesVerdicts';
-import type { Kept } from '../../support/verdicts/proveVerdicts';
+import type { StoredConfig } from '../../support/verdicts/proveVerdicts';
 
 /** The configuration that each server version stored for each case, for comparing versions. */
-const keptBy = new Map<string, Map<number, Kept>>();
+const keptBy = new Map<string, Map<number, StoredConfig>>();
 
 eachServerTiered('configuration validation results', (running) => {
   itProvesVerdicts(
@@ -50,8 +50,8 @@ describe('a configuration file exported from one server version', () => {
           };
           const changes =
             kind === 'stream'
-              ? judgeStreamUpdate(live as StreamConfig, file as StreamConfig, server)
-              : judgeConsumerUpdate(live, file, server);
+              ? evaluateStreamUpdate(live as StreamConfig, file as StreamConfig, server)
+              : evaluateConsumerUpdate(live, file, server);
           for (const { field } of changes) differences.add(`${verdictCases[number]?.field}: ${field}`);
         }
       }
@@ -65,5 +65,5 @@ function touchesNewFields(number: number, ...versions: string[]): boolean {
   const one = verdictCases[number];
   if (one === undefined) return false;
   const fields = [...Object.keys(one.from), ...Object.keys(one.prepare ?? {})];
-  return versions.some((version) => fields.some((field) => !isKnown(fieldsOf(one.kind)[field], version)));
+  return versions.some((version) => fields.some((field) => !isFieldSupported(fieldsOf(one.kind)[field], version)));
 }

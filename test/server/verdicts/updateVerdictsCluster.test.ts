@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
 import {
-  judgeConsumerUpdate,
-  judgeCreate,
-  judgeStreamUpdate,
-  type JudgedServer,
-} from '../../../src/engine/config/verdict/judge';
+  evaluateConsumerUpdate,
+  evaluateCreate,
+  evaluateStreamUpdate,
+  type RuleContext,
+} from '../../../src/engine/config/verdict/evaluateConfiguration';
 import type { FieldChange } from '../../../src/engine/configurationResults';
-import { Asker } from '../../../src/engine/jobs/configuration/plan/askAbout';
+import { ServerValidator } from '../../../src/engine/jobs/configuration/plan/validateOnServer';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
@@ -44,7 +44,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       for (const name of await api.streamNames()) await api.deleteStream(name);
     });
 
-    const server = (more: Partial<JudgedServer> = {}): JudgedServer => ({
+    const server = (more: Partial<RuleContext> = {}): RuleContext => ({
       version,
       clustered: true,
       streams: new AccountStreams(),
@@ -60,30 +60,30 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       expected: string[],
     ): Promise<FieldChange[]> {
       const live = (await api.createStream(stream(from))).config;
-      assert.deepEqual(judgeStreamUpdate(live, live, server()), []);
-      const foreseen = judgeStreamUpdate(live, stream(to), server());
-      assert.deepEqual(verdicts(foreseen), expected);
-      return foreseen;
+      assert.deepEqual(evaluateStreamUpdate(live, live, server()), []);
+      const predicted = evaluateStreamUpdate(live, stream(to), server());
+      assert.deepEqual(verdicts(predicted), expected);
+      return predicted;
     }
 
-    async function applies(from: Partial<StreamConfig>, to: Partial<StreamConfig>, expected: string[]): Promise<void> {
-      const foreseen = await changes(from, to, expected);
+    async function assertApplies(from: Partial<StreamConfig>, to: Partial<StreamConfig>, expected: string[]): Promise<void> {
+      const predicted = await changes(from, to, expected);
       // Retry, because the server rejects another replica change while a replica is being added or removed.
       const { config } = await eventually(() => api.updateStream(stream(to)));
-      assert.deepEqual(judgeStreamUpdate(config, stream(to), server()), [], 'the server keeps what was sent');
-      assert.ok(foreseen.length > 0);
+      assert.deepEqual(evaluateStreamUpdate(config, stream(to), server()), [], 'the server keeps what was sent');
+      assert.ok(predicted.length > 0);
     }
 
     it("allows scaling a stream's replicas up and down", async () => {
-      await applies({}, { num_replicas: 3 }, ['num_replicas applies']);
+      await assertApplies({}, { num_replicas: 3 }, ['num_replicas applies']);
       await api.deleteStream('S');
-      await applies({ num_replicas: 3 }, { num_replicas: 1 }, ['num_replicas applies']);
+      await assertApplies({ num_replicas: 3 }, { num_replicas: 1 }, ['num_replicas applies']);
     });
 
     it('rejects more than five replicas', async () => {
       await changes({}, { num_replicas: 6 }, ['num_replicas refused']);
       await assert.rejects(api.updateStream(stream({ num_replicas: 6 })), { serverCode: 10052 });
-      assert.deepEqual(verdicts(judgeCreate('stream', stream({ name: 'T', num_replicas: 6 }), server())), [
+      assert.deepEqual(verdicts(evaluateCreate('stream', stream({ name: 'T', num_replicas: 6 }), server())), [
         'num_replicas refused',
       ]);
     });
@@ -94,28 +94,28 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         { placement: { tags: ['tape'] } },
         { placement: { cluster: 'elsewhere' } },
       ]) {
-        const foreseen = await changes({}, more, [`${Object.keys(more)[0]} applies`]);
-        assert.match(foreseen[0]?.reason ?? '', /^The servers of the cluster decide/);
+        const predicted = await changes({}, more, [`${Object.keys(more)[0]} applies`]);
+        assert.match(predicted[0]?.reason ?? '', /^The servers of the cluster decide/);
         await assert.rejects(api.updateStream(stream(more)), { code: 'serverError' });
-        assert.deepEqual(judgeCreate('stream', stream(more), server()), []);
+        assert.deepEqual(evaluateCreate('stream', stream(more), server()), []);
         await api.deleteStream('S');
       }
     });
 
     it('allows setting, changing and removing a placement that the cluster satisfies', async () => {
-      await applies({}, { placement: { tags: ['ssd'] } }, ['placement applies']);
+      await assertApplies({}, { placement: { tags: ['ssd'] } }, ['placement applies']);
       await api.deleteStream('S');
-      await applies({ placement: { tags: ['ssd'] } }, { placement: { cluster: name() } }, [
+      await assertApplies({ placement: { tags: ['ssd'] } }, { placement: { cluster: name() } }, [
         'placement.cluster applies',
         'placement.tags applies',
       ]);
       await api.deleteStream('S');
-      await applies({ placement: { cluster: name() } }, {}, ['placement applies']);
+      await assertApplies({ placement: { cluster: name() } }, {}, ['placement applies']);
     });
 
     it("follows the cluster's checks if they differ from a standalone server's", async () => {
       const counters = stream({ allow_msg_counter: true, subject_delete_marker_ttl: 3600e9 });
-      assert.deepEqual(verdicts(judgeCreate('stream', counters, server())), ['allow_msg_ttl refused']);
+      assert.deepEqual(verdicts(evaluateCreate('stream', counters, server())), ['allow_msg_ttl refused']);
       await assert.rejects(api.createStream(counters), { serverCode: 10052 });
 
       const filtered = (durable: string, filter: string): ConsumerConfig => ({
@@ -126,8 +126,8 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       const queue = (await api.createStream(stream({ retention: 'workqueue' }))).config;
       const other = (await eventually(() => api.createConsumer('S', filtered('A', 'S.a')))).config;
       const live = (await api.createConsumer('S', filtered('B', 'S.b'))).config;
-      const foreseen = judgeConsumerUpdate(live, filtered('B', 'S.a'), server({ stream: queue, consumers: [other] }));
-      assert.deepEqual(verdicts(foreseen), ['filter_subject applies']);
+      const predicted = evaluateConsumerUpdate(live, filtered('B', 'S.a'), server({ stream: queue, consumers: [other] }));
+      assert.deepEqual(verdicts(predicted), ['filter_subject applies']);
       assert.equal((await api.updateConsumer('S', filtered('B', 'S.a'))).config['filter_subject'], 'S.a');
     });
 
@@ -156,14 +156,14 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         mirror: { name: 'O' },
         ...(window === undefined ? {} : { duplicate_window: window }),
       });
-      const foreseen = judgeCreate('stream', mirror(60e9), among);
-      assert.deepEqual(verdicts(foreseen), ['duplicate_window ignored']);
+      const predicted = evaluateCreate('stream', mirror(60e9), among);
+      assert.deepEqual(verdicts(predicted), ['duplicate_window ignored']);
       const live = (await eventually(() => api.createStream(mirror(60e9)))).config;
       assert.equal(live['duplicate_window'], undefined);
-      assert.deepEqual(verdicts(judgeStreamUpdate(live, mirror(60e9), among)), ['duplicate_window ignored']);
+      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(60e9), among)), ['duplicate_window ignored']);
       const changed = (await api.updateStream(mirror(60e9))).config;
       assert.equal(changed['duplicate_window'], undefined);
-      assert.deepEqual(verdicts(judgeStreamUpdate(live, mirror(), among)), []);
+      assert.deepEqual(verdicts(evaluateStreamUpdate(live, mirror(), among)), []);
       await api.deleteStream('S');
     });
 
@@ -185,20 +185,20 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         const config = (await api.createStream(stream({ retention, num_replicas: own }))).config;
         const live = (await eventually(() => api.createConsumer('S', consumer(0)))).config;
         const question = { kind: 'consumer', stream: 'S', wanted: consumer(to), changed: ['num_replicas'] } as const;
-        const answer = await new Asker(api).ask({ ...question, live });
-        const judge = server({ stream: config, answer });
+        const answer = await new ServerValidator(api).validate({ ...question, live });
+        const validationContext = server({ stream: config, answer });
         assert.deepEqual(
-          verdicts(judgeConsumerUpdate(live, consumer(to), judge)),
+          verdicts(evaluateConsumerUpdate(live, consumer(to), validationContext)),
           expected,
           `${retention} ${own} ${to}`,
         );
         // A consumer that is restored with its stream is validated only by local rules.
-        const unasked = judgeCreate('consumer', consumer(to), server({ stream: config }));
+        const unasked = evaluateCreate('consumer', consumer(to), server({ stream: config }));
         assert.deepEqual(verdicts(unasked), expected[0]?.endsWith('refused') ? expected : []);
         if (to > own) await assert.rejects(api.updateConsumer('S', consumer(to)), { serverCode: 10126 });
         if (expected[0]?.endsWith('refused')) {
           await assert.rejects(api.updateConsumer('S', consumer(to)), { code: 'serverError' });
-          assert.deepEqual(verdicts(judgeCreate('consumer', consumer(to), judge)), expected);
+          assert.deepEqual(verdicts(evaluateCreate('consumer', consumer(to), validationContext)), expected);
         } else {
           const { config: returned } = await api.updateConsumer('S', consumer(to));
           assert.equal(returned.num_replicas, to);

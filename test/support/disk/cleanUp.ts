@@ -3,13 +3,13 @@
  * Resources are released in reverse order. A resource left running would keep the test process from exiting. Call this
  * inside a `describe`.
  */
-export function useCleanUp(): <T>(thing: T, end: (thing: T) => Promise<void>) => T {
-  const ends: (() => Promise<void>)[] = [];
+export function useCleanUp(): <T>(resource: T, dispose: (resource: T) => Promise<void>) => T {
+  const disposers: (() => Promise<void>)[] = [];
   afterEach(async () => {
-    for (const end of ends.splice(0).reverse()) await end();
+    for (const dispose of disposers.splice(0).reverse()) await dispose();
   });
-  return (thing, end) => {
-    ends.push(() => end(thing));
-    return thing;
+  return (resource, dispose) => {
+    disposers.push(() => dispose(resource));
+    return resource;
   };
 }

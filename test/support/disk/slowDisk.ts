@@ -23,10 +23,10 @@ const [frozenMs, thawedMs] = [120, 60];
  * requires Linux, loop devices, and either root or passwordless sudo. Check with {@link whyNoSlowDisk}.
  */
 export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) => Promise<T>): Promise<T> {
-  const around = mkdtempSync(join(tmpdir(), 'slow-disk-'));
-  const [image, folder] = [join(around, 'image'), join(around, 'disk')];
+  const parentFolder = mkdtempSync(join(tmpdir(), 'slow-disk-'));
+  const [image, folder] = [join(parentFolder, 'image'), join(parentFolder, 'disk')];
   try {
-    makeSparse(image, megabytes);
+    createSparseFile(image, megabytes);
     mkdirSync(folder);
     const owner = `root_owner=${process.getuid?.() ?? 0}:${process.getgid?.() ?? 0}`;
     await asRoot('mkfs.ext4', '-q', '-F', '-E', `nodiscard,${owner}`, '-m', '0', '-O', '^has_journal', image);
@@ -40,7 +40,7 @@ export async function withSlowDisk<T>(megabytes: number, body: (disk: SlowDisk) 
       await asRoot('umount', '--lazy', folder);
     }
   } finally {
-    rmSync(around, { recursive: true, force: true });
+    rmSync(parentFolder, { recursive: true, force: true });
   }
 }
 
@@ -84,7 +84,7 @@ class FrozenDisk implements SlowDisk {
   }
 }
 
-function makeSparse(path: string, megabytes: number): void {
+function createSparseFile(path: string, megabytes: number): void {
   const file = openSync(path, 'wx', 0o600);
   ftruncateSync(file, megabytes * 1024 * 1024);
   closeSync(file);

@@ -19,7 +19,7 @@ export function useTempDir(): (...parts: string[]) => string {
  * Immediately creates a temporary folder that all tests of a suite share, and deletes it after the last test. Call this
  * inside a `describe`.
  */
-export function keptTempDir(): (...parts: string[]) => string {
+export function useSuiteTempDir(): (...parts: string[]) => string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'jetstream-backup-')));
   after(() => rmSync(folder, { recursive: true, force: true }));
   return (...parts) => join(folder, ...parts);

@@ -9,15 +9,15 @@ import { restore } from '../../../src/engine/jobs/restore/restore';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { toBackupError } from '../../../src/engine/errors';
 import type { RunEvent } from '../../../src/engine/progress';
-import type { EngineOrder, EngineReport } from './engineProcess';
+import type { EngineCommand, EngineReport } from './engineProcess';
 
 const send = (report: EngineReport) => process.send?.(report);
 let cancel = new AbortController();
 
-process.on('message', (order: EngineOrder | 'cancel') => {
-  if (order === 'cancel') return cancel.abort();
+process.on('message', (command: EngineCommand | 'cancel') => {
+  if (command === 'cancel') return cancel.abort();
   cancel = new AbortController();
-  perform(order, cancel.signal)
+  perform(command, cancel.signal)
     .then((result) => send({ kind: 'result', result }))
     .catch((error: Error) => {
       send({ kind: 'failed', error: error.stack ?? error.message, code: toBackupError(error).code });
@@ -26,24 +26,24 @@ process.on('message', (order: EngineOrder | 'cancel') => {
 process.on('disconnect', () => process.exit());
 setInterval(() => send({ kind: 'memory', bytes: process.memoryUsage.rss() }), 20);
 
-async function perform(order: EngineOrder, signal: AbortSignal): Promise<unknown> {
-  switch (order.verb) {
+async function perform(command: EngineCommand, signal: AbortSignal): Promise<unknown> {
+  switch (command.verb) {
     case 'backup':
-      return await follow(backup(order.request, signal));
+      return await awaitResult(backup(command.request, signal));
     case 'verify':
-      return await follow(verifyBackup(order.request, signal));
+      return await awaitResult(verifyBackup(command.request, signal));
     case 'restore': {
-      const plan = await follow(planRestore(order.request, signal), () => undefined);
-      return await follow(restore(order.request, plan, signal));
+      const plan = await awaitResult(planRestore(command.request, signal), () => undefined);
+      return await awaitResult(restore(command.request, plan, signal));
     }
     case 'replace': {
-      const plan = await follow(planRestore(order.request, signal), () => undefined);
-      return await follow(replaceStreams(order.request, plan, signal));
+      const plan = await awaitResult(planRestore(command.request, signal), () => undefined);
+      return await awaitResult(replaceStreams(command.request, plan, signal));
     }
   }
 }
 
-async function follow<Result>(
+async function awaitResult<Result>(
   run: AsyncIterable<RunEvent<Result>>,
   onProgress = () => send({ kind: 'begun' }),
 ): Promise<Result> {

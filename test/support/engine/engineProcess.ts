@@ -8,7 +8,7 @@ import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/eng
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 import type { VerifyRequest } from '../../../src/engine/jobs/verify/verifyRequest';
 
-export type EngineOrder =
+export type EngineCommand =
   | { verb: 'backup'; request: BackupRequest }
   | { verb: 'verify'; request: VerifyRequest }
   | { verb: 'restore'; request: RestoreRequest }
@@ -35,7 +35,7 @@ export class EngineError extends Error {
 export class EngineProcess {
   /** Resident memory in MiB, sampled every 20 ms. */
   resident = 0;
-  /** Peak resident memory in MiB since {@link forgetPeak}. */
+  /** Peak resident memory in MiB since {@link resetPeak}. */
   peak = 0;
   /** Whether the operation has reported progress. After that, it must finish with a result. */
   begun = false;
@@ -46,7 +46,7 @@ export class EngineProcess {
 
   constructor() {
     this.child = fork(join(__dirname, 'engineChild.js'), { serialization: 'advanced' });
-    this.child.on('message', (report: EngineReport) => this.take(report));
+    this.child.on('message', (report: EngineReport) => this.handleReport(report));
     this.child.on('exit', (code, signal) => {
       this.settle?.reject(new EngineError(`the engine ended (${code ?? signal})`));
     });
@@ -77,7 +77,7 @@ export class EngineProcess {
     if (this.child.connected) this.child.send('cancel');
   }
 
-  forgetPeak(): void {
+  resetPeak(): void {
     this.peak = this.resident;
   }
 
@@ -88,15 +88,15 @@ export class EngineProcess {
     await ended;
   }
 
-  private run(order: EngineOrder): Promise<unknown> {
+  private run(command: EngineCommand): Promise<unknown> {
     this.begun = false;
     return new Promise((resolve, reject) => {
       this.settle = { resolve, reject };
-      this.child.send(order);
+      this.child.send(command);
     });
   }
 
-  private take(report: EngineReport): void {
+  private handleReport(report: EngineReport): void {
     switch (report.kind) {
       case 'memory':
         this.resident = report.bytes / (1024 * 1024);

@@ -9,7 +9,7 @@ import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../
 import { repositoryRoot } from '../servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** Path of the compiled worker of the engine under test. */
 export const workerFile = join(repositoryRoot, 'out', 'src', 'engine', 'worker.js');
@@ -20,14 +20,14 @@ export function plainSettings(url: string, context = 'test'): ConnectionSettings
 }
 
 /** The result of an operation, with all of its events and log messages. */
-export interface Ran<Result> {
+export interface CompletedRun<Result> {
   result: Result;
   messages: string[];
   events: RunEvent<Result>[];
 }
 
 /** Runs an operation to completion and collects its events. */
-export async function finishRun<Result>(run: AsyncIterable<RunEvent<Result>>): Promise<Ran<Result>> {
+export async function finishRun<Result>(run: AsyncIterable<RunEvent<Result>>): Promise<CompletedRun<Result>> {
   const events: RunEvent<Result>[] = [];
   for await (const event of run) events.push(event);
   const last = events.at(-1);
@@ -66,15 +66,15 @@ export function restoreRequest(
 }
 
 /** Runs a backup to completion. */
-export async function runBackup(request: BackupRequest, signal: AbortSignal = never): Promise<Ran<BackupResult>> {
+export async function runBackup(request: BackupRequest, signal: AbortSignal = neverAborted): Promise<CompletedRun<BackupResult>> {
   return await finishRun(backup(request, signal));
 }
 
 /** Plans a restore and runs it. */
 export async function runRestore(
   request: RestoreRequest,
-  signal: AbortSignal = never,
-): Promise<Ran<RestoreResult> & { plan: RestorePlan }> {
+  signal: AbortSignal = neverAborted,
+): Promise<CompletedRun<RestoreResult> & { plan: RestorePlan }> {
   const plan = (await finishRun(planRestore(request, signal))).result;
   return { plan, ...(await finishRun(restore(request, plan, signal))) };
 }
@@ -83,9 +83,9 @@ export async function runRestore(
  * Restores even the streams that the plan rejects, so that a test can show the server behavior that justifies the
  * rejection.
  */
-export async function restoreRefused(request: RestoreRequest, plan: RestorePlan): Promise<StreamRestoreResult[]> {
+export async function forceRejectedRestore(request: RestoreRequest, plan: RestorePlan): Promise<StreamRestoreResult[]> {
   const streams = plan.streams.map((planned) =>
     planned.action === 'refused' ? { ...planned, action: 'restore' as const } : planned,
   );
-  return (await finishRun(restore(request, { ...plan, streams }, never))).result.streams;
+  return (await finishRun(restore(request, { ...plan, streams }, neverAborted))).result.streams;
 }

@@ -10,7 +10,7 @@ import type { StreamRestoreResult } from '../../../src/engine/results';
 import { withClient } from '../streams/sampleStreams';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup, runRestore } from './engineRun';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 export interface PlannedReplace {
   request: ReplaceRequest;
@@ -36,12 +36,12 @@ export async function planReplace(
     ...restoreRequest(plainSettings(url), folders.source, { existing: 'replace', cleanUp: [stream] }),
     ...{ toolVersion: '0.0.0', safetyFolder: folders.safetyFolder, ...more },
   };
-  return { request, plan: (await finishRun(planRestore(request, never))).result };
+  return { request, plan: (await finishRun(planRestore(request, neverAborted))).result };
 }
 
 export async function runReplace(
   { request, plan }: PlannedReplace,
-  signal: AbortSignal = never,
+  signal: AbortSignal = neverAborted,
 ): Promise<StreamRestoreResult> {
   const [result] = (await finishRun(replaceStreams(request, plan, signal))).result.streams;
   assert.ok(result);

@@ -53,7 +53,7 @@ export class SharedState {
     Atomics.wait(this.numbers, 1, 0);
   }
 
-  hookIsDone(): void {
+  markHookDone(): void {
     Atomics.store(this.numbers, 1, 1);
     Atomics.notify(this.numbers, 1);
   }
@@ -65,21 +65,21 @@ export function setPlan(plan: FaultPlan | undefined): void {
 }
 
 /** The last call that was counted on this thread. */
-let last = '';
+let lastCallKey = '';
 
 /** Counts a call. If it is the fault's target, returns the effect and the shared state that records the hit. */
-export function effectOn(call: string, place: string | number): { effect: Effect; state: SharedState } | undefined {
+export function matchFault(call: string, place: string | number): { effect: Effect; state: SharedState } | undefined {
   const plan = getEnvironmentData(key) as FaultPlan | undefined;
-  if (plan === undefined || !plan.calls.includes(call) || !isIn(plan.place, place)) return undefined;
+  if (plan === undefined || !plan.calls.includes(call) || !matchesTarget(plan.place, place)) return undefined;
   const state = new SharedState(plan.shared);
-  const made = `${call} ${place}`;
-  if (made === last && typeof place === 'string' && plan.everyPiece !== true) return undefined;
-  last = made;
+  const callKey = `${call} ${place}`;
+  if (callKey === lastCallKey && typeof place === 'string' && plan.everyPiece !== true) return undefined;
+  lastCallKey = callKey;
   if (state.count() !== plan.nth) return undefined;
-  state.hit = made;
+  state.hit = callKey;
   return { effect: plan.effect, state };
 }
 
-function isIn(wanted: string | number, place: string | number): boolean {
-  return typeof wanted === 'string' ? String(place).startsWith(wanted) : wanted === place;
+function matchesTarget(target: string | number, place: string | number): boolean {
+  return typeof target === 'string' ? String(place).startsWith(target) : target === place;
 }

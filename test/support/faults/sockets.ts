@@ -1,7 +1,7 @@
 import { Socket } from 'node:net';
-import { systemError } from './befall';
-import { effectOn } from './plan';
-import { replace } from './replace';
+import { systemError } from './injectFault';
+import { matchFault } from './plan';
+import { replace } from './wrapMethod';
 
 /** Wraps this thread's sockets for fault injection. The call names are `write` for sending and `data` for receiving. */
 export function interceptSockets(): void {
@@ -11,7 +11,7 @@ export function interceptSockets(): void {
     (original) =>
       function (...args) {
         const socket = this as Socket;
-        const lateMs = befallSocket(socket, 'write');
+        const lateMs = injectSocketFault(socket, 'write');
         if (lateMs !== undefined) {
           // Corking delays the data without reordering it.
           socket.cork();
@@ -25,7 +25,7 @@ export function interceptSockets(): void {
     'emit',
     (original) =>
       function (...args) {
-        if (args[0] === 'data' && befallSocket(this as Socket, 'data') !== undefined) {
+        if (args[0] === 'data' && injectSocketFault(this as Socket, 'data') !== undefined) {
           throw new Error('only a relay can hold up what is read');
         }
         return args[0] === 'data' && (this as Socket).destroyed ? false : original.apply(this, args);
@@ -38,8 +38,8 @@ export function interceptSockets(): void {
  *
  * @returns The delay to apply in milliseconds, if any.
  */
-function befallSocket(socket: Socket, call: string): number | undefined {
-  const effect = effectOn(call, socket.remotePort ?? 0)?.effect;
+function injectSocketFault(socket: Socket, call: string): number | undefined {
+  const effect = matchFault(call, socket.remotePort ?? 0)?.effect;
   if (effect === undefined) return undefined;
   if (effect === 'hook') throw new Error('a socket has no hook: let a relay tell what has passed');
   if ('lateMs' in effect) return effect.lateMs;

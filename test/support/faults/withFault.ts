@@ -1,6 +1,6 @@
 import { BroadcastChannel } from 'node:worker_threads';
 import './preload';
-import { hookChannel, setHook } from './befall';
+import { hookChannel, setHook } from './injectFault';
 import { SharedState, setPlan, type Effect, type FaultPlan } from './plan';
 
 /** Selects one call that the engine makes, on any thread, and the effect to apply to it. */
@@ -21,12 +21,12 @@ export async function withFault<T>(
 ): Promise<{ value: T; hit: string | undefined }> {
   const shared = new SharedArrayBuffer(SharedState.size);
   const state = new SharedState(shared);
-  const { effect, ...which } = fault;
+  const { effect, ...selector } = fault;
   const hook = typeof effect === 'function' ? effect : () => Promise.resolve();
   const channel = new BroadcastChannel(hookChannel);
-  channel.onmessage = () => void hook().finally(() => state.hookIsDone());
+  channel.onmessage = () => void hook().finally(() => state.markHookDone());
   setHook(hook);
-  setPlan({ ...which, effect: typeof effect === 'function' ? 'hook' : effect, shared });
+  setPlan({ ...selector, effect: typeof effect === 'function' ? 'hook' : effect, shared });
   try {
     return { value: await body(() => state.hit), hit: state.hit };
   } finally {

@@ -3,9 +3,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { JetStreamManager, NatsConnection } from 'nats';
-import { forServer } from '../../../src/engine/archive/forServer';
+import { adaptArchiveForServer } from '../../../src/engine/archive/adaptArchiveForServer';
 import { S2Decoder } from '../../../src/engine/archive/s2/s2Stream';
-import { endsByWaiting } from '../../../src/engine/config/verdict/server/endingServers';
+import { checkMaxWaitingCrash } from '../../../src/engine/config/verdict/server/serverCrashRules';
 import { toBackupError } from '../../../src/engine/errors';
 import { checkArchive } from '../../../src/engine/jobs/restore/checks/archiveChecks';
 import type { ArchiveSummary, StreamConfig } from '../../../src/engine/model';
@@ -14,10 +14,10 @@ import { WorkerPool } from '../../../src/engine/transfer/threads/workerPool';
 import { s2 } from '../../unit/archive/makeArchive';
 import { workerFile } from '../engine/engineRun';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
-import { connectPatiently } from '../servers/patientClient';
+import { connectTestClient } from '../servers/testClient';
 import { restoreRaw, type RawArchive } from '../servers/rawArchive';
 import { compareRestored } from './compareRestored';
-import { Dice } from './dice';
+import { SeededRandom } from './seededRandom';
 import { mutateBytes } from './mutateBytes';
 import { mutateNatsArchive } from './mutateNatsArchive';
 import { mutateTar } from './mutateTar';
@@ -27,10 +27,10 @@ import { sampleArchives } from './sampleArchives';
  * Matches rejections that archive verification cannot predict: the server rejects the configuration with an error code,
  * does not recognize one of its values, or lacks storage or memory.
  */
-const ownMatters = /\(10\d{3}\)$|can not unmarshal "\\"[a-z][a-z0-9_]*\\""|^insufficient (storage|memory) resources/;
+const unpredictableRejection = /\(10\d{3}\)$|can not unmarshal "\\"[a-z][a-z0-9_]*\\""|^insufficient (storage|memory) resources/;
 
 /** Timeout in milliseconds for verifying a few kilobytes, generous enough for a heavily loaded machine. */
-const longestVerification = 60_000;
+const verifyTimeoutMs = 60_000;
 
 export interface CampaignOptions {
   version: string;
@@ -64,35 +64,35 @@ export async function runCampaign({
   enough = Infinity,
 }: CampaignOptions): Promise<CampaignResult> {
   const result: CampaignResult = { archives: 0, whole: 0, longest: 0, faults: [] };
-  let judge = await Judge.start(version);
+  let checker = await MutationChecker.start(version);
   const until = performance.now() + enough;
   try {
     for (let each = seed; each < seed + count && (performance.now() < until || result.whole === 0); each++) {
-      const { whole, took, fault } = await judge.judge(each);
+      const { whole, took, fault } = await checker.checkSeed(each);
       result.archives++;
       if (whole) result.whole++;
       result.longest = Math.max(result.longest, took);
       if (fault !== undefined) result.faults.push(`${version} seed ${each}: ${fault}`);
-      if (judge.isAlive) continue;
-      await judge.stop();
-      judge = await Judge.start(version);
+      if (checker.isAlive) continue;
+      await checker.stop();
+      checker = await MutationChecker.start(version);
     }
     return result;
   } finally {
-    await judge.stop();
+    await checker.stop();
   }
 }
 
-interface Judged {
+interface MutationOutcome {
   whole: boolean;
   took: number;
   fault?: string;
 }
 
-class Judge {
+class MutationChecker {
   private readonly pool = new WorkerPool(workerFile);
   private readonly folder = mkdtempSync(join(tmpdir(), 'jetstream-mutation-'));
-  private answers = true;
+  private isResponding = true;
 
   private constructor(
     private readonly server: NatsServer,
@@ -100,10 +100,10 @@ class Judge {
     private readonly samples: RawArchive[],
   ) {}
 
-  static async start(version: string): Promise<Judge> {
+  static async start(version: string): Promise<MutationChecker> {
     const server = await startNatsServer({ version });
-    const nc = await connectPatiently({ servers: server.url, reconnect: false });
-    return new Judge(server, nc, await sampleArchives(nc));
+    const nc = await connectTestClient({ servers: server.url, reconnect: false });
+    return new MutationChecker(server, nc, await sampleArchives(nc));
   }
 
   async stop(): Promise<void> {
@@ -115,19 +115,19 @@ class Judge {
 
   /** Whether the server still responds. A mutated archive can crash or hang it. */
   get isAlive(): boolean {
-    return this.answers && !this.nc.isClosed();
+    return this.isResponding && !this.nc.isClosed();
   }
 
-  async judge(seed: number): Promise<Judged> {
-    const dice = new Dice(seed);
-    const sample = dice.pick(this.samples);
-    const changed = { ...sample, bytes: await mutateArchive(sample, dice) };
+  async checkSeed(seed: number): Promise<MutationOutcome> {
+    const random = new SeededRandom(seed);
+    const sample = random.pick(this.samples);
+    const changed = { ...sample, bytes: await mutateArchive(sample, random) };
     const begin = performance.now();
     const verified = await this.verify(changed);
     const took = performance.now() - begin;
     if (typeof verified === 'string') return { whole: false, took, ...(verified === '' ? {} : { fault: verified }) };
     if (verified.oddMessages !== undefined) return { whole: false, took };
-    if (!this.isSent(sample.config, verified)) return { whole: true, took };
+    if (!this.wouldBeSent(sample.config, verified)) return { whole: true, took };
     // Retry once. The server deletes the previous stream's files after it replies, which can make the next restore
     // fail.
     let fault = await this.restore(changed, verified);
@@ -139,9 +139,9 @@ class Judge {
    * Returns whether a restore plan would send the archive to this server. Not every version can read every intact
    * archive.
    */
-  private isSent(config: RawArchive['config'], summary: ArchiveSummary): boolean {
+  private wouldBeSent(config: RawArchive['config'], summary: ArchiveSummary): boolean {
     const { version } = this.server;
-    if (summary.consumers.some((consumer) => endsByWaiting(consumer.config, version) !== undefined)) return false;
+    if (summary.consumers.some((consumer) => checkMaxWaitingCrash(consumer.config, version) !== undefined)) return false;
     try {
       checkArchive(config as StreamConfig, summary, serverRules(version));
       return true;
@@ -158,7 +158,7 @@ class Judge {
   private async verify({ config, bytes }: RawArchive): Promise<ArchiveSummary | string> {
     const archivePath = join(this.folder, 'archive');
     writeFileSync(archivePath, bytes);
-    const signal = AbortSignal.timeout(longestVerification);
+    const signal = AbortSignal.timeout(verifyTimeoutMs);
     const task = { kind: 'verify', archivePath, stream: config.name } as const;
     try {
       return (await this.pool.run(task, () => undefined, signal)).summary;
@@ -172,10 +172,10 @@ class Judge {
    * Returns the bytes that a restore would send, including the rewrites that keep the server from restoring different
    * contents.
    */
-  private async asSent({ bytes, config }: RawArchive, summary: ArchiveSummary): Promise<Buffer> {
+  private async prepareForServer({ bytes, config }: RawArchive, summary: ArchiveSummary): Promise<Buffer> {
     const { streamIndexVersion } = serverRules(this.server.version);
     const chunks: Uint8Array[] = [];
-    for await (const chunk of forServer(Readable.from([bytes]), config.name, summary, streamIndexVersion)) {
+    for await (const chunk of adaptArchiveForServer(Readable.from([bytes]), config.name, summary, streamIndexVersion)) {
       chunks.push(chunk);
     }
     return Buffer.concat(chunks);
@@ -185,11 +185,11 @@ class Judge {
     let jsm: JetStreamManager | undefined;
     try {
       jsm = await this.nc.jetstreamManager();
-      const refusal = await restoreRaw(this.nc, { ...archive, bytes: await this.asSent(archive, summary) });
-      if (refusal !== undefined) return ownMatters.test(refusal) ? undefined : `whole, but refused: ${refusal}`;
+      const rejection = await restoreRaw(this.nc, { ...archive, bytes: await this.prepareForServer(archive, summary) });
+      if (rejection !== undefined) return unpredictableRejection.test(rejection) ? undefined : `whole, but refused: ${rejection}`;
       return await compareRestored(jsm, archive.config.name, summary);
     } catch (error) {
-      this.answers = false;
+      this.isResponding = false;
       return `whole, but the server did not answer: ${(error as Error).message}\n${this.server.log().slice(-500)}`;
     } finally {
       await jsm?.streams.delete(archive.config.name).catch(() => false);
@@ -197,16 +197,16 @@ class Judge {
   }
 }
 
-export async function mutateArchive({ config, bytes }: RawArchive, dice: Dice): Promise<Buffer> {
-  if (dice.oneIn(20)) return mutateBytes(bytes, dice);
+export async function mutateArchive({ config, bytes }: RawArchive, random: SeededRandom): Promise<Buffer> {
+  if (random.oneIn(20)) return mutateBytes(bytes, random);
   const parts: Buffer[] = [];
   const decoder = new S2Decoder((some) => parts.push(Buffer.from(some)));
   decoder.write(bytes);
   let plain: Buffer = Buffer.concat(parts);
-  if (dice.oneIn(10)) return s2(mutateBytes(plain, dice));
+  if (random.oneIn(10)) return s2(mutateBytes(plain, random));
   const isV2 = plain.toString('latin1', 0, 8) === 'NATSARC1';
-  for (let rounds = dice.oneIn(5) ? 2 : 1; rounds > 0; rounds--) {
-    plain = isV2 ? mutateNatsArchive(plain, dice) : await mutateTar(plain, config.name, dice);
+  for (let rounds = random.oneIn(5) ? 2 : 1; rounds > 0; rounds--) {
+    plain = isV2 ? mutateNatsArchive(plain, random) : await mutateTar(plain, config.name, random);
   }
   return s2(plain);
 }

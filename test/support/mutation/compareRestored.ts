@@ -2,7 +2,7 @@ import type { JetStreamManager } from 'nats';
 import type { ArchiveSummary, SequencePair } from '../../../src/engine/model';
 
 /** Maximum sequence range for which messages are read back individually. */
-const mostRead = 2000;
+const maxSequencesToRead = 2000;
 
 /**
  * Compares a restored stream with its archive summary: the counts, the readable messages and the position of each
@@ -19,21 +19,21 @@ export async function compareRestored(
   const first = lastSeq === 0n && state.first_seq === 1 ? 0 : state.first_seq;
   if (!exact && state.messages > messages) return `told at most ${messages} messages, found ${state.messages}`;
   // A server may report a position before the first message as any earlier sequence, so normalize it.
-  const place = (consumer: number, seq: number) => `${consumer}/${Math.max(seq, state.first_seq - 1)}`;
-  const told = [
+  const formatPosition = (consumer: number, seq: number) => `${consumer}/${Math.max(seq, state.first_seq - 1)}`;
+  const expected = [
     ...(exact ? [messages, Number(firstSeq)] : []),
     Number(lastSeq),
-    summary.consumers.map((consumer) => positionOf(consumer, place)).sort(),
+    summary.consumers.map((consumer) => positionOf(consumer, formatPosition)).sort(),
   ];
   const consumers = (await jsm.consumers.list(stream).next()).map((info) => {
-    const pair = ({ consumer_seq, stream_seq }: typeof info.delivered) => place(consumer_seq, stream_seq);
+    const pair = ({ consumer_seq, stream_seq }: typeof info.delivered) => formatPosition(consumer_seq, stream_seq);
     const pending = pendingOf(info.config.max_deliver, info.num_ack_pending);
     return `${info.name} ${pair(info.delivered)} ${pair(info.ack_floor)} ${pending}`;
   });
   const found = [...(exact ? [state.messages, first] : []), state.last_seq, consumers.sort()];
-  if (JSON.stringify(told) !== JSON.stringify(found))
-    return `told ${JSON.stringify(told)}, found ${JSON.stringify(found)}`;
-  if (!exact || state.last_seq - state.first_seq > mostRead) return undefined;
+  if (JSON.stringify(expected) !== JSON.stringify(found))
+    return `told ${JSON.stringify(expected)}, found ${JSON.stringify(found)}`;
+  if (!exact || state.last_seq - state.first_seq > maxSequencesToRead) return undefined;
   let read = 0;
   for (let seq = state.first_seq; seq <= state.last_seq; seq++) {
     if (await jsm.streams.getMessage(stream, { seq }).then(Boolean, () => false)) read++;
@@ -43,9 +43,9 @@ export async function compareRestored(
 
 function positionOf(
   { name, position, config }: ArchiveSummary['consumers'][number],
-  place: (consumer: number, seq: number) => string,
+  formatPosition: (consumer: number, seq: number) => string,
 ): string {
-  const pair = ({ consumer, stream }: SequencePair) => place(Number(consumer), Number(stream));
+  const pair = ({ consumer, stream }: SequencePair) => formatPosition(Number(consumer), Number(stream));
   return `${name} ${pair(position.delivered)} ${pair(position.ackFloor)} ${pendingOf(config['max_deliver'], position.ackPending)}`;
 }
 

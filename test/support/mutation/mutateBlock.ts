@@ -1,11 +1,11 @@
 import { hash64 } from '../../unit/archive/makeArchive';
-import type { Dice } from './dice';
+import type { SeededRandom } from './seededRandom';
 import { mutateOrder } from './mutateBytes';
 
-const hasHeaders = 2 ** 31;
+const headersFlag = 2 ** 31;
 
 /** A parsed record of a message block. */
-interface Part {
+interface BlockRecord {
   sequence: bigint;
   time: bigint;
   subject: Buffer;
@@ -18,53 +18,53 @@ interface Part {
  *
  * @param key Text from which the hash key is derived.
  */
-export async function mutateBlock(block: Buffer, key: string, dice: Dice): Promise<Buffer> {
-  let parts = partsOf(block);
+export async function mutateBlock(block: Buffer, key: string, random: SeededRandom): Promise<Buffer> {
+  let parts = parseRecords(block);
   if (parts.length === 0) return block;
-  const part = dice.pick(parts);
-  switch (dice.below(6)) {
+  const part = random.pick(parts);
+  switch (random.below(6)) {
     case 0:
-      parts = mutateOrder(parts, dice);
+      parts = mutateOrder(parts, random);
       break;
     case 1:
-      part.sequence += BigInt(dice.below(7) - 3);
+      part.sequence += BigInt(random.below(7) - 3);
       break;
     case 2:
-      part.sequence ^= 1n << BigInt(dice.below(64));
+      part.sequence ^= 1n << BigInt(random.below(64));
       break;
     case 3:
-      part.time += BigInt(dice.below(3) - 1) * 10n ** 18n;
+      part.time += BigInt(random.below(3) - 1) * 10n ** 18n;
       break;
     default:
-      shiftBorder(part, dice);
+      shiftBoundary(part, random);
   }
-  return Buffer.concat(await Promise.all(parts.map((each) => recordOf(each, key))));
+  return Buffer.concat(await Promise.all(parts.map((each) => encodeRecord(each, key))));
 }
 
 /** Moves the boundary between the body and the subject or headers. The record hash cannot detect this change. */
-function shiftBorder(part: Part, dice: Dice): void {
+function shiftBoundary(part: BlockRecord, random: SeededRandom): void {
   const { subject, headers, body } = part;
-  const distance = dice.below(9) - 4;
+  const distance = random.below(9) - 4;
   if (headers === undefined) {
     const all = Buffer.concat([subject, body]);
-    const border = Math.min(all.length, Math.max(0, subject.length + distance));
-    Object.assign(part, { subject: all.subarray(0, border), body: all.subarray(border) });
+    const boundary = Math.min(all.length, Math.max(0, subject.length + distance));
+    Object.assign(part, { subject: all.subarray(0, boundary), body: all.subarray(boundary) });
   } else {
     const all = Buffer.concat([headers, body]);
-    const border = Math.min(all.length, Math.max(0, headers.length + distance));
-    Object.assign(part, { headers: all.subarray(0, border), body: all.subarray(border) });
+    const boundary = Math.min(all.length, Math.max(0, headers.length + distance));
+    Object.assign(part, { headers: all.subarray(0, boundary), body: all.subarray(boundary) });
   }
 }
 
-function partsOf(block: Buffer): Part[] {
-  const parts: Part[] = [];
+function parseRecords(block: Buffer): BlockRecord[] {
+  const parts: BlockRecord[] = [];
   for (let at = 0; at < block.length;) {
     const word = block.readUInt32LE(at);
-    const end = at + (word % hasHeaders);
+    const end = at + (word % headersFlag);
     let position = at + 22 + block.readUInt16LE(at + 20);
     const subject = block.subarray(at + 22, position);
     let headers: Buffer | undefined;
-    if (word >= hasHeaders) {
+    if (word >= headersFlag) {
       const begin = position + 4;
       position = begin + block.readUInt32LE(position);
       headers = block.subarray(begin, position);
@@ -76,16 +76,16 @@ function partsOf(block: Buffer): Part[] {
   return parts;
 }
 
-async function recordOf({ sequence, time, subject, headers, body }: Part, key: string): Promise<Buffer> {
+async function encodeRecord({ sequence, time, subject, headers, body }: BlockRecord, key: string): Promise<Buffer> {
   const size = 30 + subject.length + body.length + (headers === undefined ? 0 : 4 + headers.length);
   const head = Buffer.alloc(22);
-  head.writeUInt32LE(headers === undefined ? size : size + hasHeaders);
+  head.writeUInt32LE(headers === undefined ? size : size + headersFlag);
   head.writeBigUInt64LE(BigInt.asUintN(64, sequence), 4);
   head.writeBigUInt64LE(BigInt.asUintN(64, time), 12);
   head.writeUInt16LE(subject.length, 20);
   const headersSize = Buffer.alloc(headers === undefined ? 0 : 4);
   if (headers !== undefined) headersSize.writeUInt32LE(headers.length);
-  const held = headers ?? Buffer.alloc(0);
-  const hash = await hash64(key, Buffer.concat([head.subarray(4, 20), subject, held, body]));
-  return Buffer.concat([head, subject, headersSize, held, body, hash]);
+  const headerBytes = headers ?? Buffer.alloc(0);
+  const hash = await hash64(key, Buffer.concat([head.subarray(4, 20), subject, headerBytes, body]));
+  return Buffer.concat([head, subject, headersSize, headerBytes, body, hash]);
 }

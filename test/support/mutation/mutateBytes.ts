@@ -1,8 +1,8 @@
 import { uvarint } from '../../unit/archive/makeArchive';
-import type { Dice } from './dice';
+import type { SeededRandom } from './seededRandom';
 
 /** Boundary values at which a number's encoding or type changes. */
-const edges = [
+const boundaryValues = [
   0n,
   1n,
   2n,
@@ -18,13 +18,13 @@ const edges = [
 ];
 
 /** Changes, deletes, truncates, duplicates or moves some bytes, to simulate disk and software faults. */
-export function mutateBytes(bytes: Buffer, dice: Dice): Buffer {
-  const at = dice.below(bytes.length);
-  const end = Math.min(bytes.length, at + 1 + dice.below(dice.oneIn(2) ? 8 : 600));
+export function mutateBytes(bytes: Buffer, random: SeededRandom): Buffer {
+  const at = random.below(bytes.length);
+  const end = Math.min(bytes.length, at + 1 + random.below(random.oneIn(2) ? 8 : 600));
   const before = bytes.subarray(0, at);
   const part = bytes.subarray(at, end);
   const after = bytes.subarray(end);
-  switch (dice.below(7)) {
+  switch (random.below(7)) {
     case 0:
       return Buffer.concat([before, after]);
     case 1:
@@ -32,36 +32,36 @@ export function mutateBytes(bytes: Buffer, dice: Dice): Buffer {
     case 2:
       return Buffer.from(before);
     case 3: {
-      const to = dice.below(after.length);
+      const to = random.below(after.length);
       return Buffer.concat([before, after.subarray(0, to), part, after.subarray(to)]);
     }
     case 4:
-      return Buffer.concat([before, Buffer.from(uvarint(dice.pick(edges))), bytes.subarray(at + 1)]);
+      return Buffer.concat([before, Buffer.from(uvarint(random.pick(boundaryValues))), bytes.subarray(at + 1)]);
     default: {
       const changed = Buffer.from(bytes);
-      if (changed.length > 0) changed[at]! ^= dice.oneIn(2) ? 1 << dice.below(8) : 1 + dice.below(255);
+      if (changed.length > 0) changed[at]! ^= random.oneIn(2) ? 1 << random.below(8) : 1 + random.below(255);
       return changed;
     }
   }
 }
 
 /** Returns a copy of a list with one element removed, duplicated or moved. */
-export function mutateOrder<T>(values: readonly T[], dice: Dice): T[] {
+export function mutateOrder<T>(values: readonly T[], random: SeededRandom): T[] {
   const changed = [...values];
-  const [from, to] = [dice.below(values.length), dice.below(values.length)];
+  const [from, to] = [random.below(values.length), random.below(values.length)];
   const taken = changed.splice(from, 1);
-  if (dice.oneIn(3)) return changed;
-  if (dice.oneIn(2)) changed.splice(from, 0, ...taken);
+  if (random.oneIn(3)) return changed;
+  if (random.oneIn(2)) changed.splice(from, 0, ...taken);
   changed.splice(to, 0, ...taken);
   return changed;
 }
 
 /** Changes one number or a few characters in a JSON text. */
-export function mutateJson(bytes: Buffer, dice: Dice): Buffer {
+export function mutateJson(bytes: Buffer, random: SeededRandom): Buffer {
   const text = bytes.toString();
   const numbers = [...text.matchAll(/(?<=[:,[])-?\d+/g)];
-  if (numbers.length === 0 || dice.oneIn(4)) return mutateBytes(bytes, dice);
-  const { index, 0: found } = dice.pick(numbers);
-  const value = dice.oneIn(2) ? dice.pick(edges) : BigInt(found) + BigInt(dice.below(5) - 2);
+  if (numbers.length === 0 || random.oneIn(4)) return mutateBytes(bytes, random);
+  const { index, 0: found } = random.pick(numbers);
+  const value = random.oneIn(2) ? random.pick(boundaryValues) : BigInt(found) + BigInt(random.below(5) - 2);
   return Buffer.from(`${text.slice(0, index)}${value}${text.slice(index + found.length)}`);
 }

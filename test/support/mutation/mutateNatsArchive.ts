@@ -1,5 +1,5 @@
 import { uvarint } from '../../unit/archive/makeArchive';
-import type { Dice } from './dice';
+import type { SeededRandom } from './seededRandom';
 import { mutateBytes, mutateJson, mutateOrder } from './mutateBytes';
 
 const magicSize = 8;
@@ -14,38 +14,38 @@ interface Entry {
 }
 
 /** Mutates one entry of a decompressed V2 archive, or the order of the entries. */
-export function mutateNatsArchive(plain: Buffer, dice: Dice): Buffer {
-  let entries = entriesOf(plain);
-  const entry = dice.pick(entries);
-  switch (dice.below(7)) {
+export function mutateNatsArchive(plain: Buffer, random: SeededRandom): Buffer {
+  let entries = parseEntries(plain);
+  const entry = random.pick(entries);
+  switch (random.below(7)) {
     case 0:
-      entries = mutateOrder(entries, dice);
+      entries = mutateOrder(entries, random);
       break;
     case 1:
-      entry.sequence = BigInt.asUintN(64, entry.sequence + BigInt(dice.below(7) - 3));
+      entry.sequence = BigInt.asUintN(64, entry.sequence + BigInt(random.below(7) - 3));
       break;
     case 2:
-      entry.sequence ^= 1n << BigInt(dice.below(64));
+      entry.sequence ^= 1n << BigInt(random.below(64));
       break;
     case 3:
-      entry.name = mutateBytes(entry.name, dice);
+      entry.name = mutateBytes(entry.name, random);
       break;
     case 4: {
       const all = Buffer.concat([entry.headers, entry.body]);
-      const border = Math.min(all.length, Math.max(0, entry.headers.length + dice.below(9) - 4));
-      Object.assign(entry, { headers: all.subarray(0, border), body: all.subarray(border) });
+      const boundary = Math.min(all.length, Math.max(0, entry.headers.length + random.below(9) - 4));
+      Object.assign(entry, { headers: all.subarray(0, boundary), body: all.subarray(boundary) });
       break;
     }
     default: {
       const isJson = ({ body }: Entry) => body[0] === 0x7b;
-      const json = entries.some(isJson) ? dice.pick(entries.filter(isJson)) : entry;
-      json.body = mutateJson(json.body, dice);
+      const json = entries.some(isJson) ? random.pick(entries.filter(isJson)) : entry;
+      json.body = mutateJson(json.body, random);
     }
   }
-  return Buffer.concat([plain.subarray(0, magicSize), ...entries.map(bytesOf)]);
+  return Buffer.concat([plain.subarray(0, magicSize), ...entries.map(encodeEntry)]);
 }
 
-function entriesOf(plain: Buffer): Entry[] {
+function parseEntries(plain: Buffer): Entry[] {
   const entries: Entry[] = [];
   let at = magicSize;
   const number = () => {
@@ -64,7 +64,7 @@ function entriesOf(plain: Buffer): Entry[] {
   return entries;
 }
 
-function bytesOf({ time, sequence, name, headers, body }: Entry): Buffer {
+function encodeEntry({ time, sequence, name, headers, body }: Entry): Buffer {
   const numbers = [BigInt(name.length), time, sequence, BigInt(headers.length), BigInt(body.length)].flatMap(uvarint);
   return Buffer.concat([Buffer.from(numbers), name, headers, body]);
 }

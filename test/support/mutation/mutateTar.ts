@@ -1,5 +1,5 @@
 import { hash64 } from '../../unit/archive/makeArchive';
-import type { Dice } from './dice';
+import type { SeededRandom } from './seededRandom';
 import { mutateBytes, mutateJson, mutateOrder } from './mutateBytes';
 import { mutateBlock } from './mutateBlock';
 
@@ -15,40 +15,40 @@ export interface TarFile {
  * Mutates a decompressed V1 archive. It usually recomputes the enclosing checksums, so that the mutation reaches the
  * innermost parser.
  */
-export async function mutateTar(plain: Buffer, stream: string, dice: Dice): Promise<Buffer> {
-  let files = filesOf(plain);
-  const file = dice.pick(files);
-  switch (dice.below(8)) {
+export async function mutateTar(plain: Buffer, stream: string, random: SeededRandom): Promise<Buffer> {
+  let files = parseTarFiles(plain);
+  const file = random.pick(files);
+  switch (random.below(8)) {
     case 0:
-      files = mutateOrder(files, dice);
+      files = mutateOrder(files, random);
       break;
     case 1:
-      file.header = withChecksum(mutateBytes(file.header, dice));
+      file.header = withChecksum(mutateBytes(file.header, random));
       break;
     case 2:
       file.extended = Buffer.concat([
         file.extended.subarray(0, 512),
-        sameSize(mutateBytes(file.extended.subarray(512), dice), 512),
+        fitToBlockSize(mutateBytes(file.extended.subarray(512), random), 512),
       ]);
       break;
     default:
-      file.content = await mutateFile(file, stream, dice);
+      file.content = await mutateFile(file, stream, random);
   }
-  if (!dice.oneIn(4)) await mendChecksums(files, stream);
+  if (!random.oneIn(4)) await repairChecksums(files, stream);
   return Buffer.concat([...files.flatMap(tarBytes), Buffer.alloc(1024)]);
 }
 
-async function mutateFile({ path, content }: TarFile, stream: string, dice: Dice): Promise<Buffer> {
+async function mutateFile({ path, content }: TarFile, stream: string, random: SeededRandom): Promise<Buffer> {
   const [, block] = /^msgs\/(\d+)\.blk$/.exec(path) ?? [];
-  if (block !== undefined && !dice.oneIn(5)) return await mutateBlock(content, `${stream}-${block}`, dice);
-  return path.endsWith('meta.inf') ? mutateJson(content, dice) : mutateBytes(content, dice);
+  if (block !== undefined && !random.oneIn(5)) return await mutateBlock(content, `${stream}-${block}`, random);
+  return path.endsWith('meta.inf') ? mutateJson(content, random) : mutateBytes(content, random);
 }
 
 /**
  * Recomputes what a server checks: the configuration checksums, the index hash, and the index's copy of the last bytes
  * of the last block.
  */
-async function mendChecksums(files: TarFile[], stream: string): Promise<void> {
+async function repairChecksums(files: TarFile[], stream: string): Promise<void> {
   const contentOf = (path: string) => files.find((file) => file.path === path)?.content;
   for (const file of files) {
     const [, folder] = /^(.*)meta\.sum$/.exec(file.path) ?? [];
@@ -69,7 +69,7 @@ async function mendChecksums(files: TarFile[], stream: string): Promise<void> {
 }
 
 /** Parses a tar archive into its files, in archive order. */
-export function filesOf(plain: Buffer): TarFile[] {
+export function parseTarFiles(plain: Buffer): TarFile[] {
   const files: TarFile[] = [];
   let extended = Buffer.alloc(0);
   for (let at = 0; plain[at] !== 0 && at < plain.length;) {
@@ -96,7 +96,7 @@ export function tarBytes({ extended, header, content }: TarFile): Buffer[] {
 }
 
 function withChecksum(changed: Buffer): Buffer {
-  const header = sameSize(changed, 512);
+  const header = fitToBlockSize(changed, 512);
   header.fill(' ', 148, 156);
   const sum = header.reduce((all, byte) => all + byte, 0);
   header.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148, 'latin1');
@@ -104,6 +104,6 @@ function withChecksum(changed: Buffer): Buffer {
 }
 
 /** Truncates or zero-pads the bytes to a nonzero multiple of `size`. */
-function sameSize(bytes: Buffer, size: number): Buffer {
+function fitToBlockSize(bytes: Buffer, size: number): Buffer {
   return Buffer.concat([bytes, Buffer.alloc(size)], Math.max(size, Math.floor(bytes.length / size) * size));
 }

@@ -1,5 +1,5 @@
 import { AckPolicy, headers, type JetStreamManager, type NatsConnection } from 'nats';
-import { patienceMs } from '../patience';
+import { waitTimeoutMs } from '../waitTimeout';
 import { takeSnapshot, type RawArchive } from '../servers/rawArchive';
 
 /** Returns server snapshots of small streams that together cover the features that an archive encodes differently. */
@@ -7,9 +7,9 @@ export async function sampleArchives(nc: NatsConnection): Promise<RawArchive[]> 
   const jsm = await nc.jetstreamManager();
   // Keep one stream, because the server deletes the account folder along with its last stream.
   await jsm.streams.add({ name: 'ALWAYS', subjects: ['always'] });
-  await makeMixed(nc, jsm);
-  await makeLatest(nc, jsm);
-  await makeBlocks(nc, jsm);
+  await createMixedStream(nc, jsm);
+  await createLatestValueStream(nc, jsm);
+  await createMultiBlockStream(nc, jsm);
   const archives: RawArchive[] = [];
   for (const name of ['MIXED', 'LATEST', 'BLOCKS']) {
     archives.push(await takeSnapshot(nc, name));
@@ -19,7 +19,7 @@ export async function sampleArchives(nc: NatsConnection): Promise<RawArchive[]> 
 }
 
 /** Creates a stream with headers, empty bodies, deleted messages, an unused consumer and a partly acknowledged one. */
-async function makeMixed(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+async function createMixedStream(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'MIXED', subjects: ['mixed.>'] });
   const js = nc.jetstream();
   for (let id = 1; id <= 24; id++) {
@@ -30,18 +30,18 @@ async function makeMixed(nc: NatsConnection, jsm: JetStreamManager): Promise<voi
   for (const seq of [1, 7, 8, 24]) await jsm.streams.deleteMessage('MIXED', seq, seq % 2 === 0);
   await jsm.consumers.add('MIXED', { durable_name: 'UNUSED', ack_policy: AckPolicy.Explicit });
   await jsm.consumers.add('MIXED', { durable_name: 'BUSY', ack_policy: AckPolicy.Explicit });
-  const some = await (await js.consumers.get('MIXED', 'BUSY')).fetch({ max_messages: 9, expires: patienceMs });
+  const some = await (await js.consumers.get('MIXED', 'BUSY')).fetch({ max_messages: 9, expires: waitTimeoutMs });
   for await (const message of some) if (message.seq < 4 || message.seq % 2 === 0) await message.ackAck();
 }
 
 /** Creates a stream whose older messages were removed by a limit, which leaves no trace in the blocks. */
-async function makeLatest(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+async function createLatestValueStream(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'LATEST', subjects: ['latest.>'], max_msgs_per_subject: 1 });
   for (let id = 1; id <= 30; id++) await nc.jetstream().publish(`latest.${id % 7}`, `value ${id}`);
 }
 
 /** Creates a stream with several blocks. A byte limit makes the server use small blocks. */
-async function makeBlocks(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+async function createMultiBlockStream(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'BLOCKS', subjects: ['blocks'], max_bytes: 200_000 });
   for (let id = 1; id <= 40; id++) await nc.jetstream().publish('blocks', `${id} `.repeat(1200));
   for (const seq of [3, 20, 21]) await jsm.streams.deleteMessage('BLOCKS', seq, false);

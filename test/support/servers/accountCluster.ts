@@ -10,7 +10,7 @@ import { eventually } from '../eventually';
 import { withClient } from '../streams/sampleStreams';
 import { startCluster, type Cluster } from './cluster';
 
-const never = new AbortController().signal;
+const neverAborted = new AbortController().signal;
 
 /** Number of messages in each stream that {@link AccountCluster.make} creates. */
 export const placedMessages = 20;
@@ -54,18 +54,18 @@ export class AccountCluster {
    * Creates a stream with messages on the first of `servers`, removes its placement constraint, and scales it to one
    * replica per listed server.
    */
-  async make(name: string, servers: readonly string[], more: Partial<StreamConfig> = {}): Promise<void> {
+  async createStream(name: string, servers: readonly string[], more: Partial<StreamConfig> = {}): Promise<void> {
     await withClient(this.cluster.url, async (nc, jsm) => {
       const config = { name, subjects: [name], ...more };
       await jsm.streams.add({ ...config, num_replicas: 1, placement: { cluster: '', tags: [servers[0] ?? ''] } });
-      const nowhere: object = { placement: undefined };
-      await jsm.streams.update(name, { ...config, num_replicas: 1, ...nowhere });
+      const noPlacement: object = { placement: undefined };
+      await jsm.streams.update(name, { ...config, num_replicas: 1, ...noPlacement });
       for (let id = 1; id <= placedMessages; id += 1) {
         // If the stream is on another server, its subject interest takes a moment to reach this one.
         await eventually(() => nc.jetstream().publish(name, `message ${id}`, { msgID: String(id) }));
       }
       if (servers.length === 1) return;
-      await jsm.streams.update(name, { ...config, num_replicas: servers.length, ...nowhere });
+      await jsm.streams.update(name, { ...config, num_replicas: servers.length, ...noPlacement });
       await eventually(async () => {
         const { replicas = [], ...rest } = (await jsm.streams.info(name)).cluster ?? {};
         assert.ok(!('desired' in rest), 'its replicas are still changing');
@@ -79,12 +79,12 @@ export class AccountCluster {
 
   async assess(settings = this.settings, backups = new Map<string, VerifiedBackup>()): Promise<RecoveryReport> {
     const request = { settings, backups, systemSettings: this.systemSettings };
-    return (await finishRun(assessRecovery(request, never))).result;
+    return (await finishRun(assessRecovery(request, neverAborted))).result;
   }
 
   async planRemoval(peer: string, more: Partial<ServerRemovalRequest> = {}): Promise<ServerRemovalPlan> {
     const { settings, systemSettings } = this;
-    return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...more }, never);
+    return await planServerRemoval({ settings, systemSettings, backups: new Map(), peer, ...more }, neverAborted);
   }
 
   async messagesOf(stream: string): Promise<number> {

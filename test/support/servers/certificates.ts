@@ -25,7 +25,7 @@ const oids = {
 };
 
 /** Creates an X.509 certificate (ECDSA P-256) in memory, so that the tests do not need `openssl`. */
-export function makeCertificate(commonName: string, request: CertificateRequest = {}): Certificate {
+export function createCertificate(commonName: string, request: CertificateRequest = {}): Certificate {
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'prime256v1' });
   const own = { name: commonName, key: privateKey };
   const issuer = request.issuer === undefined ? own : { name: nameOf(request.issuer), key: request.issuer.key };
@@ -62,8 +62,8 @@ function hasExtensions({ names: altNames, issuer }: CertificateRequest): boolean
 
 function extensions({ names: altNames, issuer }: CertificateRequest): Buffer[] {
   const list: Buffer[] = [];
-  const yes = der(0x01, Buffer.from([0xff]));
-  if (issuer === undefined) list.push(sequence(oid(oids.basicConstraints), yes, octets(sequence(yes))));
+  const derTrue = der(0x01, Buffer.from([0xff]));
+  if (issuer === undefined) list.push(sequence(oid(oids.basicConstraints), derTrue, octets(sequence(derTrue))));
   if (altNames !== undefined) {
     const entries = altNames.map((name) =>
       isIPv4(name) ? der(0x87, Buffer.from(name.split('.').map(Number))) : der(0x82, Buffer.from(name)),

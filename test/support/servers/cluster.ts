@@ -1,13 +1,13 @@
 import { connect } from 'nats';
 import { eventually } from '../eventually';
 import { fullTierUnlessNewest } from '../tiers';
-import { startNatsServer, storeSettled, type NatsServer } from './natsServer';
-import { isTaken, steadyPort } from './steadyPort';
+import { startNatsServer, waitForStoreCleanup, type NatsServer } from './natsServer';
+import { isAddressInUse, pickStablePort } from './stablePort';
 import { natsServerVersions } from './tools';
 
-const usualSize = 3;
+const defaultSize = 3;
 /** Maximum attempts to start a cluster. Another process may be using a port that was chosen for routes. */
-const attempts = 5;
+const maxStartAttempts = 5;
 
 /** A cluster of real nats-server processes. Default size: 3. */
 export interface Cluster {
@@ -60,20 +60,20 @@ export async function startCluster(options: ClusterOptions): Promise<Cluster> {
 
 async function startServers(name: string, options: ClusterOptions): Promise<NatsServer[]> {
   for (let attempt = 1; ; attempt += 1) {
-    const ports = Array.from({ length: options.size ?? usualSize }, steadyPort);
+    const ports = Array.from({ length: options.size ?? defaultSize }, pickStablePort);
     const { routeVia = (address) => Promise.resolve(address) } = options;
     const addresses = await Promise.all(ports.map((port) => routeVia(`127.0.0.1:${port}`)));
     const routes = addresses.map((address) => `nats-route://${address}`).join(', ');
     const starts = ports.map((port, index) => {
       const server = `n${index + 1}`;
-      const more = typeof options.config === 'function' ? options.config(server) : (options.config ?? '');
+      const extraConfig = typeof options.config === 'function' ? options.config(server) : (options.config ?? '');
       return startNatsServer({
         version: options.version,
         ...(options.domain === undefined ? {} : { domain: options.domain }),
         ...(options.small?.includes(server) === true ? { maxFileStore: 16 * 1024 * 1024 } : {}),
         config:
           `server_name: ${server}\n` +
-          `cluster { name: "${name}", listen: "127.0.0.1:${port}", routes: [${routes}] }\n${more}`,
+          `cluster { name: "${name}", listen: "127.0.0.1:${port}", routes: [${routes}] }\n${extraConfig}`,
       });
     });
     const started = await Promise.allSettled(starts);
@@ -81,8 +81,8 @@ async function startServers(name: string, options: ClusterOptions): Promise<Nats
     const failures = started.flatMap((each) => (each.status === 'rejected' ? [each.reason as Error] : []));
     if (failures.length === 0) return servers;
     await Promise.all(servers.map((server) => server.stop()));
-    const collided = failures.every(({ message }) => isTaken(message));
-    if (!collided || attempt === attempts) throw new AggregateError(failures, failures[0]?.message);
+    const collided = failures.every(({ message }) => isAddressInUse(message));
+    if (!collided || attempt === maxStartAttempts) throw new AggregateError(failures, failures[0]?.message);
   }
 }
 
@@ -103,7 +103,7 @@ async function probe(servers: readonly NatsServer[]): Promise<void> {
       await nc.close();
     }
     // Each server has its own folder for the stream.
-    await Promise.all(servers.map(({ port }) => storeSettled(port, name)));
+    await Promise.all(servers.map(({ port }) => waitForStoreCleanup(port, name)));
   }
 }
 

@@ -48,7 +48,7 @@ export const secretFields = [
   'nsc',
 ];
 
-const withPartner: Record<string, ContextFile> = {
+const companionFields: Record<string, ContextFile> = {
   password: { user: 'joe' },
   user_seed: { user_jwt: jwt },
   cert: { key: '/nowhere/key.pem' },
@@ -57,7 +57,7 @@ const withPartner: Record<string, ContextFile> = {
 
 /** Returns a context with `value` in one field, plus any companion field that it needs to take effect. */
 export function contextWith(field: string, value: string, url: string): ContextFile {
-  return { url, ...withPartner[field], [field]: value };
+  return { url, ...companionFields[field], [field]: value };
 }
 
 /** Names of all string fields of a context. */

@@ -4,9 +4,9 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually } from '../eventually';
-import { tellsOnFailure } from '../evidence';
-import { patienceMs } from '../patience';
-import { isTaken, steadyPort } from './steadyPort';
+import { reportOnFailure } from '../evidence';
+import { waitTimeoutMs } from '../waitTimeout';
+import { isAddressInUse, pickStablePort } from './stablePort';
 import { natsServerPath } from './tools';
 
 export interface NatsServerOptions {
@@ -44,7 +44,7 @@ export interface NatsServer {
   /** Shuts the server down gracefully, so that it notifies the rest of its cluster. */
   end(): Promise<void>;
   /** Restarts an exited server with the same address and data. Stop the returned server before stopping this one. */
-  again(): Promise<NatsServer>;
+  restart(): Promise<NatsServer>;
   /** Kills the process regardless of its state and deletes its folder. Safe to call twice. */
   stop(): Promise<void>;
 }
@@ -58,7 +58,7 @@ const stores = new Map<number, string>();
  * wait is limited to 500 ms. The stream folder sometimes remains permanently, because 2.14.9 can flush an index into it
  * after the removal. Such a folder is harmless.
  */
-export async function storeSettled(port: number, stream: string): Promise<void> {
+export async function waitForStoreCleanup(port: number, stream: string): Promise<void> {
   const store = join(stores.get(port) ?? '', 'jetstream');
   if (!stores.has(port) || !existsSync(store)) return;
   const accounts = readdirSync(store).map((account) => join(store, account, 'streams'));
@@ -66,8 +66,8 @@ export async function storeSettled(port: number, stream: string): Promise<void> 
   await eventually(() => {
     const hasFolder = accounts.some((streams) => existsSync(join(streams, stream)));
     if (hasFolder && Date.now() < since + 5_000) throw new Error(`${stream} still has a folder`);
-    const going = accounts.some((streams) => existsSync(streams) && readdirSync(streams).length === 0);
-    if (going && Date.now() < since + 500) throw new Error('the folder of the account is still there');
+    const isAccountFolderPending = accounts.some((streams) => existsSync(streams) && readdirSync(streams).length === 0);
+    if (isAccountFolderPending && Date.now() < since + 500) throw new Error('the folder of the account is still there');
   });
 }
 
@@ -76,7 +76,7 @@ export async function startNatsServer(options: NatsServerOptions): Promise<NatsS
   if (options.port !== undefined) return await startAt(options, options.port);
   for (;;) {
     try {
-      return await startAt(options, steadyPort());
+      return await startAt(options, pickStablePort());
     } catch (error) {
       // Retry only for the client port. No other port is chosen here, so retrying another conflict would loop forever.
       if (!(error instanceof PortTakenError)) throw error;
@@ -91,8 +91,8 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
   const storeDirectory = options.storeDirectory ?? join(folder, 'store');
   const configFile = join(folder, 'server.conf');
   const domain = options.domain === undefined ? '' : `, domain: ${options.domain}`;
-  const most = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
-  const enabled = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${most} }`;
+  const fileStoreLimit = options.maxFileStore === undefined ? '' : `, max_file_store: ${options.maxFileStore}`;
+  const enabled = `jetstream { store_dir: ${JSON.stringify(storeDirectory)}${domain}${fileStoreLimit} }`;
   const jetstream = options.jetstream === false ? '' : enabled;
   // Put the JetStream block last so that it takes precedence. Without store_dir, all servers would share one directory.
   writeFileSync(configFile, `${options.config ?? ''}\n${jetstream}\n`);
@@ -110,12 +110,12 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
     rmSync(folder, { recursive: true, force: true });
   };
   try {
-    const port = await listeningPort(child, folder, log);
+    const port = await waitForPort(child, folder, log);
     stores.set(port, storeDirectory);
-    const forget = tellsOnFailure(`nats-server ${options.version} at ${port}`, () => complaintsIn(log()));
+    const unregister = reportOnFailure(`nats-server ${options.version} at ${port}`, () => recentLogProblems(log()));
     child.once('exit', () => {
       stores.delete(port);
-      forget();
+      unregister();
     });
     const signal = (name: NodeJS.Signals) => void child.kill(name);
     const url = `nats://127.0.0.1:${port}`;
@@ -123,10 +123,10 @@ async function startAt(options: NatsServerOptions, clientPort: number): Promise<
     const again = () => startAt({ ...options, storeDirectory }, port);
     const end = async () => await endProcess(child, 'SIGTERM');
     const known = { version: options.version, host: '127.0.0.1', port, url, pid, storeDirectory };
-    return { ...known, log, signal, end, again, stop };
+    return { ...known, log, signal, end, restart: again, stop };
   } catch (error) {
     await stop();
-    const taken = isTaken(log()) && log().includes(`127.0.0.1:${clientPort}`);
+    const taken = isAddressInUse(log()) && log().includes(`127.0.0.1:${clientPort}`);
     throw taken ? new PortTakenError(`port ${clientPort} is taken`, { cause: error }) : error;
   }
 }
@@ -145,14 +145,14 @@ export async function withNatsServer<T>(
 }
 
 /** Returns the last warning, error and fatal lines of a server log. */
-function complaintsIn(log: string): string {
+function recentLogProblems(log: string): string {
   const lines = log.split('\n').filter((line) => /\[(WRN|ERR|FTL)\]/.test(line));
   return lines.slice(-8).join('\n');
 }
 
-async function listeningPort(child: ChildProcess, folder: string, log: () => string): Promise<number> {
+async function waitForPort(child: ChildProcess, folder: string, log: () => string): Promise<number> {
   const portsFile = join(folder, `nats-server_${child.pid}.ports`);
-  const deadline = Date.now() + patienceMs;
+  const deadline = Date.now() + waitTimeoutMs;
   while (Date.now() < deadline) {
     if (child.exitCode !== null || child.signalCode !== null) break;
     const port = log().includes('Server is ready') ? portIn(portsFile) : undefined;

@@ -34,7 +34,7 @@ export type TieredLimits = Record<string, Partial<typeof jetStreamLimits> & Reco
  * Creates an operator with its accounts.
  * @param tiers Account limits by replica tier. Default: unlimited.
  */
-export function makeOperator(tiers?: TieredLimits): Operator {
+export function createOperatorSetup(tiers?: TieredLimits): Operator {
   const operator = createOperator();
   const system = createAccount();
   const account = createAccount();

@@ -1,6 +1,6 @@
 import { createInbox, type NatsConnection } from 'nats';
 import { eventually } from '../eventually';
-import { patienceMs } from '../patience';
+import { waitTimeoutMs } from '../waitTimeout';
 
 const chunkSize = 128 * 1024;
 
@@ -11,7 +11,7 @@ export interface RawArchive {
   bytes: Buffer;
 }
 
-interface Answer {
+interface ApiResponse {
   config?: RawArchive['config'];
   state?: RawArchive['state'];
   deliver_subject?: string;
@@ -32,7 +32,7 @@ export async function takeSnapshot(nc: NatsConnection, stream: string): Promise<
     });
   });
   await nc.flush();
-  const { config, state, error } = await ask(nc, `$JS.API.STREAM.SNAPSHOT.${stream}`, { deliver_subject: inbox });
+  const { config, state, error } = await requestApi(nc, `$JS.API.STREAM.SNAPSHOT.${stream}`, { deliver_subject: inbox });
   if (config === undefined || state === undefined)
     throw new Error(`no snapshot of ${stream}: ${JSON.stringify(error)}`);
   await ended;
@@ -42,21 +42,21 @@ export async function takeSnapshot(nc: NatsConnection, stream: string): Promise<
 /**
  * Starts a restore under any name, sends the first `upTo` bytes and then stops, leaving the server to handle the stall.
  *
- * @param other Fields that override the archive's configuration.
+ * @param configOverrides Fields that override the archive's configuration.
  * @returns The subject to which the next chunk would be sent.
  */
-export async function restorePart(
+export async function startPartialRestore(
   nc: NatsConnection,
   { config, state, bytes }: RawArchive,
-  other: RawArchive['config'],
+  configOverrides: RawArchive['config'],
   upTo: number,
 ): Promise<string> {
-  const request = { config: { ...config, ...other }, state };
-  const { deliver_subject: subject, error } = await ask(nc, `$JS.API.STREAM.RESTORE.${other.name}`, request);
-  if (subject === undefined || subject === '') throw new Error(`no restore of ${other.name}: ${error?.description}`);
+  const request = { config: { ...config, ...configOverrides }, state };
+  const { deliver_subject: subject, error } = await requestApi(nc, `$JS.API.STREAM.RESTORE.${configOverrides.name}`, request);
+  if (subject === undefined || subject === '') throw new Error(`no restore of ${configOverrides.name}: ${error?.description}`);
   for (let at = 0; at < upTo; at += chunkSize) {
     const chunk = bytes.subarray(at, Math.min(upTo, at + chunkSize));
-    const send = () => nc.request(subject, chunk, { timeout: patienceMs });
+    const send = () => nc.request(subject, chunk, { timeout: waitTimeoutMs });
     // If another server handles the restore, its subscription takes a moment to reach this one.
     await (at === 0 ? eventually(send) : send());
   }
@@ -72,17 +72,17 @@ export async function restoreRaw(
   nc: NatsConnection,
   { config, state, bytes }: RawArchive,
 ): Promise<string | undefined> {
-  const begun = await ask(nc, `$JS.API.STREAM.RESTORE.${config.name}`, { config, state });
-  const subject = begun.deliver_subject ?? '';
-  if (begun.error !== undefined || subject === '') return begun.error?.description ?? 'no subject';
+  const response = await requestApi(nc, `$JS.API.STREAM.RESTORE.${config.name}`, { config, state });
+  const subject = response.deliver_subject ?? '';
+  if (response.error !== undefined || subject === '') return response.error?.description ?? 'no subject';
   for (let at = 0; at < bytes.length; at += chunkSize) {
-    const ack = await nc.request(subject, bytes.subarray(at, at + chunkSize), { timeout: patienceMs });
+    const ack = await nc.request(subject, bytes.subarray(at, at + chunkSize), { timeout: waitTimeoutMs });
     if (ack.data.length > 0) return ack.string();
   }
-  const end = await nc.request(subject, undefined, { timeout: patienceMs });
-  return end.json<Answer>().error?.description;
+  const end = await nc.request(subject, undefined, { timeout: waitTimeoutMs });
+  return end.json<ApiResponse>().error?.description;
 }
 
-async function ask(nc: NatsConnection, subject: string, request: object): Promise<Answer> {
-  return (await nc.request(subject, JSON.stringify(request), { timeout: patienceMs })).json<Answer>();
+async function requestApi(nc: NatsConnection, subject: string, request: object): Promise<ApiResponse> {
+  return (await nc.request(subject, JSON.stringify(request), { timeout: waitTimeoutMs })).json<ApiResponse>();
 }

@@ -30,14 +30,14 @@ export interface Relay {
   /** Stops forwarding in both directions without closing the connections, so that neither side is notified. */
   freeze(): void;
   /** Discards all further data from the server. Data from the client is still forwarded. */
-  holdAnswers(): void;
+  dropReplies(): void;
   /**
    * Starts discarding data from the server when a request that contains `text` passes through, and resolves at that
    * point.
    */
-  holdAnswerTo(text: string): Promise<void>;
+  dropRepliesAfter(text: string): Promise<void>;
   /** Sends `text` to the clients as if it came from the server. */
-  say(text: string): void;
+  sendToClients(text: string): void;
   /** Closes all connections immediately. New connections are still accepted. */
   drop(): void;
   /** Closes all connections immediately and refuses new ones. */
@@ -54,7 +54,7 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
   const waiting: { bytes: number; resolve: () => void }[] = [];
   let received = 0;
   let sent = 0;
-  const seen = () => {
+  const notifyWaiters = () => {
     for (const each of waiting) if (sent + received >= each.bytes) each.resolve();
   };
   const server = createServer({ noDelay: true }, (client) => {
@@ -71,7 +71,7 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
       heldRequest.resolve();
       heldRequest = undefined;
     });
-    const count = (add: (bytes: number) => void) => throttle(pace, (bytes) => (add(bytes), seen()));
+    const count = (add: (bytes: number) => void) => throttle(pace, (bytes) => (add(bytes), notifyWaiters()));
     client.pipe(count((bytes) => (sent += bytes))).pipe(upstream);
     upstream.pipe(count((bytes) => (received += bytes))).pipe(client);
   });
@@ -88,16 +88,16 @@ export async function startRelay({ target, ...pace }: RelayOptions): Promise<Rel
     passed: (bytes) =>
       new Promise((resolve) => {
         waiting.push({ bytes, resolve });
-        seen();
+        notifyWaiters();
       }),
     freeze: () => {
       for (const socket of sockets) socket.unpipe().pause();
     },
-    holdAnswers: () => {
+    dropReplies: () => {
       for (const upstream of upstreams) upstream.unpipe().resume();
     },
-    holdAnswerTo: (text) => new Promise((resolve) => (heldRequest = { text, resolve })),
-    say: (text) => {
+    dropRepliesAfter: (text) => new Promise((resolve) => (heldRequest = { text, resolve })),
+    sendToClients: (text) => {
       for (const client of clients) client.write(text);
     },
     drop: () => {
@@ -117,7 +117,7 @@ function throttle(
   { bytesPerSecond, late, hold }: Omit<RelayOptions, 'target'>,
   count: (bytes: number) => void,
 ): Transform {
-  let free = performance.now();
+  let nextSendTime = performance.now();
   return new Transform({
     transform(chunk: Buffer, _, done) {
       count(chunk.length);
@@ -127,8 +127,8 @@ function throttle(
       if (lateMs > 0) return void setTimeout(() => done(null, chunk), lateMs);
       if (bytesPerSecond === undefined) return done(null, chunk);
       const now = performance.now();
-      free = Math.max(free, now) + (chunk.length * 1000) / bytesPerSecond;
-      setTimeout(() => done(null, chunk), free - now);
+      nextSendTime = Math.max(nextSendTime, now) + (chunk.length * 1000) / bytesPerSecond;
+      setTimeout(() => done(null, chunk), nextSendTime - now);
     },
   });
 }

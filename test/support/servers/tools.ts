@@ -43,9 +43,9 @@ export function oldNatsCliPath(): string {
 }
 
 function toolPath(variable: string, name: string, version: string): string {
-  const given = process.env[variable];
-  if (given && !isAbsolute(given)) throw new Error(`${variable} is ${given}: give the program's absolute path.`);
-  if (given) return given;
+  const configuredPath = process.env[variable];
+  if (configuredPath && !isAbsolute(configuredPath)) throw new Error(`${variable} is ${configuredPath}: give the program's absolute path.`);
+  if (configuredPath) return configuredPath;
   const file = process.platform === 'win32' ? `${name}.exe` : name;
   const path = join(cacheFolder(), name, version, file);
   if (existsSync(path)) return path;
@@ -53,6 +53,6 @@ function toolPath(variable: string, name: string, version: string): string {
 }
 
 function cacheFolder(): string {
-  const own = process.env['JETSTREAM_BACKUP_CACHE'];
-  return resolve(own || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'));
+  const configuredFolder = process.env['JETSTREAM_BACKUP_CACHE'];
+  return resolve(configuredFolder || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'));
 }

@@ -18,7 +18,7 @@ export interface BigStreamOptions {
  * Creates a stream with incompressible message bodies, so that its archive is as large as the stream, unless `mixed` is
  * set.
  */
-export async function makeBigStream(url: string, options: BigStreamOptions): Promise<void> {
+export async function createBigStream(url: string, options: BigStreamOptions): Promise<void> {
   const { name, megabytes, messageSize = 32 * 1024, replicas = 1, credentials, mixed = false } = options;
   const body = async (...[nc, jsm]: Parameters<Parameters<typeof withClient>[1]>) => {
     await jsm.streams.add({

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { NatsConnection } from 'nats';
 import { backupRequest, plainSettings, runBackup } from '../engine/engineRun';
 import { eventually } from '../eventually';
-import { restorePart, takeSnapshot } from '../servers/rawArchive';
+import { startPartialRestore, takeSnapshot } from '../servers/rawArchive';
 import { withClient } from './sampleStreams';
 
 /**
@@ -25,8 +25,8 @@ export async function createInterruptedRestores(
     await runBackup(backupRequest(plainSettings(url, 'shop'), backups, { streams: ['SAVED'] }));
     const archive = await takeSnapshot(nc, 'SAVED');
     await jsm.streams.delete('SAVED');
-    await restorePart(restoring, archive, { name: 'SAVED' }, archive.bytes.length / 2);
-    await restorePart(restoring, archive, { name: 'NAME', subjects: ['name'] }, 1000);
-    await restorePart(restoring, archive, { name: 'EMPTY', subjects: ['empty'], num_replicas: 3 }, 1000);
+    await startPartialRestore(restoring, archive, { name: 'SAVED' }, archive.bytes.length / 2);
+    await startPartialRestore(restoring, archive, { name: 'NAME', subjects: ['name'] }, 1000);
+    await startPartialRestore(restoring, archive, { name: 'EMPTY', subjects: ['empty'], num_replicas: 3 }, 1000);
   });
 }

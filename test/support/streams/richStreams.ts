@@ -8,14 +8,14 @@ interface Reply {
 }
 
 /** Sends a raw JetStream API request and returns the parsed reply. */
-export async function askServer(nc: NatsConnection, subject: string, request: object): Promise<Reply> {
+export async function sendRawApiRequest(nc: NatsConnection, subject: string, request: object): Promise<Reply> {
   const reply = await nc.request(`$JS.API.${subject}`, JSON.stringify(request), { timeout: 20_000 });
   return reply.json();
 }
 
 /** Creates streams, and consumers on ORDERS, that use nearly every field that nats-server 2.`minor` supports. */
-export async function makeRichStreams(nc: NatsConnection, minor: number): Promise<void> {
-  const from = (since: number, fields: object) => (minor >= since ? fields : {});
+export async function createRichStreams(nc: NatsConnection, minor: number): Promise<void> {
+  const fieldsSince = (since: number, fields: object) => (minor >= since ? fields : {});
   const streams: ({ name: string } & Record<string, unknown>)[] = [
     {
       name: 'RICH',
@@ -34,18 +34,18 @@ export async function makeRichStreams(nc: NatsConnection, minor: number): Promis
       republish: { src: 'rich.>', dest: 'again.>', headers_only: true },
       allow_direct: true,
       deny_delete: true,
-      ...from(10, {
+      ...fieldsSince(10, {
         compression: 's2',
         first_seq: 1000,
         subject_transform: { src: 'rich.>', dest: 'rich.>' },
         consumer_limits: { inactive_threshold: 3600 * second, max_ack_pending: 500 },
         metadata: { owner: 'tests' },
       }),
-      ...from(11, { allow_msg_ttl: true, subject_delete_marker_ttl: 60 * second }),
-      ...from(14, { allow_batched: true }),
+      ...fieldsSince(11, { allow_msg_ttl: true, subject_delete_marker_ttl: 60 * second }),
+      ...fieldsSince(14, { allow_batched: true }),
     },
     { name: 'QUEUE', subjects: ['queue.>'], retention: 'workqueue', storage: 'memory' },
-    { name: 'PLAIN', subjects: ['plain'], retention: 'interest', ...from(12, { persist_mode: 'async' }) },
+    { name: 'PLAIN', subjects: ['plain'], retention: 'interest', ...fieldsSince(12, { persist_mode: 'async' }) },
     {
       name: 'SOURCED',
       sources: [
@@ -54,18 +54,18 @@ export async function makeRichStreams(nc: NatsConnection, minor: number): Promis
           name: 'FAR',
           opt_start_time: '2026-01-01T00:00:00Z',
           external: { api: '$JS.far.API', deliver: 'far.deliver' },
-          ...from(10, { subject_transforms: [{ src: 'far.>', dest: 'near.>' }] }),
+          ...fieldsSince(10, { subject_transforms: [{ src: 'far.>', dest: 'near.>' }] }),
         },
       ],
-      ...from(12, { allow_atomic: true }),
+      ...fieldsSince(12, { allow_atomic: true }),
     },
     { name: 'MIRROR', mirror: { name: 'EVENTS' }, mirror_direct: true },
     { name: 'SEALED', subjects: ['sealed'] },
     ...(minor >= 12 ? [{ name: 'LATER', subjects: ['later.>'], allow_msg_schedules: true }] : []),
     ...(minor >= 12 ? [{ name: 'COUNTS', subjects: ['counts.>'], allow_msg_counter: true, allow_direct: true }] : []),
   ];
-  for (const stream of streams) await make(nc, `STREAM.CREATE.${stream.name}`, stream);
-  await make(nc, 'STREAM.UPDATE.SEALED', { name: 'SEALED', subjects: ['sealed'], sealed: true });
+  for (const stream of streams) await requestOrFail(nc, `STREAM.CREATE.${stream.name}`, stream);
+  await requestOrFail(nc, 'STREAM.UPDATE.SEALED', { name: 'SEALED', subjects: ['sealed'], sealed: true });
   const consumers: ({ durable_name: string } & Record<string, unknown>)[] = [
     {
       durable_name: 'PULL',
@@ -86,8 +86,8 @@ export async function makeRichStreams(nc: NatsConnection, minor: number): Promis
       inactive_threshold: 86_400 * second,
       num_replicas: 1,
       mem_storage: true,
-      ...from(10, { metadata: { owner: 'tests' } }),
-      ...from(11, { priority_groups: ['jobs'], priority_policy: 'pinned_client', priority_timeout: 60 * second }),
+      ...fieldsSince(10, { metadata: { owner: 'tests' } }),
+      ...fieldsSince(11, { priority_groups: ['jobs'], priority_policy: 'pinned_client', priority_timeout: 60 * second }),
     },
     {
       durable_name: 'PUSH',
@@ -101,8 +101,8 @@ export async function makeRichStreams(nc: NatsConnection, minor: number): Promis
       idle_heartbeat: 5 * second,
       deliver_subject: 'pushed.here',
       deliver_group: 'workers',
-      ...from(10, { filter_subjects: ['orders.new.1', 'orders.new.2'] }),
-      ...from(11, { pause_until: '2030-01-01T00:00:00Z' }),
+      ...fieldsSince(10, { filter_subjects: ['orders.new.1', 'orders.new.2'] }),
+      ...fieldsSince(11, { pause_until: '2030-01-01T00:00:00Z' }),
     },
     ...(minor >= 14
       ? [
@@ -119,11 +119,11 @@ export async function makeRichStreams(nc: NatsConnection, minor: number): Promis
       : []),
   ];
   for (const config of consumers) {
-    await make(nc, `CONSUMER.DURABLE.CREATE.ORDERS.${config.durable_name}`, { stream_name: 'ORDERS', config });
+    await requestOrFail(nc, `CONSUMER.DURABLE.CREATE.ORDERS.${config.durable_name}`, { stream_name: 'ORDERS', config });
   }
 }
 
-async function make(nc: NatsConnection, subject: string, request: object): Promise<void> {
-  const { error } = await askServer(nc, subject, request);
+async function requestOrFail(nc: NatsConnection, subject: string, request: object): Promise<void> {
+  const { error } = await sendRawApiRequest(nc, subject, request);
   assert.equal(error, undefined, `${subject}: ${JSON.stringify(error)}`);
 }

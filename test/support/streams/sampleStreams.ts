@@ -1,29 +1,29 @@
 import { AckPolicy, headers, NatsError, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
-import { patienceMs } from '../patience';
-import { connectPatiently } from '../servers/patientClient';
+import { waitTimeoutMs } from '../waitTimeout';
+import { connectTestClient } from '../servers/testClient';
 
 const noMessageFound = 10037;
 
 /**
  * Creates and fills sample streams through the client library, covering each kind of data that a backup must preserve.
  */
-export async function makeSampleStreams(
+export async function createSampleStreams(
   url: string,
   credentials: { user?: string; pass?: string } = {},
 ): Promise<void> {
-  const make = async (nc: NatsConnection, jsm: JetStreamManager) => {
-    await makeOrders(nc, jsm);
-    await makeEvents(nc, jsm);
-    await makeBucket(nc);
+  const createAll = async (nc: NatsConnection, jsm: JetStreamManager) => {
+    await createOrders(nc, jsm);
+    await createEvents(nc, jsm);
+    await createBucket(nc);
   };
-  await withClient(url, make, credentials);
+  await withClient(url, createAll, credentials);
 }
 
 /**
  * Creates ORDERS with 500 messages, a durable NEW with acknowledged and pending messages, and an unused durable
  * DISPATCH.
  */
-async function makeOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+async function createOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'], storage: StorageType.File });
   const js = nc.jetstream();
   for (let id = 1; id <= 500; id += 1) {
@@ -36,7 +36,7 @@ async function makeOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<vo
   });
   await jsm.consumers.add('ORDERS', { durable_name: 'DISPATCH', ack_policy: AckPolicy.Explicit, max_deliver: 5 });
   const consumer = await js.consumers.get('ORDERS', 'NEW');
-  const batch = await consumer.fetch({ max_messages: 40, expires: patienceMs });
+  const batch = await consumer.fetch({ max_messages: 40, expires: waitTimeoutMs });
   for await (const message of batch) {
     // Acknowledge everything up to 20, then every other message, to get an ack floor with gaps above it.
     if (message.seq <= 20 || message.seq % 2 === 0) await message.ackAck();
@@ -44,7 +44,7 @@ async function makeOrders(nc: NatsConnection, jsm: JetStreamManager): Promise<vo
 }
 
 /** Creates EVENTS with headers, empty bodies, message IDs, and deleted messages at the start, middle and end. */
-async function makeEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
+async function createEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<void> {
   await jsm.streams.add({ name: 'EVENTS', subjects: ['events.*'], storage: StorageType.File });
   const js = nc.jetstream();
   for (let id = 1; id <= 60; id += 1) {
@@ -59,7 +59,7 @@ async function makeEvents(nc: NatsConnection, jsm: JetStreamManager): Promise<vo
 }
 
 /** Creates a key-value bucket with history, a deleted key and a purged key. */
-async function makeBucket(nc: NatsConnection): Promise<void> {
+async function createBucket(nc: NatsConnection): Promise<void> {
   const bucket = await nc.jetstream().views.kv('settings', { history: 3 });
   for (let round = 1; round <= 5; round += 1) {
     for (const key of ['colour', 'size', 'weight']) await bucket.put(key, `${key} ${round}`);
@@ -144,7 +144,7 @@ export async function withClient<T>(
   body: (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>,
   credentials: { user?: string; pass?: string } = {},
 ): Promise<T> {
-  const nc = await connectPatiently({ servers: url, ...credentials });
+  const nc = await connectTestClient({ servers: url, ...credentials });
   try {
     return await body(nc, await nc.jetstreamManager());
   } finally {

@@ -18,7 +18,7 @@ import {
  * Description of a synthetic stream backup. Its archive is structurally intact, whatever its names and configuration
  * contain.
  */
-export interface HandMade {
+export interface SyntheticBackup {
   format: ArchiveFormat;
   config: { name: string; [field: string]: unknown };
   /** Subjects of the messages. Each entry produces one empty message. */
@@ -29,16 +29,16 @@ export interface HandMade {
 }
 
 /** Encoded state of a consumer that has never delivered a message. */
-const neverAsked = Uint8Array.of(22, 2, 0, 0, 0, 0, 0, 0);
+const unusedConsumerState = Uint8Array.of(22, 2, 0, 0, 0, 0, 0, 0);
 
 /** Builds the archive bytes of a synthetic backup. */
-export async function handMadeArchive({
+export async function buildSyntheticArchive({
   format,
   config,
   subjects = [],
   times,
   consumers = [],
-}: HandMade): Promise<Buffer> {
+}: SyntheticBackup): Promise<Buffer> {
   const { name } = config;
   const messages = subjects.map((subject, index) => {
     const time = times?.[index];
@@ -50,26 +50,26 @@ export async function handMadeArchive({
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     const state = { messages: messages.length, bytes, consumer_count: consumers.length, ...range };
     const none = { consumer_seq: 0, stream_seq: 0 };
-    const held = consumers.map((each) => ({
+    const consumerEntries = consumers.map((each) => ({
       name: `consumers/${each.name}`,
       body: JSON.stringify({ config: each.config, state: { delivered: none, ack_floor: none } }),
     }));
-    return s2(natsArchive([stateEntry(state), ...held, ...messages.map((each) => ({ ...each, name: each.subject }))]));
+    return s2(natsArchive([stateEntry(state), ...consumerEntries, ...messages.map((each) => ({ ...each, name: each.subject }))]));
   }
   const files: TestFile[] = await streamMeta(name, config);
   if (messages.length > 0) files.push(blockFile(1, await block(name, 1, messages)));
   for (const each of consumers) {
     const meta = { Created: '2026-11-24T00:23:39.6Z', Name: each.name, ...each.config };
     files.push(...(await metaFiles(name, meta, each.name)));
-    files.push({ path: `obs/${each.name}/o.dat`, content: neverAsked });
+    files.push({ path: `obs/${each.name}/o.dat`, content: unusedConsumerState });
   }
   return s2(tar(files));
 }
 
 /** Writes a synthetic backup as a stream backup folder, and returns the folder. */
-export async function writeStreamFolder(folder: string, backup: HandMade): Promise<string> {
+export async function writeStreamFolder(folder: string, backup: SyntheticBackup): Promise<string> {
   mkdirSync(folder, { recursive: true });
-  writeFileSync(join(folder, archiveNames[backup.format]), await handMadeArchive(backup));
+  writeFileSync(join(folder, archiveNames[backup.format]), await buildSyntheticArchive(backup));
   writeFileSync(join(folder, backupJsonName), JSON.stringify({ config: backup.config, state: {} }));
   return folder;
 }

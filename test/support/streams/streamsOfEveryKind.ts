@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, headers, StorageType, type NatsConnection } from 'nats';
 import { eventually } from '../eventually';
-import { patienceMs } from '../patience';
+import { waitTimeoutMs } from '../waitTimeout';
 import { withClient } from './sampleStreams';
 
 /** Creates one stream of each kind that the tree view distinguishes, with one consumer of each kind on ORDERS. */
-export async function makeStreamsOfEveryKind(url: string, credentials: { user: string; pass: string }): Promise<void> {
-  await withClient(url, makeStreams, credentials);
+export async function createStreamsOfEveryKind(url: string, credentials: { user: string; pass: string }): Promise<void> {
+  await withClient(url, createStreams, credentials);
 }
 
-async function makeStreams(nc: NatsConnection): Promise<void> {
+async function createStreams(nc: NatsConnection): Promise<void> {
   const jsm = await nc.jetstreamManager();
   const js = nc.jetstream();
   await jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] });
@@ -28,10 +28,10 @@ async function makeStreams(nc: NatsConnection): Promise<void> {
   await jsm.consumers.add('ORDERS', { name: 'passing', ack_policy: AckPolicy.Explicit, inactive_threshold: 600e9 });
   // Fetch five messages without acknowledging them.
   const dispatch = await js.consumers.get('ORDERS', 'DISPATCH');
-  const taken: number[] = [];
+  const fetched: number[] = [];
   // Drain the iterator. Otherwise, its timers keep the process alive until the fetch expires.
-  for await (const { seq } of await dispatch.fetch({ max_messages: 5, expires: patienceMs })) taken.push(seq);
-  assert.equal(taken.length, 5);
+  for await (const { seq } of await dispatch.fetch({ max_messages: 5, expires: waitTimeoutMs })) fetched.push(seq);
+  assert.equal(fetched.length, 5);
   await jsm.streams.add({ name: 'CACHE', subjects: ['cache.>'], storage: StorageType.Memory });
   await js.publish('cache.1', 'one');
   await jsm.streams.add({ name: 'ORDERS_COPY', mirror: { name: 'ORDERS' } });
@@ -49,7 +49,7 @@ async function makeStreams(nc: NatsConnection): Promise<void> {
 }
 
 /** Creates many empty memory streams concurrently. */
-export async function makeManyStreams(
+export async function createManyStreams(
   url: string,
   count: number,
   credentials: { user: string; pass: string },
@@ -59,12 +59,12 @@ export async function makeManyStreams(
     async (_, jsm) => {
       const names = Array.from({ length: count }, (_, index) => `S${String(index).padStart(4, '0')}`);
       const storage = StorageType.Memory;
-      const lane = async () => {
+      const worker = async () => {
         for (let name = names.pop(); name !== undefined; name = names.pop()) {
           await jsm.streams.add({ name, subjects: [name.toLowerCase()], storage });
         }
       };
-      await Promise.all(Array.from({ length: 32 }, lane));
+      await Promise.all(Array.from({ length: 32 }, worker));
     },
     credentials,
   );

@@ -7,14 +7,14 @@ export const hour = 3600 * second;
 
 /** Marker for an unset field in a list of values. */
 export const none = Symbol('none');
-type Given = JsonValue | typeof none;
+type FieldValue = JsonValue | typeof none;
 
-function setting(field: string, value: Given): JsonObject {
+function setting(field: string, value: FieldValue): JsonObject {
   return value === none ? {} : { [field]: value };
 }
 
 /** Returns helpers that build test cases for changes to a stream or consumer configuration field. */
-export function changesOf(kind: VerdictCase['kind']) {
+export function createCaseBuilders(kind: VerdictCase['kind']) {
   const change = (field: string, from: JsonObject, to: JsonObject, more: Partial<VerdictCase> = {}): VerdictCase => ({
     kind,
     field,
@@ -26,7 +26,7 @@ export function changesOf(kind: VerdictCase['kind']) {
   /** Builds one case for each transition from a value to the next. */
   const walk = (
     field: string,
-    values: Given[],
+    values: FieldValue[],
     base: JsonObject = {},
     more: Partial<VerdictCase> = {},
   ): VerdictCase[] =>

@@ -1,8 +1,8 @@
 import type { JsonObject } from '../../../src/engine/model';
-import { changesOf, hour, none, second } from './changes';
+import { createCaseBuilders, hour, none, second } from './changes';
 import type { VerdictCase } from './proveVerdicts';
 
-const { change, walk, wrong } = changesOf('consumer');
+const { change, walk, wrong } = createCaseBuilders('consumer');
 const time = '2030-01-01T00:00:00Z';
 
 const flag = (field: string, base: JsonObject = {}) => [

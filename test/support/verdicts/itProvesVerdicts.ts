@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import type { Test } from 'mocha';
 import { fieldsOf } from '../../../src/engine/config/fields/knownFields';
-import { isKnown } from '../../../src/engine/config/fields/serverFields';
+import { isFieldSupported } from '../../../src/engine/config/fields/serverFields';
 import type { ConfigurationKind } from '../../../src/engine/configurationResults';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { inParallel } from '../../../src/engine/util/inParallel';
 import { consumerCases } from './consumerCases';
-import { getsAnswer, unknownDifferences } from './knownDifferences';
-import { VerdictProof, type Mismatch } from './proveVerdicts';
-import { fieldsKnownTo } from './serverFields';
+import { getsReply, unknownDifferences } from './knownDifferences';
+import { PredictionChecker, type Mismatch } from './proveVerdicts';
+import { discoverServerFields } from './serverFields';
 import { streamCases } from './streamCases';
 
-/** All test cases. {@link VerdictProof} identifies each case by its index in this list. */
+/** All test cases. {@link PredictionChecker} identifies each case by its index in this list. */
 export const verdictCases = [...streamCases, ...consumerCases];
 
 /**
@@ -22,15 +22,15 @@ export const verdictCases = [...streamCases, ...consumerCases];
  * predicted by server validation and how many by local rules.
  *
  * @param settings Called when each test starts.
- * @param whenProved Called after all cases have run, even if there were mismatches.
+ * @param onChecked Called after all cases have run, even if there were mismatches.
  */
-export function itProvesVerdicts(settings: () => ConnectionSettings, whenProved?: (proof: VerdictProof) => void): void {
+export function itProvesVerdicts(settings: () => ConnectionSettings, onChecked?: (proof: PredictionChecker) => void): void {
   for (const kind of ['stream', 'consumer'] as const) {
     it(`cover exactly the ${kind} fields that the server supports`, async () => {
-      await connected(settings(), async ({ connection, rules: { version } }) => {
-        const found = await fieldsKnownTo(connection, version, kind);
+      await withApi(settings(), async ({ connection, rules: { version } }) => {
+        const found = await discoverServerFields(connection, version, kind);
         assert.ok(found.length >= 25, `only ${found.join(', ')}`);
-        assert.deepEqual(found, knownByTable(kind, version));
+        assert.deepEqual(found, fieldsInTable(kind, version));
         const tested = new Set(verdictCases.filter((each) => each.kind === kind).map(({ field }) => field));
         const untested = found.filter((field) => !tested.has(field));
         assert.deepEqual(untested, [], 'fields without a change to test');
@@ -39,26 +39,26 @@ export function itProvesVerdicts(settings: () => ConnectionSettings, whenProved?
   }
 
   it('match the behavior of the server', async function () {
-    await connected(settings(), async (api) => {
-      const proof = new VerdictProof(api);
+    await withApi(settings(), async (api) => {
+      const proof = new PredictionChecker(api);
       const numbered = verdictCases
         .map((each, number) => ({ each, number }))
-        .filter(({ each }) => getsAnswer(proof.server, each));
-      const together = numbered.filter(({ each }) => each.alone !== true);
-      await inParallel(together, 16, ({ each, number }) => proof.prove(each, number));
-      for (const { each, number } of numbered) if (each.alone === true) await proof.prove(each, number);
-      const { tried, refusedByServer, refusedByRule } = proof.counted;
-      const figures = `${tried} requests, ${refusedByServer} refused by its answer and ${refusedByRule} by a rule`;
-      (this.test as Test).title += `: ${figures}`;
-      assert.ok(tried >= verdictCases.length, figures);
-      whenProved?.(proof);
+        .filter(({ each }) => getsReply(proof.server, each));
+      const concurrentCases = numbered.filter(({ each }) => each.alone !== true);
+      await inParallel(concurrentCases, 16, ({ each, number }) => proof.checkCase(each, number));
+      for (const { each, number } of numbered) if (each.alone === true) await proof.checkCase(each, number);
+      const { tried, refusedByServer, refusedByRule } = proof.counts;
+      const summary = `${tried} requests, ${refusedByServer} refused by its answer and ${refusedByRule} by a rule`;
+      (this.test as Test).title += `: ${summary}`;
+      assert.ok(tried >= verdictCases.length, summary);
+      onChecked?.(proof);
       const mismatches = unknownDifferences(proof.mismatches, proof.server);
-      if (mismatches.length > 0) assert.fail(`${mismatches.length} mismatches:\n${table(mismatches)}`);
+      if (mismatches.length > 0) assert.fail(`${mismatches.length} mismatches:\n${formatMismatches(mismatches)}`);
     });
   });
 }
 
-async function connected<T>(settings: ConnectionSettings, body: (api: JetStreamApi) => Promise<T>): Promise<T> {
+async function withApi<T>(settings: ConnectionSettings, body: (api: JetStreamApi) => Promise<T>): Promise<T> {
   const connection = await connectForRun(settings, new AbortController().signal);
   try {
     const api = await JetStreamApi.open(connection);
@@ -67,7 +67,7 @@ async function connected<T>(settings: ConnectionSettings, body: (api: JetStreamA
     // stream at that moment fails (10049).
     await api.createStream({ name: 'FIRST', sources: [{ name: 'NONE' }] });
     try {
-      await api.hearLeaders((await api.listStreams()).streams);
+      await api.detectLeaderVersions((await api.listStreams()).streams);
       return await body(api);
     } finally {
       await api.deleteStream('FIRST');
@@ -77,13 +77,13 @@ async function connected<T>(settings: ConnectionSettings, body: (api: JetStreamA
   }
 }
 
-function knownByTable(kind: ConfigurationKind, version: string): string[] {
+function fieldsInTable(kind: ConfigurationKind, version: string): string[] {
   return Object.entries(fieldsOf(kind))
-    .flatMap(([name, field]) => (isKnown(field, version) ? [name] : []))
+    .flatMap(([name, field]) => (isFieldSupported(field, version) ? [name] : []))
     .sort();
 }
 
-function table(mismatches: Mismatch[]): string {
+function formatMismatches(mismatches: Mismatch[]): string {
   return mismatches
     .map(
       ({ field, change, foreseen, found }) =>

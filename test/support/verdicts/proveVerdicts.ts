@@ -3,17 +3,17 @@ import { canonicalConsumerConfig, canonicalStreamConfig } from '../../../src/eng
 import { differencesOf } from '../../../src/engine/config/fields/differences';
 import {
   configurationToSend,
-  judgeConsumerUpdate,
-  judgeCreate,
-  judgeStreamUpdate,
-  type JudgedServer,
-} from '../../../src/engine/config/verdict/judge';
+  evaluateConsumerUpdate,
+  evaluateCreate,
+  evaluateStreamUpdate,
+  type RuleContext,
+} from '../../../src/engine/config/verdict/evaluateConfiguration';
 import type { ConfigurationKind, FieldChange, PlainValue } from '../../../src/engine/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import { objectOf, textOf } from '../../../src/engine/nats/api/replies';
-import { Asker, isAnswered, type Question } from '../../../src/engine/jobs/configuration/plan/askAbout';
+import { ServerValidator, canValidateOnServer, type ValidationRequest } from '../../../src/engine/jobs/configuration/plan/validateOnServer';
 import type { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainValue } from '../../../src/engine/config/fields/plainValue';
 import { parseJson, stringifyJson } from '../../../src/engine/util/json/losslessJson';
@@ -48,7 +48,7 @@ export interface Mismatch {
 }
 
 /** A configuration as the server stores it and as it is written to a file. */
-export interface Kept {
+export interface StoredConfig {
   kind: ConfigurationKind;
   live: JsonObject;
   file: JsonObject;
@@ -56,170 +56,170 @@ export interface Kept {
 }
 
 /** Runs cases on a live server and compares the predicted outcomes with the actual ones. */
-export class VerdictProof {
+export class PredictionChecker {
   readonly mismatches: Mismatch[] = [];
   /** The configuration that the server stored for `from`, by case index. */
-  readonly kept = new Map<number, Kept>();
+  readonly kept = new Map<number, StoredConfig>();
   /**
    * Counts of the requests sent, of the rejections predicted by server validation or by local rules, and of validation
    * requests.
    */
-  readonly counted = { tried: 0, refusedByServer: 0, refusedByRule: 0, asked: 0 };
+  readonly counts = { tried: 0, refusedByServer: 0, refusedByRule: 0, asked: 0 };
   /** The responding server, as a plan sees it. */
-  readonly server: Omit<JudgedServer, 'streams'>;
-  private readonly asker: Asker;
+  readonly server: Omit<RuleContext, 'streams'>;
+  private readonly asker: ServerValidator;
 
   constructor(private readonly api: JetStreamApi) {
     this.server = { version: api.rules.version, clustered: api.clustered };
-    this.asker = new Asker(api);
+    this.asker = new ServerValidator(api);
   }
 
-  async prove(given: VerdictCase, number: number): Promise<void> {
+  async checkCase(given: VerdictCase, number: number): Promise<void> {
     const name = `V${number}`;
-    const one = parseJson(stringifyJson(given).replaceAll('NAME', name)) as unknown as VerdictCase;
-    const made: string[] = [];
+    const testCase = parseJson(stringifyJson(given).replaceAll('NAME', name)) as unknown as VerdictCase;
+    const createdStreams: string[] = [];
     try {
       const streams = new AccountStreams();
-      for (const config of one.also ?? []) {
+      for (const config of testCase.also ?? []) {
         const { config: live } = await this.put('stream', 'CREATE', name, config);
-        made.push(config.name);
+        createdStreams.push(config.name);
         streams.set(live as StreamConfig);
       }
-      await (one.kind === 'stream'
-        ? this.proveStream(one, number, name, streams, made)
-        : this.proveConsumer(one, number, name, streams, made));
+      await (testCase.kind === 'stream'
+        ? this.checkStreamCase(testCase, number, name, streams, createdStreams)
+        : this.checkConsumerCase(testCase, number, name, streams, createdStreams));
     } finally {
-      for (const stream of made) await this.request(`STREAM.DELETE.${stream}`).catch(() => undefined);
+      for (const stream of createdStreams) await this.request(`STREAM.DELETE.${stream}`).catch(() => undefined);
     }
   }
 
-  private async proveStream(
-    one: VerdictCase,
+  private async checkStreamCase(
+    testCase: VerdictCase,
     number: number,
     name: string,
     streams: AccountStreams,
-    made: string[],
+    createdStreams: string[],
   ): Promise<void> {
     const server = { ...this.server, streams };
     const withName = (config: JsonObject) => ({ name, subjects: [`${name}.>`], ...config }) as StreamConfig;
-    const [from, to] = [withName(one.from), withName(one.to)];
-    const live = await this.proveCreate('stream', one.field, from, server, name);
+    const [from, to] = [withName(testCase.from), withName(testCase.to)];
+    const live = await this.checkCreate('stream', testCase.field, from, server, name);
     if (live !== undefined) {
-      made.push(name);
+      createdStreams.push(name);
       const prepared =
-        one.prepare === undefined ? live : (await this.put('stream', 'UPDATE', name, withName(one.prepare))).config;
-      this.keep(number, 'stream', prepared, undefined, one.field, server);
-      await this.proveUpdate('stream', one.field, prepared, to, server, name);
+        testCase.prepare === undefined ? live : (await this.put('stream', 'UPDATE', name, withName(testCase.prepare))).config;
+      this.recordStoredConfig(number, 'stream', prepared, undefined, testCase.field, server);
+      await this.checkUpdate('stream', testCase.field, prepared, to, server, name);
       await this.request(`STREAM.DELETE.${name}`);
-      made.pop();
+      createdStreams.pop();
     }
     if (to.name !== name) return;
-    if ((await this.proveCreate('stream', one.field, to, server, name)) !== undefined) made.push(name);
+    if ((await this.checkCreate('stream', testCase.field, to, server, name)) !== undefined) createdStreams.push(name);
   }
 
-  private async proveConsumer(
-    one: VerdictCase,
+  private async checkConsumerCase(
+    testCase: VerdictCase,
     number: number,
     name: string,
     streams: AccountStreams,
-    made: string[],
+    createdStreams: string[],
   ): Promise<void> {
     // Use memory storage for speed. No consumer rule depends on the stream's storage type.
-    const config = { name, subjects: [`${name}.>`], storage: 'memory', ...one.stream };
+    const config = { name, subjects: [`${name}.>`], storage: 'memory', ...testCase.stream };
     const { config: stream } = await this.put('stream', 'CREATE', name, config);
-    made.push(name);
+    createdStreams.push(name);
     const consumers: ConsumerConfig[] = [];
-    for (const other of one.consumers ?? []) consumers.push((await this.put('consumer', 'CREATE', name, other)).config);
-    const server: JudgedServer = { ...this.server, streams, stream: stream as StreamConfig, consumers };
+    for (const other of testCase.consumers ?? []) consumers.push((await this.put('consumer', 'CREATE', name, other)).config);
+    const server: RuleContext = { ...this.server, streams, stream: stream as StreamConfig, consumers };
     const withName = (config: JsonObject): ConsumerConfig => ({ durable_name: 'C', ack_policy: 'explicit', ...config });
-    const [from, to] = [withName(one.from), withName(one.to)];
-    const live = await this.proveCreate('consumer', one.field, from, server, name);
+    const [from, to] = [withName(testCase.from), withName(testCase.to)];
+    const live = await this.checkCreate('consumer', testCase.field, from, server, name);
     if (live !== undefined) {
-      this.keep(number, 'consumer', live, server.stream, one.field, server);
-      await this.proveUpdate('consumer', one.field, live, to, server, name);
+      this.recordStoredConfig(number, 'consumer', live, server.stream, testCase.field, server);
+      await this.checkUpdate('consumer', testCase.field, live, to, server, name);
       await this.request(`CONSUMER.DELETE.${name}.C`);
     }
-    if (to.durable_name === 'C') await this.proveCreate('consumer', one.field, to, server, name);
+    if (to.durable_name === 'C') await this.checkCreate('consumer', testCase.field, to, server, name);
   }
 
   /** Records a configuration, and checks that comparing it with its live form or its file form yields no changes. */
-  private keep(
+  private recordStoredConfig(
     number: number,
     kind: ConfigurationKind,
     live: JsonObject,
     stream: StreamConfig | undefined,
     field: string,
-    server: JudgedServer,
+    server: RuleContext,
   ): void {
     const text = kind === 'stream' ? canonicalStreamConfig(live as StreamConfig) : canonicalConsumerConfig(live);
     const file = parseJson(text) as JsonObject;
     this.kept.set(number, { kind, live, file, ...(stream === undefined ? {} : { stream }) });
     for (const same of [live, file]) {
-      const changes = judgeUpdate(kind, live, same, server);
-      if (changes.length > 0) this.mismatch(field, `${text} unchanged`, words(changes), 'no change');
+      const changes = predictUpdate(kind, live, same, server);
+      if (changes.length > 0) this.mismatch(field, `${text} unchanged`, describeChanges(changes), 'no change');
     }
   }
 
-  private async proveCreate(
+  private async checkCreate(
     kind: ConfigurationKind,
     field: string,
     config: JsonObject,
-    server: JudgedServer,
+    server: RuleContext,
     name: string,
   ): Promise<JsonObject | undefined> {
-    const answer = await this.ask({ kind, stream: name, wanted: config, changed: [] });
-    const foreseen = judgeCreate(kind, config, { ...server, ...answer });
-    const done = await this.put(kind, 'CREATE', name, configurationToSend(kind, config, server.version)).catch(refusal);
-    this.compareUnasked(field, stringifyJson(config), judgeCreate(kind, config, server), done);
-    const refused = this.isRefused(foreseen, answer);
+    const answer = await this.validateOnServer({ kind, stream: name, wanted: config, changed: [] });
+    const predicted = evaluateCreate(kind, config, { ...server, ...answer });
+    const done = await this.put(kind, 'CREATE', name, configurationToSend(kind, config, server.version)).catch(toRejection);
+    this.checkLocalRules(field, stringifyJson(config), evaluateCreate(kind, config, server), done);
+    const refused = this.isRefused(predicted, answer);
     const change = `create ${stringifyJson(config)}`;
-    if (refused !== done instanceof Refused) {
+    if (refused !== done instanceof ServerRejection) {
       this.mismatch(
         field,
         change,
-        refused ? words(foreseen) : 'created',
-        done instanceof Refused ? done.text : 'created',
+        refused ? describeChanges(predicted) : 'created',
+        done instanceof ServerRejection ? done.text : 'created',
       );
     }
-    if (done instanceof Refused) {
-      this.compareCodes(kind, field, change, foreseen, answer, done);
+    if (done instanceof ServerRejection) {
+      this.compareCodes(kind, field, change, predicted, answer, done);
       return undefined;
     }
-    for (const { field: ignored, to } of refused ? [] : foreseen) {
-      const returned = plainValue(at(done.config, ignored));
-      if (bare(to) !== null && sameText(returned, to))
+    for (const { field: ignored, to } of refused ? [] : predicted) {
+      const returned = plainValue(valueAtPath(done.config, ignored));
+      if (normalize(to) !== null && isSameValue(returned, to))
         this.mismatch(field, change, `${ignored} ignored`, `${stringifyJson(returned)} kept`);
     }
     return done.config;
   }
 
-  private async proveUpdate(
+  private async checkUpdate(
     kind: ConfigurationKind,
     field: string,
     live: JsonObject,
     to: JsonObject,
-    server: JudgedServer,
+    server: RuleContext,
     name: string,
   ): Promise<void> {
-    const draft = judgeUpdate(kind, live, to, server);
+    const draft = predictUpdate(kind, live, to, server);
     const changed = [...new Set(draft.map((each) => each.field.split('.')[0] ?? ''))];
-    const answer = draft.length === 0 ? {} : await this.ask({ kind, stream: name, wanted: to, live, changed });
-    const foreseen = judgeUpdate(kind, live, to, { ...server, ...answer });
-    const done = await this.put(kind, 'UPDATE', name, configurationToSend(kind, to, server.version)).catch(refusal);
-    this.compareUnasked(field, `${stringifyJson(live)} -> ${stringifyJson(to)}`, draft, done);
-    const refused = this.isRefused(foreseen, answer);
+    const answer = draft.length === 0 ? {} : await this.validateOnServer({ kind, stream: name, wanted: to, live, changed });
+    const predicted = predictUpdate(kind, live, to, { ...server, ...answer });
+    const done = await this.put(kind, 'UPDATE', name, configurationToSend(kind, to, server.version)).catch(toRejection);
+    this.checkLocalRules(field, `${stringifyJson(live)} -> ${stringifyJson(to)}`, draft, done);
+    const refused = this.isRefused(predicted, answer);
     const change = `${stringifyJson(live)} -> ${stringifyJson(to)}`;
     // A plan without changes sends nothing, so the server's response to an equivalent configuration does not matter.
-    if (foreseen.length > 0 && refused !== done instanceof Refused) {
-      this.mismatch(field, change, words(foreseen), done instanceof Refused ? done.text : 'applied');
+    if (predicted.length > 0 && refused !== done instanceof ServerRejection) {
+      this.mismatch(field, change, describeChanges(predicted), done instanceof ServerRejection ? done.text : 'applied');
     }
-    if (done instanceof Refused) this.compareCodes(kind, field, change, foreseen, answer, done);
-    if (refused || done instanceof Refused) return;
-    const seen = new Set(foreseen.map((each) => each.field));
-    for (const { field: changed, verdict, from, to: wanted } of foreseen) {
-      const returned = plainValue(at(done.config, changed));
+    if (done instanceof ServerRejection) this.compareCodes(kind, field, change, predicted, answer, done);
+    if (refused || done instanceof ServerRejection) return;
+    const seen = new Set(predicted.map((each) => each.field));
+    for (const { field: changed, verdict, from, to: wanted } of predicted) {
+      const returned = plainValue(valueAtPath(done.config, changed));
       const expected = verdict === 'applies' ? wanted : from;
-      if (!sameText(returned, expected)) {
+      if (!isSameValue(returned, expected)) {
         this.mismatch(field, change, `${changed} ${verdict}: ${stringifyJson(expected)}`, stringifyJson(returned));
       }
     }
@@ -228,13 +228,13 @@ export class VerdictProof {
       withoutVersion(live),
       withoutVersion(done.config),
     )) {
-      const told = [...seen].some(
+      const isPredicted = [...seen].some(
         (each) => changed === each || changed.startsWith(`${each}.`) || each.startsWith(`${changed}.`),
       );
-      const meansTheSame = sameText(plainValue(from), plainValue(after));
+      const isEquivalent = isSameValue(plainValue(from), plainValue(after));
       // 2.9 omits the name of a durable consumer.
       const isName = changed === 'name' && kind === 'consumer';
-      if (!told && !meansTheSame && !isName)
+      if (!isPredicted && !isEquivalent && !isName)
         this.mismatch(
           field,
           change,
@@ -245,9 +245,9 @@ export class VerdictProof {
   }
 
   /** Checks that the local rules alone never reject a change that the server accepts. They may miss some rejections. */
-  private compareUnasked(field: string, change: string, foreseen: FieldChange[], done: Refused | object): void {
-    if (!(done instanceof Refused) && foreseen.some(({ verdict }) => verdict === 'refused'))
-      this.mismatch(field, change, `unasked: ${words(foreseen)}`, 'taken');
+  private checkLocalRules(field: string, change: string, predicted: FieldChange[], done: ServerRejection | object): void {
+    if (!(done instanceof ServerRejection) && predicted.some(({ verdict }) => verdict === 'refused'))
+      this.mismatch(field, change, `unasked: ${describeChanges(predicted)}`, 'taken');
   }
 
   /**
@@ -258,41 +258,41 @@ export class VerdictProof {
     kind: ConfigurationKind,
     field: string,
     change: string,
-    foreseen: FieldChange[],
-    { answer }: Pick<JudgedServer, 'answer'>,
-    { code, text }: Refused,
+    predicted: FieldChange[],
+    { answer }: Pick<RuleContext, 'answer'>,
+    { code, text }: ServerRejection,
   ): void {
     if (answer?.valid === false) {
       if (answer.code !== code) this.mismatch(field, change, `${answer.text} (${answer.code})`, text);
       return;
     }
-    const codes = foreseen.flatMap(({ verdict, reason = '' }) => {
+    const codes = predicted.flatMap(({ verdict, reason = '' }) => {
       if (verdict !== 'refused') return [];
       return Number(/\((\d{5})\)/.exec(reason)?.[1] ?? (kind === 'stream' ? 10052 : 10012));
     });
-    if (codes.length > 0 && !codes.includes(code)) this.mismatch(field, change, words(foreseen), text);
+    if (codes.length > 0 && !codes.includes(code)) this.mismatch(field, change, describeChanges(predicted), text);
   }
 
   /** Requests validation from the server in the same way as a plan. */
-  private async ask(question: Question): Promise<Pick<JudgedServer, 'answer'>> {
+  private async validateOnServer(question: ValidationRequest): Promise<Pick<RuleContext, 'answer'>> {
     const { kind, wanted } = question;
     const { version } = this.server;
-    if (!isAnswered(this.api, kind, wanted)) return {};
-    this.counted.asked += 1;
-    return { answer: await this.asker.ask({ ...question, wanted: configurationToSend(kind, wanted, version) }) };
+    if (!canValidateOnServer(this.api, kind, wanted)) return {};
+    this.counts.asked += 1;
+    return { answer: await this.asker.validate({ ...question, wanted: configurationToSend(kind, wanted, version) }) };
   }
 
-  private isRefused(foreseen: FieldChange[], { answer }: Pick<JudgedServer, 'answer'>): boolean {
-    this.counted.tried += 1;
+  private isRefused(predicted: FieldChange[], { answer }: Pick<RuleContext, 'answer'>): boolean {
+    this.counts.tried += 1;
     const byServer = answer?.valid === false;
-    const byRule = foreseen.some(({ verdict }) => verdict === 'refused');
-    if (byServer) this.counted.refusedByServer += 1;
-    else if (byRule) this.counted.refusedByRule += 1;
+    const byRule = predicted.some(({ verdict }) => verdict === 'refused');
+    if (byServer) this.counts.refusedByServer += 1;
+    else if (byRule) this.counts.refusedByRule += 1;
     return byServer || byRule;
   }
 
-  private mismatch(field: string, change: string, foreseen: string, found: string): void {
-    this.mismatches.push({ field, change, foreseen, found });
+  private mismatch(field: string, change: string, predicted: string, found: string): void {
+    this.mismatches.push({ field, change, foreseen: predicted, found });
   }
 
   private async put(
@@ -318,27 +318,27 @@ export class VerdictProof {
   }
 }
 
-function judgeUpdate(kind: ConfigurationKind, live: JsonObject, to: JsonObject, server: JudgedServer): FieldChange[] {
+function predictUpdate(kind: ConfigurationKind, live: JsonObject, to: JsonObject, server: RuleContext): FieldChange[] {
   return kind === 'stream'
-    ? judgeStreamUpdate(live as StreamConfig, to as StreamConfig, server)
-    : judgeConsumerUpdate(live, to, server);
+    ? evaluateStreamUpdate(live as StreamConfig, to as StreamConfig, server)
+    : evaluateConsumerUpdate(live, to, server);
 }
 
-/** Converts a server rejection to a {@link Refused}. Rethrows any other error, which fails the test. */
-function refusal(error: unknown): Refused {
-  if (isBackupError(error) && error.serverCode !== undefined) return new Refused(error.serverCode, error.message);
+/** Converts a server rejection to a {@link ServerRejection}. Rethrows any other error, which fails the test. */
+function toRejection(error: unknown): ServerRejection {
+  if (isBackupError(error) && error.serverCode !== undefined) return new ServerRejection(error.serverCode, error.message);
   throw error;
 }
 
 /** The server's error response to a rejected request. */
-class Refused {
+class ServerRejection {
   constructor(
     readonly code: number,
     readonly text: string,
   ) {}
 }
 
-function words(changes: FieldChange[]): string {
+function describeChanges(changes: FieldChange[]): string {
   return (
     changes
       .map(
@@ -349,7 +349,7 @@ function words(changes: FieldChange[]): string {
   );
 }
 
-function at(config: JsonObject, path: string): JsonObject[string] {
+function valueAtPath(config: JsonObject, path: string): JsonObject[string] {
   return path
     .split('.')
     .reduce<JsonObject[string]>(
@@ -359,18 +359,18 @@ function at(config: JsonObject, path: string): JsonObject[string] {
 }
 
 /** Compares two values after normalizing them. Servers omit zero values and preserve list order. */
-function sameText(returned: PlainValue, expected: PlainValue): boolean {
-  return stringifyJson(bare(returned)) === stringifyJson(bare(expected));
+function isSameValue(returned: PlainValue, expected: PlainValue): boolean {
+  return stringifyJson(normalize(returned)) === stringifyJson(normalize(expected));
 }
 
-function bare(value: PlainValue): PlainValue {
-  if (Array.isArray(value)) return value.length === 0 ? null : value.map(bare);
+function normalize(value: PlainValue): PlainValue {
+  if (Array.isArray(value)) return value.length === 0 ? null : value.map(normalize);
   if (typeof value === 'string' && /^\d{4}-\d\d-\d\dT/.test(value)) return new Date(value).toISOString();
   if (typeof value === 'number' && value < 0) return -1;
   if (value === false || value === 0 || value === '' || value === 'default' || value === 'none') return null;
   if (value === null || typeof value !== 'object') return value;
   const members = Object.entries(value).flatMap(([key, each]): [string, PlainValue][] => {
-    const member = bare(each);
+    const member = normalize(each);
     return member === null ? [] : [[key, member]];
   });
   return members.length === 0 ? null : Object.fromEntries(members.sort(([a], [b]) => (a < b ? -1 : 1)));

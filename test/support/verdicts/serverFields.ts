@@ -10,24 +10,24 @@ import { natsServerPath } from '../servers/tools';
 const requestFields = new Set(['pedantic']);
 
 /** A value whose type no configuration field accepts. */
-const impossible = [[[]]];
+const invalidValue = [[[]]];
 
 /**
  * Discovers the configuration fields that a running server supports, independently of the project's table. It sends
  * every JSON field name in the server binary with an invalid value. A type error means that the server knows the field.
  */
-export async function fieldsKnownTo(
+export async function discoverServerFields(
   connection: ServerConnection,
   version: string,
   kind: ConfigurationKind,
 ): Promise<string[]> {
-  const names = namesInProgram(version).filter((name) => !requestFields.has(name));
+  const names = jsonNamesInBinary(version).filter((name) => !requestFields.has(name));
   const known = await inParallel(names, 32, async (name) => ((await isKnown(connection, kind, name)) ? [name] : []));
   return known.flat().sort();
 }
 
 /** Returns the names in all `json:"…"` tags of the server binary. */
-function namesInProgram(version: string): string[] {
+function jsonNamesInBinary(version: string): string[] {
   const program = readFileSync(natsServerPath(version), 'latin1');
   return [...new Set([...program.matchAll(/json:"([a-z][a-z0-9_]*)/g)].map(([, name]) => name ?? ''))];
 }
@@ -39,10 +39,10 @@ function namesInProgram(version: string): string[] {
 async function isKnown(connection: ServerConnection, kind: ConfigurationKind, field: string): Promise<boolean> {
   const probe =
     kind === 'stream'
-      ? apiRequest(connection, ['STREAM', 'CREATE', 'PROBE'], 'Probing', { name: 'OTHER', [field]: impossible })
+      ? apiRequest(connection, ['STREAM', 'CREATE', 'PROBE'], 'Probing', { name: 'OTHER', [field]: invalidValue })
       : apiRequest(connection, ['CONSUMER', 'CREATE', 'PROBE'], 'Probing', {
           stream_name: 'OTHER',
-          config: { [field]: impossible },
+          config: { [field]: invalidValue },
         });
   const text = await probe.then(
     () => 'taken',

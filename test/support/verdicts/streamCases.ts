@@ -1,8 +1,8 @@
 import type { JsonObject, StreamConfig } from '../../../src/engine/model';
-import { changesOf, hour, none, second } from './changes';
+import { createCaseBuilders, hour, none, second } from './changes';
 import type { VerdictCase } from './proveVerdicts';
 
-const { change, walk, wrong } = changesOf('stream');
+const { change, walk, wrong } = createCaseBuilders('stream');
 
 const notIntegers = ['x', 1.5, true, 2n ** 70n, []];
 const limit = (field: string) => [
@@ -17,10 +17,10 @@ const flag = (field: string, base: JsonObject = {}) => [
 const origin: StreamConfig = { name: 'NAME_O', subjects: ['NAME_O.>'], storage: 'memory' };
 const direct: StreamConfig = { name: 'NAME_D', subjects: ['NAME_D.>'], storage: 'memory', allow_direct: true };
 const also = [origin, direct];
-const fed = (config: JsonObject): JsonObject => ({ subjects: [], ...config });
-const mirror = (more: JsonObject = {}) => fed({ mirror: { name: 'NAME_O', ...more } });
-const sources = (...list: JsonObject[]) => fed({ sources: list });
-const elsewhere = { api: '$JS.there.API', deliver: 'deliver.here' };
+const withoutSubjects = (config: JsonObject): JsonObject => ({ subjects: [], ...config });
+const mirror = (more: JsonObject = {}) => withoutSubjects({ mirror: { name: 'NAME_O', ...more } });
+const sources = (...list: JsonObject[]) => withoutSubjects({ sources: list });
+const externalApi = { api: '$JS.there.API', deliver: 'deliver.here' };
 
 /** Test cases that change each stream configuration field, grouped by field. */
 export const streamCases: VerdictCase[] = [
@@ -105,7 +105,7 @@ export const streamCases: VerdictCase[] = [
   change('mirror', {}, mirror(), { also }),
   change('mirror', mirror(), {}, { also }),
   change('mirror', mirror(), { subjects: [] }, { also }),
-  change('mirror', mirror(), fed({ mirror: { name: 'NAME_D' } }), { also }),
+  change('mirror', mirror(), withoutSubjects({ mirror: { name: 'NAME_D' } }), { also }),
   change('mirror', mirror(), mirror({ filter_subject: 'NAME_O.a' }), { also }),
   change('mirror', mirror({ filter_subject: 'NAME_O.a' }), mirror({ filter_subject: 'NAME_O.b' }), { also }),
   change('mirror', mirror(), mirror({ filter_subject: 'other' }), { also }),
@@ -126,24 +126,24 @@ export const streamCases: VerdictCase[] = [
     mirror({ filter_subject: 'NAME_O.a', subject_transforms: [{ src: 'NAME_O.>', dest: 'x.>' }] }),
     { also },
   ),
-  change('mirror', mirror({ external: elsewhere }), mirror({ external: { ...elsewhere, deliver: 'deliver.there' } }), {
+  change('mirror', mirror({ external: externalApi }), mirror({ external: { ...externalApi, deliver: 'deliver.there' } }), {
     also,
   }),
-  change('mirror', mirror(), mirror({ external: { ...elsewhere, api: '$JS.API' } }), { also }),
+  change('mirror', mirror(), mirror({ external: { ...externalApi, api: '$JS.API' } }), { also }),
   change('mirror', mirror(), mirror({ external: { api: 'a.*', deliver: 'b' } }), { also }),
   change('mirror', mirror(), mirror({ consumer: { name: 'M', deliver_subject: 'to.M' } }), { also }),
   change('mirror', mirror(), mirror({ consumer: { name: 'M', deliver_subject: '' } }), { also }),
   change('mirror', {}, { mirror: { name: 'NAME_O' } }, { also }),
-  change('mirror', {}, fed({ mirror: { name: 'NAME_O' }, sources: [{ name: 'NAME_D' }] }), { also }),
-  change('mirror', {}, fed({ mirror: { name: 'NAME_O' }, first_seq: 5 }), { also }),
-  change('mirror', {}, fed({ mirror: { name: 'NAME_O' }, subject_delete_marker_ttl: hour }), { also }),
+  change('mirror', {}, withoutSubjects({ mirror: { name: 'NAME_O' }, sources: [{ name: 'NAME_D' }] }), { also }),
+  change('mirror', {}, withoutSubjects({ mirror: { name: 'NAME_O' }, first_seq: 5 }), { also }),
+  change('mirror', {}, withoutSubjects({ mirror: { name: 'NAME_O' }, subject_delete_marker_ttl: hour }), { also }),
   ...['allow_msg_counter', 'allow_atomic', 'allow_msg_schedules', 'allow_batched'].map((field) =>
     change('mirror', mirror(), { ...mirror(), [field]: true }, { also }),
   ),
-  change('mirror', {}, fed({ mirror: { name: 'a.b' } })),
-  change('mirror', {}, fed({ mirror: { name: 'NAME' } })),
-  change('mirror', {}, fed({ mirror: { name: 'NOT_THERE' } })),
-  change('mirror', {}, fed({ mirror: 'NAME_O' }), { also }),
+  change('mirror', {}, withoutSubjects({ mirror: { name: 'a.b' } })),
+  change('mirror', {}, withoutSubjects({ mirror: { name: 'NAME' } })),
+  change('mirror', {}, withoutSubjects({ mirror: { name: 'NOT_THERE' } })),
+  change('mirror', {}, withoutSubjects({ mirror: 'NAME_O' }), { also }),
   change('mirror', mirror(), { ...mirror(), max_msg_size: 10 }, { also: [{ ...origin, max_msg_size: 100 }] }),
 
   change('sources', {}, { sources: [{ name: 'NAME_O' }] }, { also }),
@@ -162,11 +162,11 @@ export const streamCases: VerdictCase[] = [
     sources({ name: 'NAME_O' }, { name: 'NAME_O', filter_subject: 'NAME_O.a' }),
     { also },
   ),
-  change('sources', sources({ name: 'NAME_O' }), sources({ name: 'NAME_O', external: elsewhere }), { also }),
+  change('sources', sources({ name: 'NAME_O' }), sources({ name: 'NAME_O', external: externalApi }), { also }),
   change(
     'sources',
     sources({ name: 'NAME_O' }),
-    sources({ name: 'NAME_O', external: { ...elsewhere, api: '$JS.API' } }),
+    sources({ name: 'NAME_O', external: { ...externalApi, api: '$JS.API' } }),
     { also },
   ),
   change(
@@ -277,8 +277,8 @@ export const streamCases: VerdictCase[] = [
   ...flag('allow_direct'),
   ...flag('mirror_direct'),
   ...flag('mirror_direct', mirror()).map((each) => ({ ...each, also })),
-  ...flag('mirror_direct', fed({ mirror: { name: 'NAME_D' } })).map((each) => ({ ...each, also })),
-  ...flag('mirror_direct', fed({ mirror: { name: 'NAME_D', external: elsewhere } })).map((each) => ({ ...each, also })),
+  ...flag('mirror_direct', withoutSubjects({ mirror: { name: 'NAME_D' } })).map((each) => ({ ...each, also })),
+  ...flag('mirror_direct', withoutSubjects({ mirror: { name: 'NAME_D', external: externalApi } })).map((each) => ({ ...each, also })),
   ...flag('discard_new_per_subject'),
   ...flag('discard_new_per_subject', { discard: 'new' }),
   ...flag('discard_new_per_subject', { discard: 'new', max_msgs_per_subject: 1 }),

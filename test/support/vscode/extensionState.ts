@@ -5,7 +5,7 @@ export function newMemento(): Memento {
   const values = new Map<string, unknown>();
   return {
     keys: () => [...values.keys()],
-    get: (key: string, otherwise?: unknown) => values.get(key) ?? otherwise,
+    get: (key: string, defaultValue?: unknown) => values.get(key) ?? defaultValue,
     update: (key: string, value: unknown) => Promise.resolve(void values.set(key, value)),
   } as Memento;
 }

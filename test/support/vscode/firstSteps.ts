@@ -1,14 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { untilTaken } from './untilTaken';
+import { retryInputUntil } from './retryInputUntil';
 import type { VscodePage } from './vscodePage';
-import { inputTimeout } from './vscodeWindow';
+import { inputTimeoutMs } from './vscodeWindow';
 
 /**
  * Waits for the configuration backup of the context `shop`, sets a limit in the ORDERS file, and opens the plan from
  * that file.
  */
-export async function planLimitOfOrders(vscode: VscodePage, workspace: string): Promise<void> {
+export async function planOrdersLimitChange(vscode: VscodePage, workspace: string): Promise<void> {
   const lens = (title: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: title }).first();
   await vscode.notification(/Configuration of shop/);
   const file = join(workspace, 'jetstream-backups', 'shop', 'config', 'stream_ORDERS.json');
@@ -16,8 +16,8 @@ export async function planLimitOfOrders(vscode: VscodePage, workspace: string): 
   await vscode.expandTreeRow('Backups', /configuration of/);
   const row = await vscode.treeRow('Backups', 'stream_ORDERS.json');
   // Retry the click, because the file change re-renders the row.
-  await untilTaken(
-    () => row.click({ timeout: inputTimeout }),
+  await retryInputUntil(
+    () => row.click({ timeout: inputTimeoutMs }),
     () => vscode.page.getByRole('tab', { name: 'stream_ORDERS.json' }).isVisible(),
   );
   await lens('Apply to shop').click();
@@ -26,7 +26,7 @@ export async function planLimitOfOrders(vscode: VscodePage, workspace: string): 
 }
 
 /** Answers the restore prompts for an existing ORDERS stream so that the backup is restored under a new name. */
-export async function restoreOrdersBeside(vscode: VscodePage): Promise<void> {
+export async function restoreOrdersUnderNewName(vscode: VscodePage): Promise<void> {
   await vscode.pickQuickPick('Restore it beside, under another name…');
   await vscode.inputPrompt(/^The name that/);
   await vscode.typeInput('ORDERS_restored');

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator, Page } from 'playwright-core';
-import { patienceMs } from '../patience';
+import { waitTimeoutMs } from '../waitTimeout';
 
 /**
  * Shortcut that `openVscode` binds to opening the notification center. It has no effect if the center is already open.
@@ -10,7 +10,7 @@ export const notificationsKey = 'Control+Alt+Shift+N';
 /**
  * Delays before the notification center is opened: if no notification is visible, and if only other notifications are.
  */
-const [noneAfterMs, othersAfterMs] = [5_000, 30_000];
+const [delayIfNoneMs, delayIfOthersMs] = [5_000, 30_000];
 
 /**
  * Locates all visible notifications. VS Code shows each as a toast for ten seconds, and then only in the notification
@@ -27,13 +27,13 @@ export function shownNotifications(page: Page): Locator {
 export async function findNotification(page: Page, text: string | RegExp): Promise<Locator> {
   const found = shownNotifications(page).filter({ hasText: text }).first();
   const begin = Date.now();
-  let openAt = begin + noneAfterMs;
-  while (Date.now() < begin + patienceMs) {
+  let openAt = begin + delayIfNoneMs;
+  while (Date.now() < begin + waitTimeoutMs) {
     if (await found.isVisible()) return found;
-    const alone = (await shownNotifications(page).count()) === 0 || Date.now() > begin + othersAfterMs;
-    if (alone && Date.now() > openAt) {
+    const shouldOpenCenter = (await shownNotifications(page).count()) === 0 || Date.now() > begin + delayIfOthersMs;
+    if (shouldOpenCenter && Date.now() > openAt) {
       await page.keyboard.press(notificationsKey);
-      openAt = Date.now() + noneAfterMs;
+      openAt = Date.now() + delayIfNoneMs;
     }
     await delay(50);
   }

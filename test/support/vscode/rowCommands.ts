@@ -1,6 +1,6 @@
 import type { Page } from 'playwright-core';
 import { shownNotifications } from './notifications';
-import { inputTimeout } from './vscodeWindow';
+import { inputTimeoutMs } from './vscodeWindow';
 
 /**
  * Runs commands on tree rows. When a row is refreshed, VS Code discards its children until the window requests them
@@ -9,7 +9,7 @@ import { inputTimeout } from './vscodeWindow';
  * constantly still fails its test.
  */
 export class RowCommands {
-  private given = 0;
+  private invocationCount = 0;
 
   constructor(private readonly page: Page) {}
 
@@ -17,20 +17,20 @@ export class RowCommands {
    * Runs the command and resolves immediately afterward. The retry prompt is watched in the background while the test
    * continues.
    */
-  async give(act: () => Promise<void>): Promise<void> {
-    const number = ++this.given;
+  async invoke(act: () => Promise<void>): Promise<void> {
+    const number = ++this.invocationCount;
     await act();
     // Usually no retry prompt appears. If a retry fails, the test fails on the command's missing effect.
-    void this.againIfAsked(number, act).catch(() => undefined);
+    void this.retryIfPrompted(number, act).catch(() => undefined);
   }
 
-  private async againIfAsked(number: number, act: () => Promise<void>): Promise<void> {
-    const asked = shownNotifications(this.page).filter({ hasText: 'VS Code lost what was selected' }).first();
-    await asked.waitFor({ timeout: inputTimeout });
-    if (number !== this.given) return;
+  private async retryIfPrompted(number: number, act: () => Promise<void>): Promise<void> {
+    const retryPrompt = shownNotifications(this.page).filter({ hasText: 'VS Code lost what was selected' }).first();
+    await retryPrompt.waitFor({ timeout: inputTimeoutMs });
+    if (number !== this.invocationCount) return;
     console.log('VS Code had forgotten a row at the moment of its command, which is given again');
-    await asked.hover();
-    await asked.getByRole('button', { name: 'Clear Notification' }).click();
-    if (number === this.given) await act();
+    await retryPrompt.hover();
+    await retryPrompt.getByRole('button', { name: 'Clear Notification' }).click();
+    if (number === this.invocationCount) await act();
   }
 }

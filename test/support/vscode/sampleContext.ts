@@ -5,7 +5,7 @@ import type { StreamInfo, StreamUpdateConfig } from 'nats';
 import { commands, workspace } from 'vscode';
 import { startNatsServer, type NatsServer } from '../servers/natsServer';
 import { natsServerVersions } from '../servers/tools';
-import { makeSampleStreams, withClient } from '../streams/sampleStreams';
+import { createSampleStreams, withClient } from '../streams/sampleStreams';
 import { writeContext } from './hostContext';
 
 /** A context with the sample streams, and its folder in the workspace of the host tests. */
@@ -29,7 +29,7 @@ export function useSampleContext(name: string): SampleContext {
     writeContext(name, { url: server.url });
     await commands.executeCommand('jetstream.refresh', {});
   });
-  beforeEach(() => makeSampleStreams(server.url));
+  beforeEach(() => createSampleStreams(server.url));
   afterEach(async () => {
     await withClient(server.url, async (_, jsm) => {
       for (const stream of await jsm.streams.names().next()) await jsm.streams.delete(stream);

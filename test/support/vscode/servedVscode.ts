@@ -5,7 +5,7 @@ import type * as Browsers from '../../../scripts/vscode/browser.mjs';
 import type * as Servers from '../../../scripts/vscode/server.mjs';
 import type * as Tools from '../../../scripts/tools/vscodeServer.mjs';
 import type * as UserData from '../../../scripts/vscode/userData.mjs';
-import { evidenceGathered, gatherEvidence, tellsOnFailure } from '../evidence';
+import { waitForEvidence, gatherEvidence, reportOnFailure } from '../evidence';
 import { notificationsKey } from './notifications';
 import { describePage, extensionLog } from './pageState';
 import { scriptModule } from '../scriptModule';
@@ -27,7 +27,7 @@ export interface VscodeOptions {
 }
 
 /** Number of failure screenshots taken so far. */
-let pictures = 0;
+let screenshotCount = 0;
 
 const themes = { dark: 'Default Dark Modern', light: 'Default Light Modern' };
 
@@ -43,10 +43,10 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     scriptModule<typeof Tools>('tools/vscodeServer.mjs'),
   ]);
   const folder = mkdtempSync(join(tmpdir(), 'served-vscode-'));
-  const ends: (() => Promise<void>)[] = [() => removeFolder(folder)];
+  const disposers: (() => Promise<void>)[] = [() => removeFolder(folder)];
   const close = async () => {
-    await evidenceGathered();
-    for (const end of ends.splice(0).reverse()) await end();
+    await waitForEvidence();
+    for (const dispose of disposers.splice(0).reverse()) await dispose();
   };
   try {
     const [userDataDir, extensionsDir] = [join(folder, 'user-data'), join(folder, 'extensions')];
@@ -60,29 +60,29 @@ export async function openVscode(options: VscodeOptions): Promise<VscodePage> {
     ];
     writeFileSync(join(userDataDir, 'User', 'keybindings.json'), JSON.stringify(bindings));
     mkdirSync(extensionsDir);
-    const where = { server: await tools.getVscodeServer(), userDataDir, extensionsDir };
+    const installation = { server: await tools.getVscodeServer(), userDataDir, extensionsDir };
     const vsix = options.vsix ?? process.env['JETSTREAM_TEST_VSIX'];
-    if (vsix) await servers.installVsix(where, vsix);
+    if (vsix) await servers.installVsix(installation, vsix);
     else userData.linkExtension(extensionsDir);
     const server = await servers.startVscodeServer({
-      ...where,
+      ...installation,
       trust: options.trust !== false,
       // Isolate the tests from the developer's own contexts.
       env: { XDG_CONFIG_HOME: join(folder, 'config'), ...options.env },
     });
-    ends.push(() => server.stop());
+    disposers.push(() => server.stop());
     const browser = await browsers.startBrowser();
-    ends.push(() => browser.close());
+    disposers.push(() => browser.close());
     const page = await browsers.openPage(browser);
     const [url, emptyUrl] = [server.pageOf(options.workspace), server.pageOf()];
-    const hasLogFiles = existsSync(join(where.server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release'));
+    const hasLogFiles = existsSync(join(installation.server, 'node_modules', '@vscode', 'spdlog', 'build', 'Release'));
     const folders = { userDataDir, extensionsDir, hasLogFiles };
     const vscode = new VscodePage(page, { url, emptyUrl, ...folders, close, serverLog: server.log });
-    const forget = tellsOnFailure(`VS Code on ${options.workspace}`, async () => {
-      const picture = await vscode.saveScreenshot(`failed-${process.pid}-${(pictures += 1)}`);
-      return [picture, extensionLog(folder), await describePage(page)].join('\n');
+    const unregister = reportOnFailure(`VS Code on ${options.workspace}`, async () => {
+      const screenshotPath = await vscode.saveScreenshot(`failed-${process.pid}-${(screenshotCount += 1)}`);
+      return [screenshotPath, extensionLog(folder), await describePage(page)].join('\n');
     });
-    ends.push(() => Promise.resolve(forget()));
+    disposers.push(() => Promise.resolve(unregister()));
     await vscode.open();
     return vscode;
   } catch (error) {

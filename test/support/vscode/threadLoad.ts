@@ -11,33 +11,33 @@ export interface ThreadLoad {
 }
 
 /** Maximum time in milliseconds that the extension host thread may be blocked on an otherwise idle CPU. */
-const longestAllowed = 50;
+const maxBlockMs = 50;
 
 /**
  * Maximum number of attempts. Code that blocks the thread does so every time, whereas noise from a busy machine varies.
  */
-const rounds = 5;
+const maxAttempts = 5;
 
 /** Sampling interval in milliseconds. */
-const interval = 5;
+const sampleIntervalMs = 5;
 
 /** Measures the CPU usage of the calling thread while `body` runs. */
 export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLoad & { result: T }> {
-  const [begin, ofAll] = [processorTime(), process.cpuUsage()];
+  const [begin, processUsage] = [threadCpuTime(), process.cpuUsage()];
   let last = begin;
   let longestBlock = 0;
-  const look = () => {
-    const now = processorTime();
+  const sample = () => {
+    const now = threadCpuTime();
     longestBlock = Math.max(longestBlock, now - last);
     last = now;
   };
-  const timer = setInterval(look, interval);
+  const timer = setInterval(sample, sampleIntervalMs);
   try {
     const result = await body();
-    look();
-    const total = processorTime() - begin;
+    sample();
+    const total = threadCpuTime() - begin;
     // The two clocks advance in different steps, so after a few milliseconds the thread's can be ahead of the process's.
-    const share = total === 0 ? 0 : Math.min(1, total / milliseconds(process.cpuUsage(ofAll)));
+    const share = total === 0 ? 0 : Math.min(1, total / milliseconds(process.cpuUsage(processUsage)));
     return { result, longestBlock, total, share };
   } finally {
     clearInterval(timer);
@@ -49,38 +49,38 @@ export async function measureThread<T>(body: () => Promise<T>): Promise<ThreadLo
  *
  * @param largestShare Maximum fraction of the process's CPU time that this thread may use.
  */
-export async function neverLong<T>(what: string, work: () => Promise<T>, largestShare = 1): Promise<T> {
-  const seen: string[] = [];
-  while (seen.length < rounds) {
+export async function assertNonBlocking<T>(what: string, work: () => Promise<T>, largestShare = 1): Promise<T> {
+  const failures: string[] = [];
+  while (failures.length < maxAttempts) {
     const { result, longestBlock, total, share } = await measureThread(work);
-    const allowed = longestAllowed * slowness();
+    const allowed = maxBlockMs * measureCpuSlowdown();
     if (longestBlock <= allowed && share <= largestShare) return result;
     const block = `${longestBlock.toFixed(0)} ms at once (${allowed.toFixed(0)} ms are allowed at this machine's speed)`;
-    seen.push(`${block}, ${total.toFixed(0)} ms in all, ${(share * 100).toFixed(0)} % of the process`);
+    failures.push(`${block}, ${total.toFixed(0)} ms in all, ${(share * 100).toFixed(0)} % of the process`);
   }
-  assert.fail(`${what} held up the thread each time:\n${seen.join('\n')}`);
+  assert.fail(`${what} held up the thread each time:\n${failures.join('\n')}`);
 }
 
-const yardstick = JSON.stringify(Array.from({ length: 20_000 }, (_, id) => ({ id, name: `n${id}` })));
+const calibrationJson = JSON.stringify(Array.from({ length: 20_000 }, (_, id) => ({ id, name: `n${id}` })));
 
 /** Time in milliseconds to parse the calibration JSON on an idle machine. */
-const yardstickMs = 4;
+const calibrationMs = 4;
 
 /**
  * Returns the current CPU slowdown relative to an idle machine, at least 1. The same work takes two to four times as
  * much CPU time while other processes share the core and its caches.
  */
-export function slowness(): number {
+export function measureCpuSlowdown(): number {
   const times = Array.from({ length: 9 }, () => {
-    const begin = processorTime();
-    JSON.parse(yardstick);
-    return processorTime() - begin;
+    const begin = threadCpuTime();
+    JSON.parse(calibrationJson);
+    return threadCpuTime() - begin;
   });
-  return Math.max(1, (times.sort((a, b) => a - b)[4] ?? 0) / yardstickMs);
+  return Math.max(1, (times.sort((a, b) => a - b)[4] ?? 0) / calibrationMs);
 }
 
 /** Returns the CPU time of this thread in milliseconds. */
-function processorTime(): number {
+function threadCpuTime(): number {
   // Node 24, which runs the tests and VS Code, has threadCpuUsage. The typings are for Node 20, which the oldest
   // supported VS Code uses.
   const { threadCpuUsage } = process as typeof process & { threadCpuUsage?: () => NodeJS.CpuUsage };

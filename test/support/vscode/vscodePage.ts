@@ -1,25 +1,25 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Locator } from 'playwright-core';
 import { RowCommands } from './rowCommands';
-import { untilTaken } from './untilTaken';
-import { VscodeQuestions } from './vscodeQuestions';
-import { inputTimeout } from './vscodeWindow';
+import { retryInputUntil } from './retryInputUntil';
+import { VscodePrompts } from './vscodePrompts';
+import { inputTimeoutMs } from './vscodeWindow';
 
 /** The part of the browser's `window` that is used here. The Node typings do not declare it. */
-interface Styled {
+interface BrowserWindow {
   getComputedStyle(element: object, pseudoElement: string): { content: string };
 }
 
-interface DrawnRow {
+interface RowElement {
   getAttribute(name: string): string | null;
   querySelectorAll(selector: string): Iterable<{ innerText: string }>;
 }
 
 /**
  * Page object for VS Code in a browser. Every method waits for the elements that it needs. This class covers trees with
- * their rows, menus and tooltips. {@link VscodeWindow} covers the window, and {@link VscodeQuestions} covers prompts.
+ * their rows, menus and tooltips. {@link VscodeWindow} covers the window, and {@link VscodePrompts} covers prompts.
  */
-export class VscodePage extends VscodeQuestions {
+export class VscodePage extends VscodePrompts {
   private readonly rowCommands = new RowCommands(this.page);
 
   /** Locates a side bar view by its title. */
@@ -35,7 +35,7 @@ export class VscodePage extends VscodeQuestions {
   async treeRows(viewTitle: string): Promise<string[]> {
     const rows = this.view(viewTitle).locator('.monaco-list-row');
     const read = await rows.evaluateAll((found) =>
-      (found as unknown as DrawnRow[]).map((row) => {
+      (found as unknown as RowElement[]).map((row) => {
         const parts = [...row.querySelectorAll('.label-name, .label-description')].map((part) => part.innerText);
         return { index: Number(row.getAttribute('data-index')), text: parts.filter(Boolean).join(' | ') };
       }),
@@ -52,25 +52,25 @@ export class VscodePage extends VscodeQuestions {
   }
 
   /** Waits until no rendered row of a tree view contains `text`. */
-  async treeRowGone(viewTitle: string, text: string | RegExp): Promise<void> {
+  async waitForTreeRowRemoval(viewTitle: string, text: string | RegExp): Promise<void> {
     const row = this.view(viewTitle).locator('.monaco-list-row').filter({ hasText: text }).first();
     await row.waitFor({ state: 'detached' });
   }
 
   /** Expands a tree row. Does nothing if it is already expanded. */
   async expandTreeRow(viewTitle: string, text: string | RegExp): Promise<void> {
-    await this.turnTwistie(viewTitle, text, true);
+    await this.setExpanded(viewTitle, text, true);
   }
 
   /** Collapses a tree row. Does nothing if it is already collapsed. */
   async collapseTreeRow(viewTitle: string, text: string | RegExp): Promise<void> {
-    await this.turnTwistie(viewTitle, text, false);
+    await this.setExpanded(viewTitle, text, false);
   }
 
-  private async turnTwistie(viewTitle: string, text: string | RegExp, open: boolean): Promise<void> {
+  private async setExpanded(viewTitle: string, text: string | RegExp, open: boolean): Promise<void> {
     const row = await this.treeRow(viewTitle, text);
-    await untilTaken(
-      () => row.locator('.monaco-tl-twistie').click({ timeout: inputTimeout }),
+    await retryInputUntil(
+      () => row.locator('.monaco-tl-twistie').click({ timeout: inputTimeoutMs }),
       async () => (await row.getAttribute('aria-expanded')) === String(open),
     );
   }
@@ -85,7 +85,7 @@ export class VscodePage extends VscodeQuestions {
 
   /** Chooses an entry of a tree row's context menu. */
   async contextMenu(viewTitle: string, text: string | RegExp, entry: string): Promise<void> {
-    await this.rowCommands.give(async () => {
+    await this.rowCommands.invoke(async () => {
       await this.openContextMenu(await this.treeRow(viewTitle, text));
       await this.chooseMenuEntry(entry);
     });
@@ -93,9 +93,9 @@ export class VscodePage extends VscodeQuestions {
 
   /** Opens the context menu of a row. */
   async openContextMenu(row: Locator): Promise<void> {
-    await this.rowsAtRest();
-    await untilTaken(
-      () => row.click({ button: 'right', timeout: inputTimeout }),
+    await this.waitForStableRows();
+    await retryInputUntil(
+      () => row.click({ button: 'right', timeout: inputTimeoutMs }),
       () => this.menu.isVisible(),
     );
   }
@@ -104,7 +104,7 @@ export class VscodePage extends VscodeQuestions {
    * Waits until the side bar rows have been unchanged for 500 ms. VS Code discards a row while its siblings are
    * reloaded, and a menu command that is chosen at that moment runs without a row.
    */
-  private async rowsAtRest(): Promise<void> {
+  private async waitForStableRows(): Promise<void> {
     const texts = async () => (await this.page.locator('.sidebar .monaco-list-row').allInnerTexts()).join('\n');
     let [shown, since] = [await texts(), performance.now()];
     while (performance.now() - since < 500) {
@@ -118,9 +118,9 @@ export class VscodePage extends VscodeQuestions {
   async chooseMenuEntry(entry: string): Promise<void> {
     const item = this.menu.locator('.action-item').filter({ has: this.page.getByText(entry, { exact: true }) });
     await item.waitFor();
-    await untilTaken(
+    await retryInputUntil(
       async () => {
-        await item.hover({ timeout: inputTimeout });
+        await item.hover({ timeout: inputTimeoutMs });
         await this.page.keyboard.press('Enter');
       },
       async () => !(await this.menu.isVisible()),
@@ -137,7 +137,7 @@ export class VscodePage extends VscodeQuestions {
     const entries = this.page.locator('.monaco-menu .action-label:not(.separator)');
     await entries.first().waitFor();
     const titles = await entries.allInnerTexts();
-    await untilTaken(
+    await retryInputUntil(
       () => this.page.keyboard.press('Escape'),
       async () => !(await this.menu.isVisible()),
     );
@@ -158,11 +158,11 @@ export class VscodePage extends VscodeQuestions {
       .filter({ hasNotText: new RegExp(`^\\s*(Loading\\.{3}|${label.replace(/\W/g, '\\$&')})\\s*$`) })
       .last();
     // A row that is re-rendered under the pointer shows no tooltip until the pointer enters it again.
-    await untilTaken(
+    await retryInputUntil(
       async () => {
         await this.leaveRows();
-        await (await this.treeRow(viewTitle, text)).locator('.label-name').hover({ timeout: inputTimeout });
-        await hover.waitFor({ timeout: inputTimeout });
+        await (await this.treeRow(viewTitle, text)).locator('.label-name').hover({ timeout: inputTimeoutMs });
+        await hover.waitFor({ timeout: inputTimeoutMs });
       },
       () => hover.isVisible(),
     );
@@ -178,7 +178,7 @@ export class VscodePage extends VscodeQuestions {
 
   /** Dismisses any visible tooltips. If there are none, the pointer does not move. */
   private async clearTooltips(): Promise<void> {
-    await untilTaken(
+    await retryInputUntil(
       () => this.leaveRows(),
       async () => (await this.hover.count()) === 0,
     );
@@ -197,7 +197,7 @@ export class VscodePage extends VscodeQuestions {
   async rowBadge(viewTitle: string, text: string | RegExp): Promise<string> {
     const label = (await this.treeRow(viewTitle, text)).locator('.monaco-icon-label').first();
     const content = await label.evaluate(
-      (element) => (globalThis as unknown as Styled).getComputedStyle(element as object, '::after').content,
+      (element) => (globalThis as unknown as BrowserWindow).getComputedStyle(element as object, '::after').content,
     );
     return content.startsWith('"') ? content.slice(1, -1) : '';
   }
@@ -218,17 +218,17 @@ export class VscodePage extends VscodeQuestions {
 
   /** Clicks the inline button with the given tooltip in a tree row. */
   async rowButton(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
-    await this.rowCommands.give(() => this.clickInRow(viewTitle, text, button));
+    await this.rowCommands.invoke(() => this.clickInRow(viewTitle, text, button));
   }
 
   private async clickInRow(viewTitle: string, text: string | RegExp, button: string): Promise<void> {
-    await this.rowsAtRest();
+    await this.waitForStableRows();
     const row = await this.treeRow(viewTitle, text);
     const found = row.getByRole('button', { name: button });
-    await untilTaken(
+    await retryInputUntil(
       async () => {
         await this.page.mouse.move(900, 400);
-        await row.hover({ timeout: inputTimeout });
+        await row.hover({ timeout: inputTimeoutMs });
       },
       () => found.isVisible(),
     );

@@ -5,9 +5,9 @@ import type { Locator, Page } from 'playwright-core';
 import { eventually } from '../eventually';
 import { findNotification, shownNotifications } from './notifications';
 import { startedExtensionHosts } from './pageState';
-import { patienceMs } from '../patience';
+import { waitTimeoutMs } from '../waitTimeout';
 import { repositoryRoot } from '../servers/tools';
-import { untilTaken } from './untilTaken';
+import { retryInputUntil } from './retryInputUntil';
 
 export interface VscodePageParts {
   url: string;
@@ -24,7 +24,7 @@ export interface VscodePageParts {
 const shouldTakeScreenshots = process.env['JETSTREAM_TEST_SCREENSHOTS'] === 'true';
 
 /** Timeout in milliseconds for one input attempt, after which it is retried. */
-export const inputTimeout = 10_000;
+export const inputTimeoutMs = 10_000;
 
 /**
  * Shortcut that `openVscode` binds to toggling between the light and dark themes. The Command Palette would take
@@ -43,7 +43,7 @@ export class VscodeWindow {
     readonly page: Page,
     private readonly parts: VscodePageParts,
   ) {
-    page.setDefaultTimeout(patienceMs);
+    page.setDefaultTimeout(waitTimeoutMs);
     this.url = parts.url;
     this.userDataDir = parts.userDataDir;
     this.extensionsDir = parts.extensionsDir;
@@ -96,10 +96,10 @@ export class VscodeWindow {
 
   /** Switches the color theme of the open window. */
   private async useTheme(theme: 'dark' | 'light'): Promise<void> {
-    const wanted = this.page.locator(`.monaco-workbench.${theme === 'dark' ? 'vs-dark' : 'vs'}`);
-    await untilTaken(
+    const themedWorkbench = this.page.locator(`.monaco-workbench.${theme === 'dark' ? 'vs-dark' : 'vs'}`);
+    await retryInputUntil(
       () => this.page.keyboard.press(themeKey),
-      () => wanted.isVisible(),
+      () => themedWorkbench.isVisible(),
     );
   }
 
@@ -158,12 +158,12 @@ export class VscodeWindow {
 
   /** Clicks a button of the notification that contains `text`. */
   async clickNotification(text: string | RegExp, button: string): Promise<void> {
-    const deadline = Date.now() + patienceMs;
+    const deadline = Date.now() + waitTimeoutMs;
     for (;;) {
       try {
         // The toast may disappear before the click. The retry then finds it in the notification center.
         const found = await this.notification(text);
-        return await found.getByRole('button', { name: button, exact: true }).click({ timeout: inputTimeout });
+        return await found.getByRole('button', { name: button, exact: true }).click({ timeout: inputTimeoutMs });
       } catch (error) {
         if (Date.now() > deadline) throw error;
       }

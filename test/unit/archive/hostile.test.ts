@@ -43,7 +43,7 @@ async function indexOf(last: bigint, deleted: bigint, set: Uint8Array, content: 
 }
 
 /** Returns an archive from a real server with the bytes `from` replaced by `to`, which must have the same length. */
-function changedReal(from: string, to: string): Buffer {
+function patchRealArchive(from: string, to: string): Buffer {
   const parts: Buffer[] = [];
   new S2Decoder((bytes) => parts.push(Buffer.from(bytes))).write(natsArchiveWire);
   const plain = Buffer.concat(parts);
@@ -115,7 +115,7 @@ describe('verifying a malicious archive', () => {
     assert.equal((await verify(natsArchiveWire)).oddMessages, undefined);
     for (const sizes of ['\x11\x06', '\x13\x04', '\x00\x17', '\x17\x00']) {
       assert.equal(
-        (await verify(changedReal('\x12\x05v.a', `${sizes}v.a`))).oddMessages,
+        (await verify(patchRealArchive('\x12\x05v.a', `${sizes}v.a`))).oddMessages,
         sizes[0] === '\0' ? undefined : 1,
       );
     }
@@ -170,7 +170,7 @@ describe('verifying a malicious archive', () => {
       .replace('"durable_name":"NEW"', '"durable_name":"OLD"');
     const right = { ...sum!, content: (await hash64('S/NEW', Buffer.from(other))).toString('hex') };
     assert.equal(await failureOf(await archive({ ...meta!, content: other }, right, state!)), 'archiveDamaged');
-    assert.equal(await failureOf(changedReal('consumers/c', 'consumers/d')), 'archiveDamaged');
+    assert.equal(await failureOf(patchRealArchive('consumers/c', 'consumers/d')), 'archiveDamaged');
   });
 
   it('rejects a consumer state that lists a pending message twice', async () => {

@@ -57,9 +57,9 @@ export async function record(stream: string, block: number, given: TestRecord): 
 
 /** Builds a message block. */
 export async function block(stream: string, index: number, records: TestRecord[]): Promise<Buffer> {
-  const made: Buffer[] = [];
-  for (const each of records) made.push(await record(stream, index, each));
-  return Buffer.concat(made);
+  const encoded: Buffer[] = [];
+  for (const each of records) encoded.push(await record(stream, index, each));
+  return Buffer.concat(encoded);
 }
 
 /** Returns `count` messages without headers, starting at sequence `first`. */

@@ -6,9 +6,9 @@ export function verify(
   archive: Uint8Array,
   options: { stream?: string; sent?: Partial<StreamConfig>; slice?: number } = {},
 ): Promise<ArchiveSummary> {
-  const { slice = Math.max(1, archive.length), ...ofVerifier } = options;
+  const { slice = Math.max(1, archive.length), ...verifierOptions } = options;
   return new Promise((resolve) => {
-    const verifier = createArchiveVerifier(ofVerifier);
+    const verifier = createArchiveVerifier(verifierOptions);
     for (let at = 0; at < archive.length; at += slice) verifier.write(archive.subarray(at, at + slice));
     resolve(verifier.end());
   });

@@ -7,7 +7,7 @@ import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import { flipBit } from '../../support/disk/flipBit';
 import { useTempDir } from '../../support/disk/tempDir';
 import { deletedBy, runPrune } from '../../support/engine/catalogRun';
-import { Dice } from '../../support/mutation/dice';
+import { SeededRandom } from '../../support/mutation/seededRandom';
 import { dayMs, stateOf, writeSet, type FakeStream, type SetOptions } from './catalogSets';
 
 /** A restore point as the model knows it. The model tracks what really happened and shares no logic with the catalog. */
@@ -42,7 +42,7 @@ class World {
 
   constructor(
     private readonly folder: string,
-    private readonly dice: Dice,
+    private readonly dice: SeededRandom,
   ) {
     for (const name of names) this.live.set(name, { state: this.create(50), era: ++this.eras, open: new Set() });
   }
@@ -170,7 +170,7 @@ describe('pruning random histories', () => {
       this.timeout(0);
       let [deleted, resets] = [0, 0];
       for (let seed = from; seed <= to; seed += 1) {
-        const world = new World(temp(`seed-${seed}`), new Dice(seed));
+        const world = new World(temp(`seed-${seed}`), new SeededRandom(seed));
         world.steps.push(`seed ${seed}`);
         for (let step = 0; step < 50; step += 1) await world.step();
         deleted += world.deleted;

@@ -7,7 +7,7 @@ import { exitCodes } from '../../../src/engine';
 import { repositoryRoot } from '../../support/servers/tools';
 
 describe('readArguments', () => {
-  const refused: [string[], RegExp][] = [
+  const invalidCases: [string[], RegExp][] = [
     [[], /must be backup, verify or drift/],
     [['constructor'], /must be backup/],
     [['backup', 'ORDERS'], /--stream/],
@@ -19,7 +19,7 @@ describe('readArguments', () => {
     [['verify', 'a', 'b'], /one source/],
     [['verify', ''], /not empty/],
   ];
-  for (const [args, message] of refused) {
+  for (const [args, message] of invalidCases) {
     it(`rejects ${JSON.stringify(args)}`, () => {
       assert.throws(() => readArguments(args), { code: 'invalidOption', message });
     });

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
-import { parseContextFile, serialiseContextFile } from '../../../src/engine/contexts/contextFile';
+import { parseContextFile, serializeContextFile } from '../../../src/engine/contexts/contextFile';
 
 describe('context file format', () => {
   it('preserves unknown fields, including integers beyond 2^53', () => {
     const text = '{"url":"nats://a","lanes":{"left":[1,null,"x"]},"serial":18446744073709551615,"dry":true}';
-    const again = parseContextFile(serialiseContextFile(parseContextFile(text, 'a')), 'a');
+    const again = parseContextFile(serializeContextFile(parseContextFile(text, 'a')), 'a');
     assert.deepEqual(again['lanes'], { left: [1, null, 'x'] });
     assert.equal(again['serial'], 18446744073709551615n);
     assert.equal(again['dry'], true);
   });
 
   it("writes every NATS CLI field in the CLI's order, followed by unknown fields", () => {
-    const written = JSON.parse(serialiseContextFile({ zebra: 1, user: 'anna', url: 'nats://a' })) as object;
+    const written = JSON.parse(serializeContextFile({ zebra: 1, user: 'anna', url: 'nats://a' })) as object;
     const keys = Object.keys(written);
     assert.deepEqual(keys.slice(0, 6), ['description', 'url', 'socks_proxy', 'token', 'user', 'password']);
     assert.equal(keys.at(-1), 'zebra');
@@ -19,15 +19,15 @@ describe('context file format', () => {
   });
 
   it('writes the name field only if the context has one', () => {
-    assert.match(serialiseContextFile({ name: 'x' }), /^\{\n {2}"name": "x",\n {2}"description": ""/);
-    assert.doesNotMatch(serialiseContextFile({}), /"name"/);
+    assert.match(serializeContextFile({ name: 'x' }), /^\{\n {2}"name": "x",\n {2}"description": ""/);
+    assert.doesNotMatch(serializeContextFile({}), /"name"/);
   });
 
   it('ignores undefined values when writing', () => {
     const edited = { url: 'nats://a', password: undefined, odd: undefined };
     assert.deepEqual(
-      JSON.parse(serialiseContextFile(edited as never)),
-      JSON.parse(serialiseContextFile({ url: 'nats://a' })),
+      JSON.parse(serializeContextFile(edited as never)),
+      JSON.parse(serializeContextFile({ url: 'nats://a' })),
     );
   });
 

@@ -19,7 +19,7 @@ describe('context folder location', () => {
 describe('ContextStore', () => {
   const temp = useTempDir();
   const store = () => new ContextStore(temp());
-  const plant = (file: string, text: string) => {
+  const writeContextFile = (file: string, text: string) => {
     mkdirSync(temp('nats', 'context'), { recursive: true });
     writeFileSync(temp('nats', 'context', file), text);
   };
@@ -31,7 +31,7 @@ describe('ContextStore', () => {
   });
 
   it('reads back a saved context with its unknown fields preserved', async () => {
-    plant('prod.json', '{"url":"nats://a:4222","future":{"deep":[1,2]}}');
+    writeContextFile('prod.json', '{"url":"nats://a:4222","future":{"deep":[1,2]}}');
     const file = await store().read('prod');
     await store().save('prod', { ...file, user: 'anna', password: 'x' });
     const edited = await store().read('prod');
@@ -51,13 +51,13 @@ describe('ContextStore', () => {
     });
 
     it('restricts the permissions of an existing file on save', async () => {
-      plant('prod.json', '{}');
+      writeContextFile('prod.json', '{}');
       await store().save('prod', {});
       assert.equal(permissions(temp('nats', 'context', 'prod.json')), 0o600);
     });
 
     it('keeps a symlink and replaces its target on save', async () => {
-      plant('unused.json', '');
+      writeContextFile('unused.json', '');
       writeFileSync(temp('real.json'), '{}');
       symlinkSync(temp('real.json'), temp('nats', 'context', 'prod.json'));
       await store().save('prod', { url: 'nats://linked' });
@@ -90,11 +90,11 @@ describe('ContextStore', () => {
   });
 
   it('lists contexts by name, includes damaged files with their errors, and skips empty and unrelated files', async () => {
-    plant('b.json', '{"description":"good"}');
-    plant('a.json', '{"description":');
-    plant('empty.json', '');
-    plant('b.json.tmp-0123', '{}');
-    plant('notes.txt', 'x');
+    writeContextFile('b.json', '{"description":"good"}');
+    writeContextFile('a.json', '{"description":');
+    writeContextFile('empty.json', '');
+    writeContextFile('b.json.tmp-0123', '{}');
+    writeContextFile('notes.txt', 'x');
     mkdirSync(temp('nats', 'context', 'folder.json'));
     const entries = await store().list();
     assert.deepEqual(
@@ -108,12 +108,12 @@ describe('ContextStore', () => {
   });
 
   it('rejects a file larger than 1 MiB', async () => {
-    plant('huge.json', `{"description":"${'x'.repeat(1024 * 1024)}"}`);
+    writeContextFile('huge.json', `{"description":"${'x'.repeat(1024 * 1024)}"}`);
     await assert.rejects(store().read('huge'), { code: 'invalidContext', message: /larger than 1048576 bytes/ });
   });
 
   it('distinguishes a missing or empty context from an invalid name', async () => {
-    plant('empty.json', '');
+    writeContextFile('empty.json', '');
     await assert.rejects(store().read('nowhere'), { code: 'contextNotFound' });
     await assert.rejects(store().read('empty'), { code: 'contextNotFound' });
     await assert.rejects(store().read('../prod'), { code: 'invalidOption' });
@@ -135,7 +135,7 @@ describe('ContextStore', () => {
   });
 
   it('trims whitespace around the selected name', async () => {
-    plant('a.json', '{}');
+    writeContextFile('a.json', '{}');
     writeFileSync(temp('nats', 'context.txt'), ' a\n');
     assert.equal(await store().selected(), 'a');
   });

@@ -13,7 +13,7 @@ const pem = (what: string) => `-----BEGIN ${what}-----\nMIIB\n-----END ${what}--
 describe('resolveContext', () => {
   const temp = useTempDir();
   const resolve = (file: ContextFile) => resolveContext('prod', file, { env: { TOKEN: 't0ken' }, home: temp() });
-  const plant = (name: string, text: string) => {
+  const writeTempFile = (name: string, text: string) => {
     writeFileSync(temp(name), text);
     return temp(name);
   };
@@ -38,13 +38,13 @@ describe('resolveContext', () => {
       ['user and password', () => ({ user: 'anna', password: 'x' }), { user: 'anna', password: 'x' }],
       ['a user alone', () => ({ user: 'anna' }), { user: 'anna', password: '' }],
       ['a token', () => ({ token: 'env://TOKEN' }), { token: 't0ken' }],
-      ['creds', () => ({ creds: plant('a.creds', creds) }), { jwt, seed }],
-      ['an NKEY', () => ({ nkey: plant('a.nk', `${seed}\n`) }), { seed }],
+      ['creds', () => ({ creds: writeTempFile('a.creds', creds) }), { jwt, seed }],
+      ['an NKEY', () => ({ nkey: writeTempFile('a.nk', `${seed}\n`) }), { seed }],
       ['JWT and seed', () => ({ user_jwt: jwt, user_seed: seed }), { jwt, seed }],
       ['a JWT alone', () => ({ user_jwt: jwt }), { jwt }],
       ['the user before creds', () => ({ user: 'a', password: 'b', creds: '/nowhere' }), { user: 'a', password: 'b' }],
-      ['creds before the NKEY', () => ({ creds: plant('a.creds', creds), nkey: '/nowhere' }), { jwt, seed }],
-      ['the NKEY before the JWT', () => ({ nkey: plant('a.nk', seed), user_jwt: 'bad' }), { seed }],
+      ['creds before the NKEY', () => ({ creds: writeTempFile('a.creds', creds), nkey: '/nowhere' }), { jwt, seed }],
+      ['the NKEY before the JWT', () => ({ nkey: writeTempFile('a.nk', seed), user_jwt: 'bad' }), { seed }],
       ['a token besides', () => ({ token: 't', user: 'a', password: 'b' }), { user: 'a', password: 'b', token: 't' }],
       ['user and password of the URL', () => ({ url: 'nats://u:p%21@a' }), { user: 'u', password: 'p!' }],
       ['a token of the URL', () => ({ url: 'nats://t@a' }), { token: 't' }],
@@ -55,7 +55,7 @@ describe('resolveContext', () => {
       ],
       [
         'the URL besides a JWT',
-        () => ({ url: 'nats://u:p@a', creds: plant('a.creds', creds) }),
+        () => ({ url: 'nats://u:p@a', creds: writeTempFile('a.creds', creds) }),
         { user: 'u', password: 'p', jwt, seed },
       ],
       ['URLs that agree', () => ({ url: 'nats://u:p@a,nats://u:p@b' }), { user: 'u', password: 'p' }],
@@ -75,9 +75,9 @@ describe('resolveContext', () => {
     });
 
     it('is enabled by certificate files, whose contents are loaded', async () => {
-      const ca = plant('ca.pem', pem('CERTIFICATE'));
-      const cert = plant('cert.pem', pem('CERTIFICATE'));
-      const key = plant('key.pem', pem('PRIVATE KEY'));
+      const ca = writeTempFile('ca.pem', pem('CERTIFICATE'));
+      const cert = writeTempFile('cert.pem', pem('CERTIFICATE'));
+      const key = writeTempFile('key.pem', pem('PRIVATE KEY'));
       assert.deepEqual((await resolve({ ca, cert: '~/cert.pem', key: `file://${key}` })).tls, {
         handshakeFirst: false,
         ca: pem('CERTIFICATE'),
@@ -94,7 +94,7 @@ describe('resolveContext', () => {
     assert.equal((await resolve({ inbox_prefix: '_INBOX_anna' })).inboxPrefix, '_INBOX_anna');
   });
 
-  const refused: [title: string, code: string, message: RegExp, file: () => ContextFile][] = [
+  const rejected: [title: string, code: string, message: RegExp, file: () => ContextFile][] = [
     ['SOCKS', 'notSupported', /"socks_proxy"/, () => ({ socks_proxy: 'socks5://127.0.0.1:1080' })],
     ['the Windows store', 'notSupported', /"windows_cert_store"/, () => ({ windows_cert_store: 'user' })],
     ['ws://', 'notSupported', /WebSocket \(ws:\/\/\)/, () => ({ url: 'nats://a,ws://b' })],
@@ -132,15 +132,15 @@ describe('resolveContext', () => {
     ['a certificate without key', 'invalidContext', /"cert" needs a "key"/, () => ({ cert: '/c' })],
     ['a key without certificate', 'invalidContext', /"key" needs a "cert"/, () => ({ key: '/c' })],
     ['a certificate at op://', 'invalidContext', /"ca" must be the path/, () => ({ ca: 'op://v/i/f' })],
-    ['a CA that is no PEM', 'invalidContext', /"ca" does not lead to a PEM/, () => ({ ca: plant('ca', 'geheim') })],
+    ['a CA that is no PEM', 'invalidContext', /"ca" does not lead to a PEM/, () => ({ ca: writeTempFile('ca', 'geheim') })],
     [
       'a locked key',
       'invalidContext',
       /passphrase/,
-      () => ({ cert: plant('c', pem('CERTIFICATE')), key: plant('k', pem('ENCRYPTED PRIVATE KEY')) }),
+      () => ({ cert: writeTempFile('c', pem('CERTIFICATE')), key: writeTempFile('k', pem('ENCRYPTED PRIVATE KEY')) }),
     ],
-    ['creds that are none', 'invalidContext', /credentials file/, () => ({ creds: plant('a', 'geheim') })],
-    ['an NKEY that is none', 'invalidContext', /NKEY seed/, () => ({ nkey: plant('a', 'geheim') })],
+    ['creds that are none', 'invalidContext', /credentials file/, () => ({ creds: writeTempFile('a', 'geheim') })],
+    ['an NKEY that is none', 'invalidContext', /NKEY seed/, () => ({ nkey: writeTempFile('a', 'geheim') })],
     ['a JWT that is none', 'invalidContext', /not a JWT/, () => ({ user_jwt: 'geheim' })],
     ['a seed that is none', 'invalidContext', /not an NKEY seed/, () => ({ user_jwt: jwt, user_seed: 'geheim' })],
     [
@@ -151,7 +151,7 @@ describe('resolveContext', () => {
     ],
     ['URLs of which one has a user', 'invalidContext', /some of its/, () => ({ url: 'nats://u:geheim@a,nats://b' })],
   ];
-  for (const [title, code, message, file] of refused) {
+  for (const [title, code, message, file] of rejected) {
     it(`rejects ${title} without exposing a secret`, async () => {
       await assert.rejects(resolve(file()), (error: Error & { code?: string }) => {
         assert.equal(error.code, code);

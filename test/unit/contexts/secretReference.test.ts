@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { expandPath, fieldValue } from '../../../src/engine/contexts/fieldValue';
+import { expandPath, classifyFieldValue } from '../../../src/engine/contexts/fieldValue';
 import { readSecret } from '../../../src/engine/contexts/secretReference';
 import { useTempDir } from '../../support/disk/tempDir';
 
-const of = { context: 'prod', field: 'creds' };
+const fieldRef = { context: 'prod', field: 'creds' };
 const base64 = (text: string) => Buffer.from(text).toString('base64');
 
 describe('expandPath', () => {
@@ -44,7 +44,7 @@ describe('classifyFieldValue', () => {
   ];
   for (const [field, value, kind] of cases) {
     it(`classifies "${field}": ${JSON.stringify(value)} as ${kind}`, () => {
-      assert.equal(fieldValue(field, value, { env: { REFERENCE: 'op://vault/item/field' } }).kind, kind);
+      assert.equal(classifyFieldValue(field, value, { env: { REFERENCE: 'op://vault/item/field' } }).kind, kind);
     });
   }
 });
@@ -52,8 +52,8 @@ describe('classifyFieldValue', () => {
 describe('readSecret', () => {
   const temp = useTempDir();
   const options = () => ({ env: { SECRET: 'from env', FOLDER: temp(), EMPTY: '' }, home: temp() });
-  const read = (value: string) => readSecret(value, of, options());
-  const literal = (value: string) => readSecret(value, { ...of, field: 'password' }, options());
+  const read = (value: string) => readSecret(value, fieldRef, options());
+  const literal = (value: string) => readSecret(value, { ...fieldRef, field: 'password' }, options());
 
   it('reads a file from a bare or file:// path, expanding variables and ~', async () => {
     writeFileSync(temp('a.creds'), 'text of the file');

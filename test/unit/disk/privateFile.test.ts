@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
-import { makePrivateFolder } from '../../../src/engine/disk/privateFile';
+import { createPrivateFolder } from '../../../src/engine/disk/privateFile';
 import { useTempDir } from '../../support/disk/tempDir';
 
 describe('creating a private folder', () => {
@@ -10,12 +10,12 @@ describe('creating a private folder', () => {
     // The diagnosis relies on error codes that Windows does not return.
     if (process.platform === 'win32') this.skip();
     symlinkSync(temp('nowhere'), temp('link'));
-    await assert.rejects(makePrivateFolder(temp('link', 'a', 'b')), {
+    await assert.rejects(createPrivateFolder(temp('link', 'a', 'b')), {
       code: 'fileAccess',
       message: /link is a link to a place that does not exist\. Correct the link/,
     });
     writeFileSync(temp('file'), '');
-    await assert.rejects(makePrivateFolder(temp('file', 'a')), { message: /a part of the path is a file/ });
+    await assert.rejects(createPrivateFolder(temp('file', 'a')), { message: /a part of the path is a file/ });
     assert.ok(!existsSync(temp('nowhere')));
   });
 });

@@ -16,11 +16,11 @@ describe('docs/known-faults.md', () => {
     const [unit, server] = await Promise.all([listTests('unit'), listTests('server')]);
     const titles = { unit, server };
     assert.ok(rows.length > 0);
-    const without = rows.filter((row) => {
+    const rowsWithoutTest = rows.filter((row) => {
       const [, kind = '', grep = ''] = command.exec(row) ?? [];
       const known = titles[kind as keyof typeof titles] ?? [];
       return !known.some(({ fullTitle }) => new RegExp(grep).test(fullTitle));
     });
-    assert.deepEqual(without, []);
+    assert.deepEqual(rowsWithoutTest, []);
   });
 });

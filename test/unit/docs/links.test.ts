@@ -12,7 +12,7 @@ interface Contributions {
 }
 
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
-const found = (path: string, pattern: RegExp) => [...read(path).matchAll(pattern)].map(([, first = '']) => first);
+const findMatches = (path: string, pattern: RegExp) => [...read(path).matchAll(pattern)].map(([, first = '']) => first);
 const { contributes } = JSON.parse(read('package.json')) as { contributes: Contributions };
 
 describe('the walkthrough and welcome views', () => {
@@ -32,7 +32,7 @@ describe('the walkthrough and welcome views', () => {
       ...Object.keys(contributes.configuration.properties),
     ]);
     const texts = ['package.nls.json', ...steps.map(({ media }) => media.markdown)];
-    const named = texts.flatMap((path) => found(path, /(?:command:|%22)(jetstream\.[\w.]+)/g));
+    const named = texts.flatMap((path) => findMatches(path, /(?:command:|%22)(jetstream\.[\w.]+)/g));
     assert.ok(named.length > 0);
     assert.deepEqual(
       named.filter((name) => !known.has(name)),
@@ -44,12 +44,12 @@ describe('the walkthrough and welcome views', () => {
 describe('the documentation', () => {
   it('references only images that exist', () => {
     const pages = readdirSync(join(repositoryRoot, 'docs')).filter((name) => name.endsWith('.md'));
-    const pictures = ['README.md', ...pages.map((name) => join('docs', name))].flatMap((page) =>
-      found(page, /!\[[^\]]*\]\(([^):]+)\)/g).map((path) => join(repositoryRoot, dirname(page), path)),
+    const images = ['README.md', ...pages.map((name) => join('docs', name))].flatMap((page) =>
+      findMatches(page, /!\[[^\]]*\]\(([^):]+)\)/g).map((path) => join(repositoryRoot, dirname(page), path)),
     );
-    assert.ok(pictures.length > 0);
+    assert.ok(images.length > 0);
     assert.deepEqual(
-      pictures.filter((path) => !existsSync(path)),
+      images.filter((path) => !existsSync(path)),
       [],
     );
   });

@@ -16,6 +16,6 @@ describe('AccountReader', () => {
     } as unknown as JetStreamApi;
     const reader = new AccountReader();
     assert.equal((await reader.read(api)).listing.status, 'rejected');
-    assert.equal((await reader.readAgain(api, false)).listing?.status, 'rejected');
+    assert.equal((await reader.refresh(api, false)).listing?.status, 'rejected');
   });
 });

@@ -34,9 +34,9 @@ describe('the Recovery view badge', () => {
   });
 
   it('does not count the results of a simulation', () => {
-    const supposed = { ...shown, supposed: ['n1'] };
-    assert.equal(recoveryBadge(supposed, overdue({})), undefined);
+    const simulated = { ...shown, supposed: ['n1'] };
+    assert.equal(recoveryBadge(simulated, overdue({})), undefined);
     const tooltip = '2 streams of shop overdue for a backup';
-    assert.deepEqual(recoveryBadge(supposed, overdue({ shop: ['LOST', 'WELL'] })), { value: 2, tooltip });
+    assert.deepEqual(recoveryBadge(simulated, overdue({ shop: ['LOST', 'WELL'] })), { value: 2, tooltip });
   });
 });

@@ -4,12 +4,12 @@ import {
   compareDrift,
   type ComparisonCache,
   type DriftReport,
-  type ListedLive,
+  type LiveListing,
 } from '../../../src/extension/services/configuration/contextDrift';
 
 const server = { version: '2.14.9', clustered: false };
 
-function live(streams: StreamConfig[], rest: Partial<ListedLive> = {}): ListedLive {
+function live(streams: StreamConfig[], rest: Partial<LiveListing> = {}): LiveListing {
   const byName = new Map(streams.map((config) => [config.name, config]));
   return { server, streams: byName, missing: new Set(), consumers: new Map(), ...rest };
 }
@@ -37,7 +37,7 @@ function kinds({ states, onlyInFiles }: DriftReport): string[] {
 }
 
 describe('compareDrift', () => {
-  const compare = (of: ListedLive, ...folders: FolderContent[]) => compareDrift(of, folders, new WeakMap());
+  const compare = (of: LiveListing, ...folders: FolderContent[]) => compareDrift(of, folders, new WeakMap());
 
   it('distinguishes streams that differ, have no file, have an unreadable file, or exist only in files', async () => {
     const streams = [{ name: 'A', max_msgs: 5 }, { name: 'B' }, { name: 'C' }, { name: 'D', subjects: ['d'] }];

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ContextDraft } from '../../../src/extension/commands/contexts/draft';
+import { ContextDraft } from '../../../src/extension/commands/contexts/contextDraft';
 import { ContextSecrets } from '../../../src/extension/services/contexts/secrets';
 import type { ContextFile } from '../../../src/engine';
 
@@ -7,7 +7,7 @@ describe('ContextSecrets', () => {
   const file = { url: 'nats://prod:4222', user: 'joe' };
 
   it('supplies stored secrets to the context form only for the server they were entered for', async () => {
-    const secrets = new ContextSecrets(storage());
+    const secrets = new ContextSecrets(createSecretStorage());
     await secrets.save('/prod.json', file, { password: 'pa55-of-joe' });
     const saved = async (now: ContextFile) =>
       new ContextDraft('prod', now, await secrets.of('/prod.json', now)).result();
@@ -19,22 +19,22 @@ describe('ContextSecrets', () => {
   });
 
   it('notifies other windows of a change, but not the window that made it', async () => {
-    const shared = storage();
+    const shared = createSecretStorage();
     const [one, other] = [new ContextSecrets(shared), new ContextSecrets(shared)];
-    const heard: string[] = [];
-    one.onDidChangeElsewhere((path) => heard.push(`one: ${path}`));
-    other.onDidChangeElsewhere((path) => heard.push(`other: ${path}`));
+    const notifications: string[] = [];
+    one.onDidChangeElsewhere((path) => notifications.push(`one: ${path}`));
+    other.onDidChangeElsewhere((path) => notifications.push(`other: ${path}`));
     await one.save('/prod.json', file, { password: 'new' });
     assert.equal((await other.complete('prod', '/prod.json', file)).password, 'new');
     await one.forget('/prod.json');
     await other.save('/lab.json', file, { password: 'lab' });
     await shared.store('of something else', 'x');
-    assert.deepEqual(heard, ['other: /prod.json', 'other: /prod.json', 'one: /lab.json']);
+    assert.deepEqual(notifications, ['other: /prod.json', 'other: /prod.json', 'one: /lab.json']);
   });
 });
 
 /** Creates a fake secret storage that several windows share. A change resolves after all listeners have handled it. */
-function storage(): ConstructorParameters<typeof ContextSecrets>[0] {
+function createSecretStorage(): ConstructorParameters<typeof ContextSecrets>[0] {
   const stored = new Map<string, string>();
   const listeners: ((change: { key: string }) => unknown)[] = [];
   const changed = async (key: string) => {

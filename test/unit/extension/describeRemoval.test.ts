@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { removalDetail } from '../../../src/extension/commands/recovery/describeRemoval';
-import { restorable } from '../../../src/extension/commands/recovery/restorable';
+import { findRestorableSources } from '../../../src/extension/commands/recovery/findRestorableSources';
 
 const counts = { size: 3, online: 2, needed: 2 };
 const common = { online: false, before: counts, after: counts, moved: [], serverIds: [] };
@@ -30,7 +30,7 @@ describe('the confirmation for removing a peer', () => {
     });
     const plan = { ...common, peer: 'n3', shrunk: [], notSeen: [], atStake };
     assert.deepEqual(
-      restorable('shop', plan).map(({ streams }) => streams),
+      findRestorableSources('shop', plan).map(({ streams }) => streams),
       [['everything', 'notKnown']],
     );
   });

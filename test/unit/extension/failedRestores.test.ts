@@ -5,12 +5,12 @@ import { FailedRestores } from '../../../src/extension/services/runs/failedResto
 type Memento = ConstructorParameters<typeof FailedRestores>[0];
 
 /** Creates a fake memento that round-trips values through JSON, as VS Code does. */
-function memento(): Memento {
+function createMemento(): Memento {
   const kept = new Map<string, string>();
   return {
     keys: () => [...kept.keys()],
-    get: (key: string, otherwise?: unknown) =>
-      kept.has(key) ? (JSON.parse(kept.get(key) ?? '') as unknown) : otherwise,
+    get: (key: string, defaultValue?: unknown) =>
+      kept.has(key) ? (JSON.parse(kept.get(key) ?? '') as unknown) : defaultValue,
     update: (key: string, value: unknown) => Promise.resolve(void kept.set(key, JSON.stringify(value))),
   } as Memento;
 }
@@ -23,22 +23,22 @@ function resultOf(restoredAs: string, outcome: RestoreOutcome, leftBehind: LeftB
 
 describe('FailedRestores', () => {
   it('records confirmed leftovers per context until the stream is restored', async () => {
-    const restores = new FailedRestores(memento());
+    const restores = new FailedRestores(createMemento());
     const began = new Date(0);
-    await restores.learn('prod', began, resultOf('ORDERS', 'failed', 'name'));
-    await restores.learn('prod', began, resultOf('JOBS', 'cancelled', 'partial'));
-    await restores.learn('prod', began, resultOf('CLEAN', 'failed', 'nothing'));
-    await restores.learn('prod', began, resultOf('OF_OTHERS', 'failed', 'unknown'));
-    await restores.learn('test', began, resultOf('OTHER', 'failed', 'partial'));
-    await restores.learn('prod', began, resultOf('ORDERS', 'skipped', 'nothing'));
+    await restores.record('prod', began, resultOf('ORDERS', 'failed', 'name'));
+    await restores.record('prod', began, resultOf('JOBS', 'cancelled', 'partial'));
+    await restores.record('prod', began, resultOf('CLEAN', 'failed', 'nothing'));
+    await restores.record('prod', began, resultOf('OF_OTHERS', 'failed', 'unknown'));
+    await restores.record('test', began, resultOf('OTHER', 'failed', 'partial'));
+    await restores.record('prod', began, resultOf('ORDERS', 'skipped', 'nothing'));
     assert.deepEqual([...restores.of('prod').keys()], ['ORDERS', 'JOBS']);
     assert.equal(restores.of('prod').get('ORDERS')?.began, began.toISOString());
-    await restores.learn('prod', began, resultOf('ORDERS', 'restored', 'nothing'));
+    await restores.record('prod', began, resultOf('ORDERS', 'restored', 'nothing'));
     assert.deepEqual([...restores.of('prod').keys()], ['JOBS']);
   });
 
   it('does not throw if the state cannot be saved', async () => {
-    const full = { ...memento(), update: () => Promise.reject(new Error('ENOSPC')) };
-    await new FailedRestores(full).learn('prod', new Date(0), resultOf('ORDERS', 'restored', 'nothing'));
+    const full = { ...createMemento(), update: () => Promise.reject(new Error('ENOSPC')) };
+    await new FailedRestores(full).record('prod', new Date(0), resultOf('ORDERS', 'restored', 'nothing'));
   });
 });

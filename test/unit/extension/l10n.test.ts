@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import type * as Bundle from '../../../scripts/l10n/bundle.mjs';
 import type * as Reader from '../../../scripts/l10n/readTexts.mjs';
 import { countOf, firstNames, joinNames } from '../../../src/extension/ui/format';
-import { inEnglish, t, translateBy } from '../../../src/extension/ui/l10n';
+import { inEnglish, t, setTranslator } from '../../../src/extension/ui/l10n';
 import { scriptModule } from '../../support/scriptModule';
 import { repositoryRoot } from '../../support/servers/tools';
 
 const read = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 const textsIn = (path: string) => JSON.parse(read(path)) as Record<string, string>;
 
-function assertSame(wanted: readonly string[], found: readonly string[], advice: string): void {
+function assertSame(expected: readonly string[], found: readonly string[], advice: string): void {
   const difference = [
-    ...wanted.filter((each) => !found.includes(each)).map((each) => `missing: ${each}`),
-    ...found.filter((each) => !wanted.includes(each)).map((each) => `not used: ${each}`),
+    ...expected.filter((each) => !found.includes(each)).map((each) => `missing: ${each}`),
+    ...found.filter((each) => !expected.includes(each)).map((each) => `not used: ${each}`),
   ];
   assert.ok(difference.length === 0, [advice, ...difference].join('\n'));
 }
@@ -26,7 +26,7 @@ describe("the extension's strings", () => {
     source = (await scriptModule<typeof Bundle>('l10n/bundle.mjs')).bundleOfSource();
     ({ readTexts } = await scriptModule<typeof Reader>('l10n/readTexts.mjs'));
   });
-  afterEach(() => translateBy(inEnglish));
+  afterEach(() => setTranslator(inEnglish));
 
   it('match the English bundle', () => {
     const bundle = textsIn('l10n/bundle.l10n.json');
@@ -56,7 +56,7 @@ describe("the extension's strings", () => {
   });
 
   it('format counts and lists with keys that exist in the bundle', () => {
-    translateBy((message, ...values) => inEnglish(`«${source.bundle[message]}»`, ...values));
+    setTranslator((message, ...values) => inEnglish(`«${source.bundle[message]}»`, ...values));
     assert.deepEqual(
       [countOf(1, 'entry'), countOf(2, 'entry'), countOf(2, 'day'), countOf(1200n, 'more stream')],
       ['«1 entry»', '«2 entries»', '«2 days»', '«1,200 more streams»'],

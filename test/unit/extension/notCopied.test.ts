@@ -1,28 +1,28 @@
 import assert from 'node:assert/strict';
 import type { BackupResult } from '../../../src/engine';
-import { notCopied } from '../../../src/extension/services/runs/notCopied';
+import { notCopiedResults } from '../../../src/extension/services/runs/notCopiedResults';
 
 describe('the streams that a copy skips after its backup', () => {
-  const figures = { messages: 1, bytes: 1, archiveBytes: 1, uncompressedBytes: 1, chunks: 1, verified: true };
+  const counts = { messages: 1, bytes: 1, archiveBytes: 1, uncompressedBytes: 1, chunks: 1, verified: true };
   const streams: BackupResult['streams'] = [
-    { name: 'WHOLE', outcome: 'backedUp', ...figures, missingConsumers: [] },
-    { name: 'IN_MEMORY', outcome: 'configurationOnly', ...figures, missingConsumers: [] },
+    { name: 'WHOLE', outcome: 'backedUp', ...counts, missingConsumers: [] },
+    { name: 'IN_MEMORY', outcome: 'configurationOnly', ...counts, missingConsumers: [] },
   ];
-  const told = (directory: string | undefined) =>
-    notCopied('prod', { directory, streams }).map(({ name, outcome, error }) => `${name} ${outcome} ${error?.code}`);
+  const describeSkipped = (directory: string | undefined) =>
+    notCopiedResults('prod', { directory, streams }).map(({ name, outcome, error }) => `${name} ${outcome} ${error?.code}`);
 
   it('are those whose data was not backed up', () => {
-    assert.deepEqual(told('/sets/1'), ['IN_MEMORY failed notSupported']);
+    assert.deepEqual(describeSkipped('/sets/1'), ['IN_MEMORY failed notSupported']);
   });
 
   it('include a stream whose backup was kept but is incomplete', () => {
     const error = { code: 'timeout', message: 'The backup lacks consumer OFFLINE.' } as const;
-    const partial = { name: 'PARTIAL', outcome: 'backedUp' as const, ...figures, missingConsumers: [], error };
-    const [result] = notCopied('prod', { directory: '/sets/1', streams: [partial] });
+    const partial = { name: 'PARTIAL', outcome: 'backedUp' as const, ...counts, missingConsumers: [], error };
+    const [result] = notCopiedResults('prod', { directory: '/sets/1', streams: [partial] });
     assert.deepEqual([result?.name, result?.outcome, result?.error], ['PARTIAL', 'failed', error]);
   });
 
   it('include every stream if no backup was kept', () => {
-    assert.deepEqual(told(undefined), ['WHOLE cancelled cancelled', 'IN_MEMORY failed notSupported']);
+    assert.deepEqual(describeSkipped(undefined), ['WHOLE cancelled cancelled', 'IN_MEMORY failed notSupported']);
   });
 });

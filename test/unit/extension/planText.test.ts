@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PlainValue, PlannedChange, RestoreConfigurationResult } from '../../../src/engine';
 import { planText } from '../../../src/extension/editors/planText';
-import { shownValues } from '../../../src/extension/editors/planValues';
+import { formatValueChange } from '../../../src/extension/editors/planValues';
 import type { PlanPage } from '../../../src/extension/services/documents/planPages';
 
 const age = { field: 'max_age', from: 0, to: 86_400_000_000_000, verdict: 'applies' } as const;
@@ -206,7 +206,7 @@ describe('planText', () => {
 });
 
 describe('formatting a changed value', () => {
-  const shown = (from: PlainValue, to: PlainValue) => shownValues({ from, to });
+  const shown = (from: PlainValue, to: PlainValue) => formatValueChange({ from, to });
   const subjects = Array.from({ length: 1000 }, (_, index) => `orders.${index}`);
 
   it('shows short values in full', () => {

@@ -23,8 +23,8 @@ describe('describeProgress', () => {
   });
 
   it('shows the remaining phase after all streams have finished', () => {
-    const through = { ...run('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
-    assert.equal(describeProgress(through, 5), '100 % · 10,000 of 10,000 streams · Writing to the disk for 5 s');
+    const flushing = { ...run('flush'), streamsDone: 10_000, streamsTotal: 10_000, total: 0, active: [] };
+    assert.equal(describeProgress(flushing, 5), '100 % · 10,000 of 10,000 streams · Writing to the disk for 5 s');
   });
 
   it('shows 50% after half of many small streams, regardless of their bytes', () => {

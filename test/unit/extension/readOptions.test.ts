@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import { BackupError, type ErrorCode } from '../../../src/engine';
-import { checkedNames } from '../../../src/extension/commands/options/backupOptions';
+import { readStreamNamesOption } from '../../../src/extension/commands/options/backupOptions';
 import {
   flag,
   optionalInteger,
   optionalTexts,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
 } from '../../../src/extension/commands/options/readOptions';
 
-function refusal(code: ErrorCode, option: string): (error: unknown) => boolean {
+function isOptionError(code: ErrorCode, option: string): (error: unknown) => boolean {
   return (error) => error instanceof BackupError && error.code === code && error.option === option;
 }
 
 describe('reading an options object', () => {
   it('names the option that is missing or has the wrong type', () => {
     assert.equal(requiredText({ context: 'prod' }, 'context'), 'prod');
-    assert.throws(() => requiredText({}, 'context'), refusal('invalidOption', 'context'));
-    assert.throws(() => requiredText({ context: '' }, 'context'), refusal('invalidOption', 'context'));
-    assert.throws(() => requiredText({ context: 7 }, 'context'), refusal('invalidOption', 'context'));
-    assert.throws(() => flag({ data: 'yes' }, 'data', false), refusal('invalidOption', 'data'));
+    assert.throws(() => requiredText({}, 'context'), isOptionError('invalidOption', 'context'));
+    assert.throws(() => requiredText({ context: '' }, 'context'), isOptionError('invalidOption', 'context'));
+    assert.throws(() => requiredText({ context: 7 }, 'context'), isOptionError('invalidOption', 'context'));
+    assert.throws(() => flag({ data: 'yes' }, 'data', false), isOptionError('invalidOption', 'data'));
     assert.equal(flag({}, 'data', true), true);
   });
 
   it('names the option that contains an invalid stream name', () => {
-    assert.deepEqual(checkedNames({ stream: 'A' }, 'stream'), ['A']);
-    assert.throws(() => checkedNames({ stream: 'A B' }, 'stream'), refusal('invalidOption', 'stream'));
-    assert.throws(() => checkedNames({ streams: ['A', 'B.C'] }, 'streams'), refusal('invalidOption', 'streams'));
+    assert.deepEqual(readStreamNamesOption({ stream: 'A' }, 'stream'), ['A']);
+    assert.throws(() => readStreamNamesOption({ stream: 'A B' }, 'stream'), isOptionError('invalidOption', 'stream'));
+    assert.throws(() => readStreamNamesOption({ streams: ['A', 'B.C'] }, 'streams'), isOptionError('invalidOption', 'streams'));
   });
 
   it('accepts a single string as a list with one item', () => {
@@ -34,7 +34,7 @@ describe('reading an options object', () => {
     assert.deepEqual(optionalTexts({ streams: ['A', 'B'] }, 'streams'), ['A', 'B']);
     assert.equal(optionalTexts({}, 'streams'), undefined);
     for (const streams of [[], [''], ['A', 1], null]) {
-      assert.throws(() => optionalTexts({ streams }, 'streams'), refusal('invalidOption', 'streams'));
+      assert.throws(() => optionalTexts({ streams }, 'streams'), isOptionError('invalidOption', 'streams'));
     }
   });
 
@@ -42,12 +42,12 @@ describe('reading an options object', () => {
     const bounds = { min: 1, max: 10 };
     assert.equal(optionalInteger({ size: 10 }, 'size', bounds), 10);
     for (const size of [0, 11, 1.5, '3', NaN]) {
-      assert.throws(() => optionalInteger({ size }, 'size', bounds), refusal('invalidOption', 'size'));
+      assert.throws(() => optionalInteger({ size }, 'size', bounds), isOptionError('invalidOption', 'size'));
     }
   });
 
   it('rejects a misspelled option', () => {
-    refuseOthers({ context: 'prod', token: {}, later: undefined }, ['context']);
-    assert.throws(() => refuseOthers({ stream: 'A' }, ['streams']), refusal('invalidOption', 'stream'));
+    rejectUnknownOptions({ context: 'prod', token: {}, later: undefined }, ['context']);
+    assert.throws(() => rejectUnknownOptions({ stream: 'A' }, ['streams']), isOptionError('invalidOption', 'stream'));
   });
 });

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RemovedFrom } from '../../../src/engine';
-import { whatGoes, whatWent } from '../../../src/extension/commands/delete/removalTexts';
+import { describePendingRemoval, summarizeRemoval } from '../../../src/extension/commands/delete/removalTexts';
 
 describe('the messages for a deletion', () => {
   it('name the streams even if the user confirms by typing only their count', () => {
-    assert.match(whatGoes({ kind: 'stream' }, ['A', 'B', 'C', 'D'], 'prod'), /streams A, B, C and D in prod/);
+    assert.match(describePendingRemoval({ kind: 'stream' }, ['A', 'B', 'C', 'D'], 'prod'), /streams A, B, C and D in prod/);
   });
 
   it('count the deleted messages and name the backup of a stream whose outcome is unknown', () => {
@@ -13,7 +13,7 @@ describe('the messages for a deletion', () => {
       { name: 'B', outcome: 'unknown', savedIn: '/b', error: { code: 'timeout', message: 'No answer.' } },
     ];
     assert.equal(
-      whatWent({ kind: 'messages' }, { streams, seconds: 1 }),
+      summarizeRemoval({ kind: 'messages' }, { streams, seconds: 1 }),
       'Deleted 0 messages of A. No answer. What was there is in /a and /b.',
     );
   });

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import type { PlannedStream } from '../../../src/engine';
-import { restoreQuestion } from '../../../src/extension/commands/restore/question';
+import { restoreQuestion } from '../../../src/extension/commands/restore/restoreQuestion';
 
 describe('the restore confirmation', () => {
-  const figures = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 0 };
+  const counts = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 0 };
   const stream = (name: string, more: Partial<PlannedStream> = {}): PlannedStream => ({
-    ...{ name, action: 'restore', exists: false, expected: figures, warnings: [], trimmed: false },
+    ...{ name, action: 'restore', exists: false, expected: counts, warnings: [], trimmed: false },
     ...more,
   });
 

@@ -9,12 +9,12 @@ describe('restoredStreams', () => {
   const results = names.map((name) => ({ name, restoredAs: name, outcome: 'restored' }) as StreamRestoreResult);
 
   async function withFailures(code: ErrorCode) {
-    let asked = 0;
+    let requests = 0;
     const streams = await restoredStreams(results, () => {
-      asked += 1;
+      requests += 1;
       return Promise.reject(new BackupError(code, 'It cannot be read.'));
     });
-    return { asked, told: streams.length };
+    return { asked: requests, told: streams.length };
   }
 
   it('queries streams in limited batches and stops if the server does not respond', async () => {

@@ -4,10 +4,10 @@ import { resultPageText } from '../../../src/extension/editors/resultText';
 import type { ResultPage } from '../../../src/extension/services/documents/resultPages';
 
 describe('the restore result document', () => {
-  const figures = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 1 };
+  const counts = { messages: 1, bytes: 10, firstSeq: '1', lastSeq: '1', consumers: 1 };
   const restored = (name: string, more: Partial<StreamRestoreResult> = {}) => ({
     result: {
-      ...{ name, restoredAs: name, outcome: 'restored', compared: 'equal', expected: figures, actual: figures },
+      ...{ name, restoredAs: name, outcome: 'restored', compared: 'equal', expected: counts, actual: counts },
       ...{ differences: [], explained: [], leftBehind: 'nothing', ...more },
     } as StreamRestoreResult,
   });

@@ -17,11 +17,11 @@ class AgingRow extends Row {
     return { value: this.seen } as ReturnType<Row['tooltip']>;
   }
 
-  grow(age: string): void {
+  setAge(age: string): void {
     this.age = age;
   }
 
-  readAgain(): boolean {
+  refresh(): boolean {
     return this.hasChangedBy(() => undefined);
   }
 }
@@ -30,23 +30,23 @@ describe('Row', () => {
   it('becomes outdated when the passage of time changes its text', () => {
     const row = new AgingRow('just now');
     row.draw();
-    assert.deepEqual([row.readAgain(), row.isOutdated], [false, false]);
-    row.grow('1 min ago');
-    assert.deepEqual([row.readAgain(), row.isOutdated], [false, true]);
+    assert.deepEqual([row.refresh(), row.isOutdated], [false, false]);
+    row.setAge('1 min ago');
+    assert.deepEqual([row.refresh(), row.isOutdated], [false, true]);
     row.draw();
-    assert.deepEqual([row.readAgain(), row.isOutdated], [false, false]);
+    assert.deepEqual([row.refresh(), row.isOutdated], [false, false]);
   });
 
   it('is rendered again for a changed tooltip only after the user has had time to read the old one', () => {
     const row = new AgingRow('just now');
     row.draw();
-    row.tell(-Infinity);
-    assert.equal(row.readAgain(), false);
+    row.resolveTooltip(-Infinity);
+    assert.equal(row.refresh(), false);
     row.seen = 'n2';
-    assert.equal(row.readAgain(), true);
+    assert.equal(row.refresh(), true);
     row.draw();
-    row.tell();
+    row.resolveTooltip();
     row.seen = 'n3';
-    assert.equal(row.readAgain(), false);
+    assert.equal(row.refresh(), false);
   });
 });

@@ -9,7 +9,7 @@ const streamRow = (source: string, stream: string): CommandTarget => ({
   stream,
   path: `${source}/data/${stream}`,
 });
-const address = (path: string) => ({ scheme: 'file', fsPath: path, toString: () => `file://${path}` });
+const fileUri = (path: string) => ({ scheme: 'file', fsPath: path, toString: () => `file://${path}` });
 
 describe('selectionOf', () => {
   it('groups selected rows by backup, with the clicked backup first', () => {
@@ -68,7 +68,7 @@ describe('selectionOf', () => {
 
   it('accepts files selected in the Explorer, whose URIs are new objects each time', () => {
     const files = ['/w/stream_A.json', '/w/stream_B.json'];
-    const { sources } = selectionOf([address(files[1] ?? ''), files.map(address)]);
+    const { sources } = selectionOf([fileUri(files[1] ?? ''), files.map(fileUri)]);
     assert.deepEqual(sources, [{ source: files[1] }, { source: files[0] }]);
   });
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { shown, shownLines, withoutIcons } from '../../../src/extension/ui/shown';
+import { sanitizeLine, sanitizeLines, escapeIcons } from '../../../src/extension/ui/sanitize';
 
 /** Pattern that VS Code renders as a link in notifications, progress messages and prompts. */
 const link = /\[([^\]]+)\]\(((?:https?:\/\/|command:|file:)[^)\s]+)(?: (["'])(.+?)(\3))?\)/i;
@@ -8,10 +8,10 @@ describe('displayed text', () => {
   it('does not let a name inject a command link', () => {
     const name = '[details](command:jetstream.removeContext?%7B%22name%22:%22prod%22%7D)';
     assert.match(name, link);
-    for (const show of [shown, shownLines]) assert.doesNotMatch(show(`The backup of ${name} is whole.`), link);
+    for (const show of [sanitizeLine, sanitizeLines]) assert.doesNotMatch(show(`The backup of ${name} is whole.`), link);
   });
 
   it('escapes icon syntax in a name', () => {
-    assert.equal(withoutIcons('ORDERS$(x)'), 'ORDERS\\$(x)');
+    assert.equal(escapeIcons('ORDERS$(x)'), 'ORDERS\\$(x)');
   });
 });

@@ -3,53 +3,53 @@ import type { BackupResult, StreamBackupResult, StreamRestoreResult } from '../.
 import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
 import { isFlawless, summarizeBackup } from '../../../src/extension/commands/backup/summarizeBackup';
 import { summarizeRestore } from '../../../src/extension/commands/restore/summarizeRestore';
-import { shortened } from '../../../src/extension/ui/shortened';
+import { shortenNotification } from '../../../src/extension/ui/shortenNotification';
 
-const asRead = (path: string) => path;
+const displayPath = (path: string) => path;
 const many = <T>(count: number, make: (name: string) => T) => Array.from({ length: count }, (_, id) => make(`S${id}`));
-const cancel = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was cancelled.` }) as const;
-const loss = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
+const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of ${name} was cancelled.` }) as const;
+const connectionError = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
 
 describe('the notification after a backup', () => {
-  const whole = (name: string): StreamBackupResult => ({ ...emptyResult(name), outcome: 'backedUp', messages: 1 });
+  const backedUpStream = (name: string): StreamBackupResult => ({ ...emptyResult(name), outcome: 'backedUp', messages: 1 });
   const resultOf = (streams: StreamBackupResult[]): BackupResult => ({ directory: 'set', seconds: 2, streams });
-  const told = (streams: StreamBackupResult[]) => shortened(summarizeBackup(resultOf(streams), asRead));
+  const notificationFor = (streams: StreamBackupResult[]) => shortenNotification(summarizeBackup(resultOf(streams), displayPath));
 
   it('shows the statistics of a complete backup', () => {
-    assert.equal(told(many(3, whole)), 'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.');
-    assert.ok(isFlawless(resultOf(many(3, whole))));
+    assert.equal(notificationFor(many(3, backedUpStream)), 'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.');
+    assert.ok(isFlawless(resultOf(many(3, backedUpStream))));
   });
 
   it('reports a cancellation first and counts the canceled streams', () => {
     const cancelled = many(7620, (name) => ({
       ...emptyResult(name),
       outcome: 'cancelled' as const,
-      error: cancel(name),
+      error: cancelError(name),
     }));
     assert.equal(
-      told([...many(2380, whole), ...cancelled]),
+      notificationFor([...many(2380, backedUpStream), ...cancelled]),
       'The backup was cancelled. Backed up and verified 2,380 of 10,000 streams: 2,380 messages, 0 B, in 2.0 s. ' +
         '7,620 streams were cancelled. Written to set.',
     );
   });
 
   it('reports an incomplete backup first and leaves most causes to the log', () => {
-    const failed = many(200, (name) => ({ ...emptyResult(name), outcome: 'failed' as const, error: loss(name) }));
-    const text = told([...many(100, whole), ...failed]);
+    const failed = many(200, (name) => ({ ...emptyResult(name), outcome: 'failed' as const, error: connectionError(name) }));
+    const text = notificationFor([...many(100, backedUpStream), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
     assert.match(text, /its server\. The rest is in the log\.$/);
     assert.ok(text.length < 650, text);
   });
 
   it('shows a stream that cannot be restored, regardless of how many other notes there are', () => {
-    const noted = many(200, (name) => ({ ...whole(name), missingConsumers: ['A'] }));
-    assert.match(told([...noted, { ...whole('ODD'), notRestorable: 'ODD cannot be restored.' }]), /ODD cannot be/);
+    const noted = many(200, (name) => ({ ...backedUpStream(name), missingConsumers: ['A'] }));
+    assert.match(notificationFor([...noted, { ...backedUpStream('ODD'), notRestorable: 'ODD cannot be restored.' }]), /ODD cannot be/);
   });
 
   it('warns if the listing may have missed a stream', () => {
-    const result = { ...resultOf(many(3, whole)), mayLackStreams: 'It may lack one.' };
+    const result = { ...resultOf(many(3, backedUpStream)), mayLackStreams: 'It may lack one.' };
     assert.ok(!isFlawless(result));
-    assert.match(summarizeBackup(result, asRead), /It may lack one\.$/);
+    assert.match(summarizeBackup(result, displayPath), /It may lack one\.$/);
   });
 });
 
@@ -57,24 +57,24 @@ describe('the notification after a restore', () => {
   const stream = (name: string, more: Partial<StreamRestoreResult>) =>
     ({ name, restoredAs: name, differences: [], explained: [], leftBehind: 'nothing', ...more }) as StreamRestoreResult;
   const restored = many(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
-  const told = (streams: StreamRestoreResult[]) => shortened(summarizeRestore('prod', { streams, seconds: 2 }, asRead));
+  const notificationFor = (streams: StreamRestoreResult[]) => shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));
 
   it('reports a cancellation first and counts the streams that were not restored', () => {
     assert.equal(
-      told([...restored, ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancel(name) }))]),
+      notificationFor([...restored, ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) }))]),
       'The restore was cancelled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
         'Read back and equal to the backup. 229 streams were cancelled.',
     );
   });
 
   it('shows problems that need user action, regardless of how many other streams failed', () => {
-    const text = told([
+    const text = notificationFor([
       ...restored,
-      ...many(200, (name) => stream(name, { outcome: 'failed', error: loss(name) })),
-      stream('HALF', { outcome: 'failed', error: loss('HALF'), leftBehind: 'partial' }),
+      ...many(200, (name) => stream(name, { outcome: 'failed', error: connectionError(name) })),
+      stream('HALF', { outcome: 'failed', error: connectionError('HALF'), leftBehind: 'partial' }),
       stream('GONE', {
         outcome: 'failed',
-        error: loss('A long cause. '.repeat(70)),
+        error: connectionError('A long cause. '.repeat(70)),
         replaced: { now: 'onlyInBackup', savedIn: 'safe', steps: [] },
       }),
     ]);
@@ -87,7 +87,7 @@ describe('the notification after a restore', () => {
 
 describe('a notification that is too long', () => {
   it('is truncated mid-sentence if it has no sentence boundary', () => {
-    assert.equal(shortened('a'.repeat(1001)), `${'a'.repeat(600)}… The rest is in the log.`);
-    assert.equal(shortened('a'.repeat(1000)), 'a'.repeat(1000));
+    assert.equal(shortenNotification('a'.repeat(1001)), `${'a'.repeat(600)}… The rest is in the log.`);
+    assert.equal(shortenNotification('a'.repeat(1000)), 'a'.repeat(1000));
   });
 });

@@ -10,15 +10,15 @@ interface Manifest {
 
 describe('view title buttons', () => {
   const { menus } = (JSON.parse(readFileSync(join(repositoryRoot, 'package.json'), 'utf8')) as Manifest).contributes;
-  const own = titleVerbs.map(titleCommandId).sort();
+  const titleCommands = titleVerbs.map(titleCommandId).sort();
 
   it('use dedicated commands, because VS Code passes them the focused row', () => {
     const commands = new Set(menus['view/title']?.map(({ command }) => command));
-    assert.deepEqual([...commands].sort(), own);
+    assert.deepEqual([...commands].sort(), titleCommands);
   });
 
   it('hide their dedicated commands from the Command Palette', () => {
     const hidden = menus['commandPalette']?.filter(({ when }) => when === 'false').map(({ command }) => command);
-    assert.deepEqual(hidden?.filter((command) => command.endsWith('.inTitle')).sort(), own);
+    assert.deepEqual(hidden?.filter((command) => command.endsWith('.inTitle')).sort(), titleCommands);
   });
 });

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
-import { typedNames } from '../../../src/extension/ui/questions/typedName';
+import { typedNameSteps } from '../../../src/extension/ui/questions/typedName';
 
 describe('typed confirmation', () => {
-  const ask = (count: number) => {
+  const createSteps = (count: number) => {
     const names = Array.from({ length: count }, (_, index) => `S${index}`);
-    return typedNames(names, (name) => `${name} is replaced.`, `${count} streams are replaced.`);
+    return typedNameSteps(names, (name) => `${name} is replaced.`, `${count} streams are replaced.`);
   };
 
   it('requires each name if there are few', () => {
-    const steps = ask(3);
+    const steps = createSteps(3);
     assert.deepEqual(
       steps.map(({ prompt }) => prompt),
       ['S0 is replaced.', 'S1 is replaced.', 'S2 is replaced.'],
@@ -21,7 +21,7 @@ describe('typed confirmation', () => {
   });
 
   it('requires only the count if there are many names', () => {
-    const [step, ...others] = ask(100);
+    const [step, ...others] = createSteps(100);
     assert.deepEqual(others, []);
     assert.equal(step?.prompt, '100 streams are replaced. Type their number, 100, to confirm.');
     assert.equal(step.validate?.('100'), undefined);

@@ -13,41 +13,41 @@ describe('test scheduler', () => {
   async function start(seconds: number[], idle: () => number) {
     const { Lanes } = await scriptModule<typeof LanesModule>('testRun/lanes.mjs');
     const lanes = new Lanes({ least: 2, idle, lookEvery: 1 });
-    const begun: number[] = [];
+    const started: number[] = [];
     const ends = new Map<number, () => void>();
     const all = seconds.map((each) =>
       lanes.run(each, () => {
-        begun.push(each);
+        started.push(each);
         return new Promise<void>((resolve) => ends.set(each, resolve));
       }),
     );
-    return { begun, end: (each: number) => ends.get(each)?.(), all: Promise.all(all) };
+    return { begun: started, end: (each: number) => ends.get(each)?.(), all: Promise.all(all) };
   }
 
   it('runs only the base number of jobs, longest first, while the CPUs are busy', async () => {
-    let looks = 0;
-    const { begun, end, all } = await start([1, 5, 3, 4], () => ((looks += 1), 0));
-    await eventually(() => assert.ok(looks > 10));
-    assert.deepEqual(begun, [5, 4]);
+    let pollCount = 0;
+    const { begun: started, end, all } = await start([1, 5, 3, 4], () => ((pollCount += 1), 0));
+    await eventually(() => assert.ok(pollCount > 10));
+    assert.deepEqual(started, [5, 4]);
     end(4);
-    await eventually(() => assert.deepEqual(begun, [5, 4, 3]));
+    await eventually(() => assert.deepEqual(started, [5, 4, 3]));
     end(5);
-    await eventually(() => assert.deepEqual(begun, [5, 4, 3, 1]));
+    await eventually(() => assert.deepEqual(started, [5, 4, 3, 1]));
     end(3);
     end(1);
     await all;
   });
 
   it('starts additional jobs while the CPUs are idle', async () => {
-    const { begun, end, all } = await start([1, 5, 3, 4], () => 0.5);
-    await eventually(() => assert.deepEqual(begun, [5, 4, 3, 1]));
-    for (const each of begun) end(each);
+    const { begun: started, end, all } = await start([1, 5, 3, 4], () => 0.5);
+    await eventually(() => assert.deepEqual(started, [5, 4, 3, 1]));
+    for (const each of started) end(each);
     await all;
   });
 
   it('has duration estimates only for test files that exist', () => {
     const seconds = JSON.parse(readFileSync(join(repositoryRoot, 'scripts/testRun/seconds.json'), 'utf8')) as object;
-    const gone = Object.keys(seconds).filter((name) => !existsSync(join(repositoryRoot, 'test', `${name}.test.ts`)));
-    assert.deepEqual(gone, []);
+    const missingFiles = Object.keys(seconds).filter((name) => !existsSync(join(repositoryRoot, 'test', `${name}.test.ts`)));
+    assert.deepEqual(missingFiles, []);
   });
 });

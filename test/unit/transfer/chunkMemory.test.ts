@@ -4,7 +4,7 @@ import { ChunkMemory } from '../../../src/engine/transfer/chunkMemory';
 
 describe('ChunkMemory', () => {
   const upload = (memory: ChunkMemory, ...chunks: Uint8Array[]) =>
-    Readable.from(memory.follow(Readable.from(chunks))).toArray();
+    Readable.from(memory.track(Readable.from(chunks))).toArray();
 
   it('reuses a buffer exactly once after its last byte is acknowledged', async () => {
     const memory = new ChunkMemory();

@@ -70,10 +70,10 @@ describe('ReadAhead', () => {
   it('bridges a stalled read with small pieces from the reserve, regardless of the piece size', async () => {
     const bytes = randomBytes(3 * mib);
     for (const pieceSize of [256 * kib, mib]) {
-      let goOn: () => void = () => undefined;
+      let resume: () => void = () => undefined;
       async function* stalling(): AsyncGenerator<Uint8Array, void> {
         yield bytes.subarray(0, 400 * kib);
-        await new Promise<void>((resolve) => (goOn = resolve));
+        await new Promise<void>((resolve) => (resume = resolve));
         yield bytes.subarray(400 * kib);
       }
       const ahead = new ReadAhead(stalling(), pieceSize);
@@ -83,7 +83,7 @@ describe('ReadAhead', () => {
         [144 * kib, kib, kib],
         'all but the reserve, then one small piece at a time',
       );
-      goOn();
+      resume();
       const rest = await takeAll(ahead);
       assert.ok(Buffer.concat([...pieces.map((piece) => piece ?? Buffer.alloc(0)), ...rest]).equals(bytes));
       assert.ok(

@@ -9,7 +9,7 @@ describe('endSoonAfterAbort', () => {
   afterEach(() => mock.timers.reset());
 
   /** Advances the mock timers by `milliseconds`, independent of machine load. */
-  async function pass(milliseconds: number): Promise<void> {
+  async function advanceTime(milliseconds: number): Promise<void> {
     for (let passed = 0; passed < milliseconds; passed += 100) {
       mock.timers.tick(100);
       await turn();
@@ -19,30 +19,30 @@ describe('endSoonAfterAbort', () => {
   /**
    * Starts work and aborts it immediately.
    *
-   * @param answers Disk probe, which settles unless the disk hangs.
+   * @param probe Disk probe, which settles unless the disk hangs.
    */
-  function cancelled(answers: () => Promise<void>) {
+  function startAndAbort(probe: () => Promise<void>) {
     const cancel = new AbortController();
     const ended: string[] = [];
     let finish: (result: string) => void = () => undefined;
     const work = new Promise<string>((resolve) => (finish = resolve));
-    void endSoonAfterAbort(work, cancel.signal, answers, () => 'left to itself').then((result) => ended.push(result));
+    void endSoonAfterAbort(work, cancel.signal, probe, () => 'left to itself').then((result) => ended.push(result));
     cancel.abort();
     return { ended, finish };
   }
 
   it('abandons the work within 2 s if the disk hangs', async () => {
-    const { ended } = cancelled(hangs);
-    await pass(1900);
+    const { ended } = startAndAbort(hangs);
+    await advanceTime(1900);
     assert.deepEqual(ended, ['left to itself']);
   });
 
   it('waits for the work if the disk is only slow', async () => {
-    const { ended, finish } = cancelled(() => Promise.resolve());
-    await pass(60_000);
+    const { ended, finish } = startAndAbort(() => Promise.resolve());
+    await advanceTime(60_000);
     assert.deepEqual(ended, []);
     finish('its own result');
-    await pass(100);
+    await advanceTime(100);
     assert.deepEqual(ended, ['its own result']);
   });
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { EventQueue } from '../../../src/engine/util/eventQueue';
 
 describe('EventQueue', () => {
-  async function taken(queue: EventQueue<string>): Promise<string[]> {
+  async function drain(queue: EventQueue<string>): Promise<string[]> {
     const values: string[] = [];
     for await (const value of queue) values.push(value);
     return values;
@@ -14,7 +14,7 @@ describe('EventQueue', () => {
     queue.push('finished');
     queue.end();
     queue.push('late progress');
-    assert.deepEqual(await taken(queue), ['progress', 'finished']);
+    assert.deepEqual(await drain(queue), ['progress', 'finished']);
   });
 
   it('delivers the buffered values before throwing the failure', async () => {

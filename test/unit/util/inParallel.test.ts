@@ -4,21 +4,21 @@ import { inParallel } from '../../../src/engine/util/inParallel';
 describe('inParallel', () => {
   it('respects the concurrency limit and returns results in order', async () => {
     let running = 0;
-    let most = 0;
-    const answers = await inParallel([5, 1, 4, 2, 3], 2, async (item) => {
-      most = Math.max(most, ++running);
+    let maxRunning = 0;
+    const results = await inParallel([5, 1, 4, 2, 3], 2, async (item) => {
+      maxRunning = Math.max(maxRunning, ++running);
       for (let turn = 0; turn < item; turn++) await Promise.resolve();
       running--;
       return item * 10;
     });
-    assert.deepEqual(answers, [50, 10, 40, 20, 30]);
-    assert.equal(most, 2);
+    assert.deepEqual(results, [50, 10, 40, 20, 30]);
+    assert.equal(maxRunning, 2);
   });
 
   it('yields to the event loop even if no item waits for I/O', async () => {
-    let hadTurn = false;
-    setImmediate(() => (hadTurn = true));
-    const seen = await inParallel([1, 2, 3, 4], 2, () => Promise.resolve(hadTurn));
+    let hasYielded = false;
+    setImmediate(() => (hasYielded = true));
+    const seen = await inParallel([1, 2, 3, 4], 2, () => Promise.resolve(hasYielded));
     assert.deepEqual(seen, [false, false, true, true]);
   });
 

@@ -11,9 +11,9 @@ export type ReadItem = (bytes: Uint8Array, start: number, end: number) => number
  * Splits input slices of any size into items. Copies only items that span slices, and never more than `maxItem` bytes.
  */
 export class ItemReader {
-  private held = new Uint8Array(64);
-  private heldBytes = 0;
-  private wanted = 0;
+  private buffer = new Uint8Array(64);
+  private bufferedBytes = 0;
+  private requiredBytes = 0;
   private skip = 0;
 
   constructor(
@@ -23,7 +23,7 @@ export class ItemReader {
 
   /** Whether the input so far ends in the middle of an item. */
   get inItem(): boolean {
-    return this.heldBytes > 0 || this.skip > 0;
+    return this.bufferedBytes > 0 || this.skip > 0;
   }
 
   write(bytes: Uint8Array): void {
@@ -34,16 +34,16 @@ export class ItemReader {
         const skipped = Math.min(this.skip, end - position);
         this.skip -= skipped;
         position += skipped;
-      } else if (this.heldBytes > 0) {
-        position = this.continueHeld(bytes, position);
+      } else if (this.bufferedBytes > 0) {
+        position = this.continueBufferedItem(bytes, position);
       } else {
         const used = this.read(bytes, position, end);
         if (used > 0) {
           this.skip = Math.max(0, used - (end - position));
           position += used;
         } else {
-          this.want(-used);
-          this.hold(bytes, position, end);
+          this.requireBytes(-used);
+          this.appendToBuffer(bytes, position, end);
           position = end;
         }
       }
@@ -51,32 +51,32 @@ export class ItemReader {
   }
 
   /** Buffers more of the incomplete item, and parses it again once the required number of bytes is available. */
-  private continueHeld(bytes: Uint8Array, start: number): number {
-    const position = Math.min(bytes.length, start + this.wanted - this.heldBytes);
-    this.hold(bytes, start, position);
-    if (this.heldBytes < this.wanted) return position;
-    const used = this.read(this.held, 0, this.heldBytes);
+  private continueBufferedItem(bytes: Uint8Array, start: number): number {
+    const position = Math.min(bytes.length, start + this.requiredBytes - this.bufferedBytes);
+    this.appendToBuffer(bytes, start, position);
+    if (this.bufferedBytes < this.requiredBytes) return position;
+    const used = this.read(this.buffer, 0, this.bufferedBytes);
     if (used <= 0) {
-      this.want(-used);
+      this.requireBytes(-used);
       return position;
     }
     // The item may be shorter than the number of bytes requested for it, so rewind over the excess.
-    const unused = Math.max(0, this.heldBytes - used);
-    this.skip = Math.max(0, used - this.heldBytes);
-    this.heldBytes = 0;
+    const unused = Math.max(0, this.bufferedBytes - used);
+    this.skip = Math.max(0, used - this.bufferedBytes);
+    this.bufferedBytes = 0;
     return position - unused;
   }
 
-  private want(count: number): void {
-    this.wanted = withinLimit(count, this.maxItem, 'the size of a record');
-    if (this.wanted <= this.held.length) return;
-    const larger = new Uint8Array(Math.min(this.maxItem, Math.max(this.wanted, 2 * this.held.length)));
-    larger.set(this.held.subarray(0, this.heldBytes));
-    this.held = larger;
+  private requireBytes(count: number): void {
+    this.requiredBytes = withinLimit(count, this.maxItem, 'the size of a record');
+    if (this.requiredBytes <= this.buffer.length) return;
+    const larger = new Uint8Array(Math.min(this.maxItem, Math.max(this.requiredBytes, 2 * this.buffer.length)));
+    larger.set(this.buffer.subarray(0, this.bufferedBytes));
+    this.buffer = larger;
   }
 
-  private hold(bytes: Uint8Array, start: number, end: number): void {
-    this.held.set(bytes.subarray(start, end), this.heldBytes);
-    this.heldBytes += end - start;
+  private appendToBuffer(bytes: Uint8Array, start: number, end: number): void {
+    this.buffer.set(bytes.subarray(start, end), this.bufferedBytes);
+    this.bufferedBytes += end - start;
   }
 }

@@ -1,6 +1,6 @@
 import { isObject } from '../../util/isObject';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
-import { wrongName } from '../../util/heldName';
+import { describeInvalidName } from '../../util/existingName';
 import { parseJson } from '../../util/json/losslessJson';
 import { isServerTime } from '../../util/serverTime';
 import { damaged } from './failure';
@@ -80,7 +80,7 @@ export function streamFromMeta(meta: JsonObject): { config: StreamConfig; create
   const { Created: created, ...config } = meta;
   checkTime(created, 'the creation time');
   if (typeof config.name !== 'string' || config.name === '') throw damaged('meta.inf has no stream name');
-  const wrong = wrongName('stream', config.name);
+  const wrong = describeInvalidName('stream', config.name);
   if (wrong !== undefined) throw damaged(`meta.inf ${wrong}`);
   return { config: config as StreamConfig, created: typeof created === 'string' ? created : undefined };
 }

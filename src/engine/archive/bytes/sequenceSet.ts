@@ -34,17 +34,17 @@ export class SequenceSet {
   private lastChunk: Chunk | undefined;
 
   /** @param maxBytes Memory limit in bytes. */
-  constructor(private readonly mostBytes: number = limits.sequences) {}
+  constructor(private readonly maxBytes: number = limits.sequences) {}
 
   /** Adds a sequence. Returns false if it was already a member. */
   add(high: number, low: number): boolean {
     const chunk = this.chunkFor(chunkKey(high, low));
     const member = low & 0xffff;
-    const room = chunk.list.length;
+    const previousCapacity = chunk.list.length;
     const added = chunk.bits === undefined ? addToList(chunk, member) : addToBits(chunk.bits, member);
     if (!added) return false;
     // Only list growth is counted, because the bitmap is the same size as the longest list, which it replaces.
-    if (chunk.list.length > room) this.take((chunk.list.length - room) * chunk.list.BYTES_PER_ELEMENT);
+    if (chunk.list.length > previousCapacity) this.reserveMemory((chunk.list.length - previousCapacity) * chunk.list.BYTES_PER_ELEMENT);
     chunk.size++;
     this.size++;
     return true;
@@ -120,7 +120,7 @@ export class SequenceSet {
   private chunkFor(key: number): Chunk {
     const found = this.find(key);
     if (found !== undefined) return found;
-    this.take(emptyChunkBytes);
+    this.reserveMemory(emptyChunkBytes);
     const chunk = { size: 0, list: new Uint16Array(8) };
     this.chunks.set(key, chunk);
     this.sortedKeys = undefined;
@@ -129,8 +129,8 @@ export class SequenceSet {
     return chunk;
   }
 
-  private take(bytes: number): void {
-    this.bytes = withinLimit(this.bytes + bytes, this.mostBytes, 'the memory needed to track sequences');
+  private reserveMemory(bytes: number): void {
+    this.bytes = withinLimit(this.bytes + bytes, this.maxBytes, 'the memory needed to track sequences');
   }
 }
 

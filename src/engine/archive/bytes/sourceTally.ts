@@ -6,12 +6,12 @@ const header = Buffer.from('\r\nNats-Stream-Source:');
  * Maximum total size of the stored source names in bytes, enough for about 100,000 typical sources. Further sources are
  * not tracked.
  */
-const mostNames = 8 * 1024 * 1024;
+const maxNameBytes = 8 * 1024 * 1024;
 
 /** Tracks how far a sourcing stream has read each of its sources, based on the last message from each source. */
 export class SourceTally {
   private readonly positions = new Map<string, { at: number; seq: string; identity: string | undefined }>();
-  private room = mostNames;
+  private remainingNameBytes = maxNameBytes;
 
   /**
    * Inspects the message headers in `bytes[start..end)`.
@@ -34,8 +34,8 @@ export class SourceTally {
     const source = filter === undefined ? name : `${name} ${filter} ${destination}`;
     const known = this.positions.get(source);
     if (known === undefined) {
-      if (this.room < source.length) return;
-      this.room -= source.length;
+      if (this.remainingNameBytes < source.length) return;
+      this.remainingNameBytes -= source.length;
     } else if (known.at > at) return;
     this.positions.set(source, { at, seq, identity });
   }

@@ -1,4 +1,4 @@
-const leastSlots = 1024;
+const minSlots = 1024;
 /** Words per slot: two hashes of the subject, and its message count. */
 const slotSize = 3;
 
@@ -7,15 +7,15 @@ const slotSize = 3;
  * subjects. Beyond that, {@link above} may overestimate, but never underestimates.
  */
 export class SubjectCounts {
-  private slots = new Uint32Array(leastSlots * slotSize);
+  private slots = new Uint32Array(minSlots * slotSize);
   private subjects = 0;
   /** Number of messages whose subject did not fit into the table. */
-  private others = 0;
+  private overflowMessages = 0;
 
   /**
    * @param maxSlots Maximum number of 12-byte slots. Must be a power of two. At most three quarters of them are used.
    */
-  constructor(private readonly mostSlots = 4 * 1024 * 1024) {}
+  constructor(private readonly maxSlots = 4 * 1024 * 1024) {}
 
   /** Counts a message with the subject in `bytes[start..end)`. */
   add(bytes: Uint8Array, start: number, end: number): void {
@@ -36,12 +36,12 @@ export class SubjectCounts {
 
   /** Whether every subject fit into the table. */
   get exact(): boolean {
-    return this.others === 0;
+    return this.overflowMessages === 0;
   }
 
   /** Returns the number of messages that exceed a per-subject limit of `limit`. */
   above(limit: number): number {
-    let sum = this.others;
+    let sum = this.overflowMessages;
     for (let at = slotSize - 1; at < this.slots.length; at += slotSize) sum += Math.max(0, this.slots[at]! - limit);
     return sum;
   }
@@ -50,8 +50,8 @@ export class SubjectCounts {
     let at = this.find(a, b);
     if (this.slots[at + 2] === 0) {
       if (this.subjects >= (this.slots.length / slotSize) * 0.75) {
-        if (this.slots.length === this.mostSlots * slotSize) {
-          this.others++;
+        if (this.slots.length === this.maxSlots * slotSize) {
+          this.overflowMessages++;
           return;
         }
         this.grow();

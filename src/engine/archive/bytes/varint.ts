@@ -1,5 +1,5 @@
 import { damaged } from './failure';
-import { wholeNumber } from './wholeNumber';
+import { uint64FromHalves } from './uint64';
 
 /**
  * Reads Go varints from `bytes[position..end)`. Each value is stored in `high` and `low` as unsigned 32-bit halves,
@@ -58,7 +58,7 @@ export class VarintReader {
 
   /** The last value as a bigint. */
   get bigint(): bigint {
-    return wholeNumber(this.high, this.low);
+    return uint64FromHalves(this.high, this.low);
   }
 
   /** The last value, decoded as a zigzag-encoded signed integer. */

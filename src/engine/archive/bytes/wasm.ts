@@ -34,7 +34,7 @@ export const messageFlags = {
 } as const;
 
 /** Maximum number of 32-bit result words. */
-const mostResults = 16;
+const maxResults = 16;
 
 /**
  * Wraps the WebAssembly module that does the expensive per-byte work. Each thread has one instance and one memory. All
@@ -50,13 +50,13 @@ export class Wasm {
   readonly plainAt: number;
   private readonly broughtAt: number;
   private key: Uint8Array | undefined;
-  private lastHere: Uint8Array | undefined;
-  private lastAddress = 0;
+  private cachedView: Uint8Array | undefined;
+  private cachedAddress = 0;
 
   constructor(readonly call: Exports) {
     const { buffer } = call.memory;
     this.memory = new Uint8Array(buffer);
-    this.results = new Uint32Array(buffer, call.resultsAt.value, mostResults);
+    this.results = new Uint32Array(buffer, call.resultsAt.value, maxResults);
     this.plainAt = call.plainAt.value;
     this.broughtAt = call.broughtAt.value;
   }
@@ -68,11 +68,11 @@ export class Wasm {
   addressOf(bytes: Uint8Array, start: number, end: number): number {
     // Cache the result: a slice holds thousands of records, and reading its `buffer` costs half as much as processing a
     // record.
-    if (bytes === this.lastHere) return this.lastAddress + start;
+    if (bytes === this.cachedView) return this.cachedAddress + start;
     if (bytes.buffer === this.memory.buffer) {
-      this.lastHere = bytes;
-      this.lastAddress = bytes.byteOffset;
-      return this.lastAddress + start;
+      this.cachedView = bytes;
+      this.cachedAddress = bytes.byteOffset;
+      return this.cachedAddress + start;
     }
     this.memory.set(bytes.subarray(start, end), this.broughtAt);
     return this.broughtAt;

@@ -43,8 +43,8 @@ export async function reconcileObjects(
     if (chunkSubject.test(message.name)) unclaimed.set(message.name, (unclaimed.get(message.name) ?? 0) + 1);
     const metadata = readMetadata(message);
     if (metadata === undefined || metadata.chunks === 0) return;
-    const isWhole = unclaimed.get(metadata.chunkSubject) === metadata.chunks;
-    if (!isWhole && latestMetadata.has(metadata.chunkSubject)) inconsistent.push(metadata.name);
+    const isComplete = unclaimed.get(metadata.chunkSubject) === metadata.chunks;
+    if (!isComplete && latestMetadata.has(metadata.chunkSubject)) inconsistent.push(metadata.name);
     unclaimed.delete(metadata.chunkSubject);
   });
 

@@ -11,16 +11,16 @@ import { subjectMatcher } from '../../util/subjectFilter';
 import type { MessageIndex, Section } from './messageIndex';
 import type { MessageRecord } from './messageRecords';
 import { readSections, type ArchiveBytes } from './readSections';
-import { hashTokens } from './subjectSieve';
+import { hashTokens } from './subjectBloomFilter';
 
 /**
  * Maximum number of sections read in one batch from a seekable archive, before checking whether enough messages were
  * found.
  */
-const mostAtOnce = 16;
+const maxBatchSections = 16;
 /** Maximum subject length in bytes. Matches the server's default limit for a protocol line. */
-const mostOfSubject = 4096;
-const afterAll = 2n ** 64n;
+const maxSubjectBytes = 4096;
+const pastLastSequence = 2n ** 64n;
 
 /**
  * Reads one page of messages from an archive. Reads only the sections that may contain matching messages.
@@ -32,7 +32,7 @@ export async function readArchivePage(
   archive: ArchiveBytes,
   query: MessageQuery,
 ): Promise<MessagePage> {
-  const { from, since, before = afterAll, limit, subject } = query;
+  const { from, since, before = pastLastSequence, limit, subject } = query;
   const search = new Search(index, archive, subject);
   const shown = (records: MessageRecord[]) => ({
     messages: records.map((record) => toMessage(record, shownOfBody(limit))),
@@ -73,7 +73,7 @@ class Search {
   async sequenceAt(time: bigint): Promise<bigint> {
     const sections = this.sections.filter(({ newest }) => newest >= Number(time));
     const [first] = await this.first(sections, 1, ({ nanoseconds }) => nanoseconds >= time);
-    return first?.seq ?? afterAll;
+    return first?.seq ?? pastLastSequence;
   }
 
   async lastBefore(before: bigint, count: number): Promise<MessageRecord[]> {
@@ -91,11 +91,11 @@ class Search {
     return found;
   }
 
-  private async first(sections: Section[], count: number, isWanted: (record: MessageRecord) => boolean) {
+  private async first(sections: Section[], count: number, isMatch: (record: MessageRecord) => boolean) {
     const found: MessageRecord[] = [];
     for (const batch of this.batches(sections)) {
       await readSections(this.index, this.archive, batch, (record) => {
-        if (found.length < count && isWanted(record) && this.hasSubject(record)) found.push(copyOf(record));
+        if (found.length < count && isMatch(record) && this.hasSubject(record)) found.push(copyOf(record));
       });
       if (found.length === count) break;
     }
@@ -104,8 +104,8 @@ class Search {
 
   /** Yields batches that double in size, so that a typical page reads one section and a long search needs few reads. */
   private *batches(sections: readonly Section[]): Generator<Section[], void> {
-    const most = this.archive.canSeek ? mostAtOnce : Infinity;
-    for (let at = 0, size = 1; at < sections.length; at += size, size = Math.min(at, most)) {
+    const max = this.archive.canSeek ? maxBatchSections : Infinity;
+    for (let at = 0, size = 1; at < sections.length; at += size, size = Math.min(at, max)) {
       yield sections.slice(at, at + size);
     }
   }
@@ -117,19 +117,19 @@ class Search {
 
 /** Copies a record into its own buffer. The subject, headers and body are each truncated to a maximum length. */
 function copyOf(record: MessageRecord): MessageRecord {
-  const part = (at: number, size: number, most: number) => record.bytes.subarray(at, at + Math.min(size, most));
-  const subject = part(record.subjectAt, record.subjectSize, mostOfSubject);
+  const part = (at: number, size: number, max: number) => record.bytes.subarray(at, at + Math.min(size, max));
+  const subject = part(record.subjectAt, record.subjectSize, maxSubjectBytes);
   const headers = part(record.headersAt, record.headersSize, mostShownOfBody);
   const body = part(record.headersAt + record.headersSize, record.bodySize, mostShownOfBody);
-  const places = { subjectAt: 0, subjectSize: subject.length, headersAt: subject.length, headersSize: headers.length };
-  return { ...record, ...places, bytes: Buffer.concat([subject, headers, body]) };
+  const offsets = { subjectAt: 0, subjectSize: subject.length, headersAt: subject.length, headersSize: headers.length };
+  return { ...record, ...offsets, bytes: Buffer.concat([subject, headers, body]) };
 }
 
 function subjectOf({ bytes, subjectAt, subjectSize }: MessageRecord): string {
   return bytes.toString('utf8', subjectAt, subjectAt + subjectSize);
 }
 
-function toMessage(record: MessageRecord, mostOfBody: number): StoredMessage {
+function toMessage(record: MessageRecord, maxBodyBytes: number): StoredMessage {
   const { bytes, seq, nanoseconds, headersAt, headersSize, bodySize } = record;
   const bodyAt = headersAt + headersSize;
   return {
@@ -137,7 +137,7 @@ function toMessage(record: MessageRecord, mostOfBody: number): StoredMessage {
     time: timeOfNanoseconds(nanoseconds),
     subject: subjectOf(record),
     headers: readMessageHeaders(bytes.subarray(headersAt, bodyAt)),
-    body: new Uint8Array(bytes.subarray(bodyAt, bodyAt + mostOfBody)),
+    body: new Uint8Array(bytes.subarray(bodyAt, bodyAt + maxBodyBytes)),
     bodySize,
   };
 }

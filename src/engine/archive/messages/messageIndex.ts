@@ -3,8 +3,8 @@ import type { ArchiveFormat, ArchiveSummary } from '../../model';
 import { damaged } from '../bytes/failure';
 import type { KeptRecords, MessageObserver } from '../bytes/messageObserver';
 import type { SequenceSet } from '../bytes/sequenceSet';
-import { isAbove, wholeNumber } from '../bytes/wholeNumber';
-import { SubjectSieve } from './subjectSieve';
+import { isAbove, uint64FromHalves } from '../bytes/uint64';
+import { SubjectBloomFilter } from './subjectBloomFilter';
 
 /** A run of consecutive records in an archive that is read as a unit. */
 export interface Section {
@@ -17,7 +17,7 @@ export interface Section {
   lastSeq: bigint;
   /** Newest timestamp in the section, in nanoseconds since the Unix epoch (rounded). */
   newest: number;
-  subjects: SubjectSieve | undefined;
+  subjects: SubjectBloomFilter | undefined;
 }
 
 /** A point where decompression can start: an offset in the archive and the corresponding uncompressed offset. */
@@ -43,7 +43,7 @@ export interface MessageIndex {
  * Maximum number of sections with a Bloom filter, which caps the filters at 32 MiB. Later sections are read for every
  * subject.
  */
-const mostSieves = 16 * 1024;
+const maxBloomFilters = 16 * 1024;
 
 /**
  * Returns the target section size at `position`. Sections grow after 4 GiB, so that their number is logarithmic in the
@@ -75,11 +75,11 @@ export class MessageIndexer implements MessageObserver {
 
   message(offset: number, size: number, high: number, low: number, nanoseconds: number): void {
     if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
-      throw damaged(`message ${wholeNumber(high, low)} is out of order`);
+      throw damaged(`message ${uint64FromHalves(high, low)} is out of order`);
     }
     const position = this.inBlock.position + offset;
     if (this.open !== undefined && position - this.open.begin >= sectionBytesAt(position)) this.close();
-    const section = (this.open ??= this.sectionAt(position, wholeNumber(high, low)));
+    const section = (this.open ??= this.sectionAt(position, uint64FromHalves(high, low)));
     section.end = position + size;
     section.newest = Math.max(section.newest, nanoseconds);
     this.lastHigh = high;
@@ -105,13 +105,13 @@ export class MessageIndexer implements MessageObserver {
   }
 
   private sectionAt(begin: number, firstSeq: bigint): Section {
-    const subjects = this.sections.length < mostSieves ? new SubjectSieve() : undefined;
+    const subjects = this.sections.length < maxBloomFilters ? new SubjectBloomFilter() : undefined;
     return { begin, end: begin, block: this.inBlock.index, firstSeq, lastSeq: firstSeq, newest: 0, subjects };
   }
 
   private close(): void {
     if (this.open === undefined) return;
-    this.sections.push({ ...this.open, lastSeq: wholeNumber(this.lastHigh, this.lastLow) });
+    this.sections.push({ ...this.open, lastSeq: uint64FromHalves(this.lastHigh, this.lastLow) });
     this.open = undefined;
   }
 }

@@ -26,7 +26,7 @@ type ReadHead = (bytes: Buffer) => MessageRecord | number;
  * Maximum number of bytes buffered per record. The server accepts messages of up to 64 MiB, all of which may be
  * headers.
  */
-const mostHeld = 2 * limits.record + limits.entryName;
+const maxBufferedBytes = 2 * limits.record + limits.entryName;
 
 /**
  * Creates a reader for the records of one section of a verified archive. It accepts slices of any size. Erased records
@@ -34,16 +34,16 @@ const mostHeld = 2 * limits.record + limits.entryName;
  *
  * @param onRecord Receives each record. Its bytes are valid only during the call.
  */
-export function createRecordReader(format: ArchiveFormat, take: (record: MessageRecord) => void): ItemReader {
+export function createRecordReader(format: ArchiveFormat, onRecord: (record: MessageRecord) => void): ItemReader {
   const readHead = format === 'v1' ? readBlockRecord : readEntry;
   return new ItemReader((bytes, start, end) => {
     const record = readHead(Buffer.from(bytes.buffer, bytes.byteOffset + start, end - start));
     if (typeof record === 'number') return -record;
     const needed = record.headersAt + record.headersSize + Math.min(record.bodySize, mostShownOfBody);
     if (end - start < needed) return -needed;
-    take(record);
+    onRecord(record);
     return record.size;
-  }, mostHeld);
+  }, maxBufferedBytes);
 }
 
 /**

@@ -12,13 +12,13 @@ export interface ArchiveBytes {
 }
 
 /** Sections that are decompressed in a single pass. */
-interface Stretch {
+interface ReadRange {
   from: SeekPoint;
   to: SeekPoint;
   sections: Section[];
 }
 
-type Take = (record: MessageRecord) => void;
+type RecordCallback = (record: MessageRecord) => void;
 
 /**
  * Passes the messages of the given sections to a callback in order, skipping deleted messages.
@@ -28,16 +28,16 @@ type Take = (record: MessageRecord) => void;
 export async function readSections(
   index: MessageIndex,
   archive: ArchiveBytes,
-  wanted: readonly Section[],
-  take: Take,
+  requestedSections: readonly Section[],
+  onRecord: RecordCallback,
 ): Promise<void> {
-  for (const { from, to, sections } of stretchesOf(index.points, wanted, archive.canSeek)) {
+  for (const { from, to, sections } of groupIntoReadRanges(index.points, requestedSections, archive.canSeek)) {
     let { position } = from;
     let reader: ItemReader | undefined;
     const decoder = new S2Decoder((plain) => {
       const end = position + plain.length;
       for (let section = sections[0]; section !== undefined && section.begin < end; section = sections[0]) {
-        reader ??= readerOf(index, section, take);
+        reader ??= createSectionReader(index, section, onRecord);
         reader.write(plain.subarray(Math.max(0, section.begin - position), section.end - position));
         if (section.end > end) break;
         reader = undefined;
@@ -51,32 +51,32 @@ export async function readSections(
   }
 }
 
-function readerOf({ format, kept }: MessageIndex, { firstSeq, lastSeq }: Section, take: Take): ItemReader {
+function createSectionReader({ format, kept }: MessageIndex, { firstSeq, lastSeq }: Section, onRecord: RecordCallback): ItemReader {
   // If a sequence was written twice, the server keeps the first record.
   let next = firstSeq;
   return createRecordReader(format, (record) => {
     const { seq } = record;
     if (seq < next || seq > lastSeq) return;
     next = seq + 1n;
-    if (kept?.has(Number(seq >> 32n), Number(seq & 0xffff_ffffn)) !== false) take(record);
+    if (kept?.has(Number(seq >> 32n), Number(seq & 0xffff_ffffn)) !== false) onRecord(record);
   });
 }
 
-function stretchesOf(points: readonly SeekPoint[], sections: readonly Section[], canSeek: boolean): Stretch[] {
-  const stretches: Stretch[] = [];
+function groupIntoReadRanges(points: readonly SeekPoint[], sections: readonly Section[], canSeek: boolean): ReadRange[] {
+  const ranges: ReadRange[] = [];
   let at = 0;
   for (const section of sections) {
     while (points[at + 1]!.position <= section.begin) at++;
     const from = points[at]!;
     while (points[at + 1]!.position < section.end) at++;
     const to = points[at + 1]!;
-    const last = stretches.at(-1);
+    const last = ranges.at(-1);
     if (last === undefined || (canSeek && last.to.position < from.position)) {
-      stretches.push({ from, to, sections: [section] });
+      ranges.push({ from, to, sections: [section] });
     } else {
       last.to = to;
       last.sections.push(section);
     }
   }
-  return stretches;
+  return ranges;
 }

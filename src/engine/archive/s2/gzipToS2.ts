@@ -23,7 +23,7 @@ export async function* gzipToS2(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
   const piped = pipeline(Readable.from(chunks, { objectMode: false }), gunzip);
   // A pipeline error also surfaces in the loop below.
   piped.catch(() => undefined);
-  const tar = new EndedTar();
+  const tar = new TarEndTrimmer();
   try {
     for await (const plain of gunzip as AsyncIterable<Buffer>) yield* tar.add(plain);
     yield* tar.end();
@@ -36,7 +36,7 @@ export async function* gzipToS2(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
 }
 
 /** Trims the trailing zeros of a tar to its two end-of-archive blocks. */
-class EndedTar {
+class TarEndTrimmer {
   private readonly s2 = new S2Writer();
   private total = 0;
   /** Number of trailing zero bytes held back because they may be the end of the tar. */

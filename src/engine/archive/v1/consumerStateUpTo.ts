@@ -16,7 +16,7 @@ interface Entries {
 }
 
 /** A truncated consumer state, never larger than the original. Servers ignore any bytes that follow it. */
-export interface CutState {
+export interface TruncatedConsumerState {
   bytes: Uint8Array;
   position: ConsumerPosition;
 }
@@ -29,7 +29,7 @@ export interface CutState {
  *
  * @param bytes The `o.dat` that `position` was parsed from.
  */
-export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition, lastSeq: bigint): CutState {
+export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition, lastSeq: bigint): TruncatedConsumerState {
   const { ackFloor, delivered, ackPending } = position;
   const reader = new VarintReader().at(bytes, headSize, bytes.length);
   for (let i = 0; i < 5; i++) reader.read();
@@ -53,10 +53,10 @@ export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition,
   };
   const stillPending = keep(pending);
   reader.read();
-  const again = { at: reader.position, count: position.redelivered, more: 1 };
-  const stillAgain = keep(again);
+  const redeliveredEntries = { at: reader.position, count: position.redelivered, more: 1 };
+  const stillRedelivered = keep(redeliveredEntries);
 
-  const write = (floor: SequencePair): CutState => {
+  const write = (floor: SequencePair): TruncatedConsumerState => {
     const out = new StateWriter(bytes);
     const entry = (seq: bigint, from: number, to: number) => {
       out.number(BigInt.asUintN(64, seq - floor.stream));
@@ -64,20 +64,20 @@ export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition,
     };
     out.copy(0, headSize);
     // Version 1 stores the delivered sequences relative to the ack floor.
-    const above = (number: bigint, base: bigint) => (isFirstVersion && base > 1n ? number - (base - 1n) : number);
+    const relativeTo = (number: bigint, base: bigint) => (isFirstVersion && base > 1n ? number - (base - 1n) : number);
     for (const number of [floor.consumer, floor.stream]) out.number(number);
-    out.number(above(delivered.consumer, floor.consumer));
-    out.number(above(lastSeq, floor.stream));
+    out.number(relativeTo(delivered.consumer, floor.consumer));
+    out.number(relativeTo(lastSeq, floor.stream));
     out.number(BigInt(stillPending));
     if (stillPending > 0) out.copy(timeAt, pending.at);
     keep(pending, entry);
-    out.number(BigInt(stillAgain));
-    keep(again, entry);
+    out.number(BigInt(stillRedelivered));
+    keep(redeliveredEntries, entry);
     const cut = { delivered: { consumer: delivered.consumer, stream: lastSeq }, ackFloor: floor };
-    return { bytes: out.written(), position: { ...cut, ackPending: stillPending, redelivered: stillAgain } };
+    return { bytes: out.written(), position: { ...cut, ackPending: stillPending, redelivered: stillRedelivered } };
   };
   // The server advances the ack floor once no acknowledgments are pending.
-  const settled = ackPending > 0 && stillPending === 0 && stillAgain === 0;
+  const settled = ackPending > 0 && stillPending === 0 && stillRedelivered === 0;
   const moved = settled ? write({ consumer: delivered.consumer, stream: lastSeq }) : undefined;
   if (moved !== undefined && moved.bytes.length <= bytes.length) return moved;
   return write({ ...ackFloor, stream: ackFloor.stream < lastSeq ? ackFloor.stream : lastSeq });

@@ -7,7 +7,7 @@ import type { SequenceSet } from '../bytes/sequenceSet';
 import type { SourceTally } from '../bytes/sourceTally';
 import type { SpreadTally } from '../bytes/spreadTally';
 import { loadWasm, messageFlags } from '../bytes/wasm';
-import { isAbove, wholeNumber } from '../bytes/wholeNumber';
+import { isAbove, uint64FromHalves } from '../bytes/uint64';
 
 const hasHeadersBit = 0x8000_0000;
 /** Flags in the upper half of a sequence: erased or skipped, and tombstone (server 2.10 and later). */
@@ -79,7 +79,7 @@ export class MessageBlockScanner {
   private lastHigh = 0;
   private lastLow = 0;
   /** Whether any record so far had a non-consecutive sequence. */
-  private isUneven = false;
+  private hasNonConsecutiveRecords = false;
   /** Number of sequences after the first live record that have no record. */
   private missing = 0;
   private tombstoneHigh = 0;
@@ -115,9 +115,9 @@ export class MessageBlockScanner {
   /** @throws BackupError `archiveDamaged` if the block ends inside a record. */
   end(): ScannedBlock {
     if (this.items.inItem) throw damaged(`the record at byte ${this.offset} extends past the end of the block`);
-    this.tellTimes();
-    const last = wholeNumber(this.lastHigh, this.lastLow);
-    const tombstone = wholeNumber(this.tombstoneHigh, this.tombstoneLow);
+    this.mergeTimesIntoTally();
+    const last = uint64FromHalves(this.lastHigh, this.lastLow);
+    const tombstone = uint64FromHalves(this.tombstoneHigh, this.tombstoneLow);
     const indexed = this.blockIndex?.firstSeq ?? 0n;
     return {
       index: this.index,
@@ -144,13 +144,13 @@ export class MessageBlockScanner {
     const flags = wasm.call.record(wasm.addressOf(bytes, start, start + size));
     const low = results[0]!;
     const high = results[1]!;
-    if (flags < 0) throw this.fault(flags, wholeNumber(high & ~(erasedBit | tombstoneBit), low));
+    if (flags < 0) throw this.createRecordError(flags, uint64FromHalves(high & ~(erasedBit | tombstoneBit), low));
     this.checksumLow = results[8]!;
     this.checksumHigh = results[9]!;
     if (this.count(high, low, size)) {
       const timeLow = results[2]!;
       const timeHigh = results[3]!;
-      this.keepTime(timeHigh, timeLow);
+      this.trackTime(timeHigh, timeLow);
       if ((flags & messageFlags.hasTtl) !== 0) tally.expiring++;
       if ((flags & messageFlags.hasOddForm) !== 0) tally.oddMessages++;
       const { spread, sources, observer } = tally;
@@ -164,7 +164,7 @@ export class MessageBlockScanner {
     return size;
   }
 
-  private fault(flags: number, sequence: bigint): Error {
+  private createRecordError(flags: number, sequence: bigint): Error {
     const record = `the record at byte ${this.offset}`;
     if (flags === messageFlags.subjectTooLong)
       return damaged(`${record} has a subject that extends past the end of the record`);
@@ -192,15 +192,15 @@ export class MessageBlockScanner {
     if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
       // Repeated sequence. Servers 2.10 and later keep the first record. Server 2.9 would keep both, but never writes
       // such a block.
-      this.isUneven = true;
+      this.hasNonConsecutiveRecords = true;
       if (this.blockIndex === undefined || (flagged & erasedBit) !== 0) return false;
-      throw damaged(`the record at byte ${this.offset}, sequence ${wholeNumber(high, low)}, is out of order`);
+      throw damaged(`the record at byte ${this.offset}, sequence ${uint64FromHalves(high, low)}, is out of order`);
     }
     this.checkGap(high, low);
     this.lastHigh = high;
     this.lastLow = low;
     if ((flagged & erasedBit) !== 0 || this.blockIndex?.isDeleted(high, low) === true) return false;
-    if (this.isUneven) this.tally.hasGaps = true;
+    if (this.hasNonConsecutiveRecords) this.tally.hasGaps = true;
     this.tally.live.add(high, low);
     this.tally.liveBytes += size;
     this.messages++;
@@ -215,10 +215,10 @@ export class MessageBlockScanner {
   private checkGap(high: number, low: number): void {
     const isFirst = this.lastHigh === 0 && this.lastLow === 0;
     if (isFirst || (high === this.lastHigh && low === this.lastLow + 1)) return;
-    this.isUneven = true;
-    this.keepMissing((high - this.lastHigh) * 0x1_0000_0000 + low - this.lastLow - 1);
+    this.hasNonConsecutiveRecords = true;
+    this.countMissing((high - this.lastHigh) * 0x1_0000_0000 + low - this.lastLow - 1);
     if (this.blockIndex === undefined) return;
-    const [last, seq] = [wholeNumber(this.lastHigh, this.lastLow), wholeNumber(high, low)];
+    const [last, seq] = [uint64FromHalves(this.lastHigh, this.lastLow), uint64FromHalves(high, low)];
     if (this.blockIndex.explainsGap(last + 1n, seq - 1n)) return;
     throw damaged(`messages are missing between sequences ${last} and ${seq}`);
   }
@@ -227,14 +227,14 @@ export class MessageBlockScanner {
    * Counts missing sequences and enforces their limit. The server processes each one individually and allocates memory
    * for it, except for those before the first message, which it skips in one step.
    */
-  private keepMissing(count: number): void {
+  private countMissing(count: number): void {
     if (this.messages === 0) return;
     this.missing += count;
     if (this.missing <= limits.missingInBlock) return;
     throw damaged(`the record at byte ${this.offset} skips ${count} sequences, which exceeds the limit for a block`);
   }
 
-  private keepTime(high: number, low: number): void {
+  private trackTime(high: number, low: number): void {
     if (isAbove(high, low, this.lastTimeHigh, this.lastTimeLow)) {
       this.lastTimeHigh = high;
       this.lastTimeLow = low;
@@ -244,10 +244,10 @@ export class MessageBlockScanner {
     this.firstTimeLow = low;
   }
 
-  private tellTimes(): void {
+  private mergeTimesIntoTally(): void {
     if (this.firstTimeHigh < 0) return;
-    const first = wholeNumber(this.firstTimeHigh, this.firstTimeLow);
-    const last = wholeNumber(this.lastTimeHigh, this.lastTimeLow);
+    const first = uint64FromHalves(this.firstTimeHigh, this.firstTimeLow);
+    const last = uint64FromHalves(this.lastTimeHigh, this.lastTimeLow);
     const { times } = this.tally;
     this.tally.times = {
       first: times !== undefined && times.first < first ? times.first : first,

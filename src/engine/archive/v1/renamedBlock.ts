@@ -10,8 +10,8 @@ const hashSize = 8;
 /** Rewrites a message block as it streams through, recomputing the checksum of each record with a new key. */
 export class RenamedBlock {
   private readonly items = new ItemReader((bytes, start, end) => this.rename(bytes, start, end), limits.record);
-  private readonly was = new Uint8Array(hashSize);
-  private readonly is = new Uint8Array(hashSize);
+  private readonly oldChecksum = new Uint8Array(hashSize);
+  private readonly newChecksum = new Uint8Array(hashSize);
   private hashed = new Uint8Array(64 * 1024);
 
   constructor(
@@ -29,9 +29,9 @@ export class RenamedBlock {
   }
 
   /** @returns The block's last eight bytes before and after the rewrite, or zeros if the block is empty. */
-  finish(): { was: Uint8Array; is: Uint8Array } {
+  finish(): { oldChecksum: Uint8Array; newChecksum: Uint8Array } {
     if (this.items.inItem) throw damaged('a record extends past the end of the block');
-    return { was: this.was, is: this.is };
+    return { oldChecksum: this.oldChecksum, newChecksum: this.newChecksum };
   }
 
   private rename(bytes: Uint8Array, start: number, end: number): number {
@@ -46,9 +46,9 @@ export class RenamedBlock {
     if (end - start < size) return -size;
     const record = bytes.subarray(start, start + size);
     const checksum = record.subarray(size - hashSize);
-    this.was.set(checksum);
+    this.oldChecksum.set(checksum);
     checksum.set(hash64(this.key, this.hashedPart(record, subjectEnd, rest)));
-    this.is.set(checksum);
+    this.newChecksum.set(checksum);
     this.write(record);
     return size;
   }

@@ -36,7 +36,7 @@ export interface StreamChanges {
 }
 
 /** A buffered file and its tar header blocks. */
-interface HeldFile {
+interface BufferedFile {
   headers: Uint8Array[];
   bytes: Uint8Array;
 }
@@ -56,10 +56,10 @@ export class RenamedTar {
   private sum = '';
   /** Creation time of the stream. Also used for added consumers, whose creation time is unknown. */
   private created: JsonObject = {};
-  private blockIndex: HeldFile | undefined;
-  private streamIndex: HeldFile | undefined;
+  private blockIndex: BufferedFile | undefined;
+  private streamIndex: BufferedFile | undefined;
   /** The last eight bytes of the most recent block, before and after the rewrite. */
-  private end: { was: Uint8Array; is: Uint8Array } | undefined;
+  private lastBlockChecksum: { oldChecksum: Uint8Array; newChecksum: Uint8Array } | undefined;
 
   /**
    * @param write Receives the output, in memory that may be reused after the call.
@@ -94,7 +94,7 @@ export class RenamedTar {
   private openFile(written: string, size: number): FileSink {
     const path = written.replaceAll('\\', '/');
     const headers = this.headers.splice(0);
-    if (path !== written) withSlashes(headers);
+    if (path !== written) normalizeSlashes(headers);
     const [, block, kind] = /^msgs\/(\d+)\.(blk|idx|fss)$/.exec(path) ?? [];
     if (kind === 'blk') return this.openBlock(Number(block), headers, size);
     // Drop the file. The server rebuilds it, and would reject one that was written for another stream name.
@@ -121,7 +121,7 @@ export class RenamedTar {
       return collectFile(size, limits.metadata, () => this.writeFile({ headers, bytes: Buffer.from(this.sum) }));
     }
     headers.forEach(this.write);
-    return { write: this.write, end: () => this.fillUp(size) };
+    return { write: this.write, end: () => this.writePadding(size) };
   }
 
   private streamMeta(meta: JsonObject): JsonObject {
@@ -133,10 +133,10 @@ export class RenamedTar {
   private consumerMeta(bytes: Uint8Array): Uint8Array {
     if (this.changes === undefined && this.redirect === undefined) return bytes;
     const meta = parseObject(bytes, 'the file', ['Name']);
-    const most = this.changes === undefined ? Infinity : (this.changes.config.num_replicas ?? 1);
+    const maxReplicas = this.changes === undefined ? Infinity : (this.changes.config.num_replicas ?? 1);
     const subject = this.redirect?.(meta);
     const changed = {
-      ...(Number(meta['num_replicas'] ?? 0) > most ? { num_replicas: most } : {}),
+      ...(Number(meta['num_replicas'] ?? 0) > maxReplicas ? { num_replicas: maxReplicas } : {}),
       ...(subject === undefined ? {} : { deliver_subject: subject }),
     };
     return Object.keys(changed).length === 0 ? bytes : Buffer.from(stringifyJson({ ...meta, ...changed }));
@@ -150,7 +150,7 @@ export class RenamedTar {
     this.writeFile({ headers: at('o.dat'), bytes: settledState(after) });
   }
 
-  private writeMeta(file: HeldFile, key: Uint8Array): void {
+  private writeMeta(file: BufferedFile, key: Uint8Array): void {
     this.sum = Buffer.from(hash64(key, file.bytes)).toString('hex');
     this.writeFile(file);
   }
@@ -165,8 +165,8 @@ export class RenamedTar {
     return {
       write: (bytes) => block.take(bytes),
       end: () => {
-        this.end = block.finish();
-        this.fillUp(size);
+        this.lastBlockChecksum = block.finish();
+        this.writePadding(size);
       },
     };
   }
@@ -175,20 +175,20 @@ export class RenamedTar {
    * Buffers a block that has an `N.idx`, because the index is written first and needs the block's new checksum. Such
    * blocks come from server 2.9, which starts a new block after 8 MiB.
    */
-  private openIndexedBlock(index: HeldFile, headers: Uint8Array[], size: number, key: Uint8Array): FileSink {
+  private openIndexedBlock(index: BufferedFile, headers: Uint8Array[], size: number, key: Uint8Array): FileSink {
     return collectFile(size, limits.heldFile, (bytes) => {
       // The checksums are rewritten in place.
       const block = new RenamedBlock(key, () => undefined);
       block.take(bytes);
-      this.end = block.finish();
-      this.renewEnd(index.bytes, checksumIn(index.bytes));
+      this.lastBlockChecksum = block.finish();
+      this.updateBlockChecksum(index.bytes, findChecksumOffset(index.bytes));
       this.writeFile(index);
       this.writeFile({ headers, bytes });
     });
   }
 
   private openStreamIndex(headers: Uint8Array[], size: number): FileSink {
-    if (this.end !== undefined) return this.renameIndex(headers, size);
+    if (this.lastBlockChecksum !== undefined) return this.renameIndex(headers, size);
     return collectFile(size, limits.heldFile, (bytes) => (this.streamIndex = { headers, bytes }));
   }
 
@@ -217,29 +217,29 @@ export class RenamedTar {
         left -= bytes.length;
       },
       end: () => {
-        this.renewEnd(ending, 0);
+        this.updateBlockChecksum(ending, 0);
         hash.append(ending.subarray(0, hashSize));
         ending.set(hash.digest(), hashSize);
         this.write(ending);
-        this.fillUp(size);
+        this.writePadding(size);
       },
     };
   }
 
   /** Updates the block checksum in an index if it matched before the rewrite. An index that was stale remains stale. */
-  private renewEnd(index: Uint8Array, at: number): void {
-    if (this.end?.was.every((byte, i) => byte === index[at + i]) === true) index.set(this.end.is, at);
+  private updateBlockChecksum(index: Uint8Array, at: number): void {
+    if (this.lastBlockChecksum?.oldChecksum.every((byte, i) => byte === index[at + i]) === true) index.set(this.lastBlockChecksum.newChecksum, at);
   }
 
-  private writeFile({ headers, bytes }: HeldFile): void {
+  private writeFile({ headers, bytes }: BufferedFile): void {
     const last = headers.at(-1);
     if (last !== undefined) setSize(Buffer.from(last.buffer, last.byteOffset, last.length), bytes.length);
     headers.forEach(this.write);
     this.write(bytes);
-    this.fillUp(bytes.length);
+    this.writePadding(bytes.length);
   }
 
-  private fillUp(size: number): void {
+  private writePadding(size: number): void {
     this.write(new Uint8Array((tarBlock - (size % tarBlock)) % tarBlock));
   }
 }
@@ -250,7 +250,7 @@ const [checksumStart, checksumEnd] = [148, 156];
  * Replaces backslashes with slashes in a file's headers, where they occur only in the path. Only a server on Windows
  * can find a file whose path contains backslashes.
  */
-function withSlashes(headers: readonly Uint8Array[]): void {
+function normalizeSlashes(headers: readonly Uint8Array[]): void {
   const [backslash, slash, space] = Buffer.from('\\/ ');
   for (const [index, block] of headers.entries()) {
     block.forEach((byte, at) => byte === backslash && (block[at] = slash!));
@@ -270,7 +270,7 @@ function setSize(block: Buffer, size: number): void {
 }
 
 /** Returns the offset of the block checksum in an `N.idx`. */
-function checksumIn(index: Uint8Array): number {
+function findChecksumOffset(index: Uint8Array): number {
   let at = 1;
   for (let numbers = numbersOfBlockIndex; numbers > 0; at++) {
     if (at >= index.length) throw damaged('a block index is truncated');

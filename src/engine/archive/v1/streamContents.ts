@@ -140,7 +140,7 @@ export class StreamContents {
       );
     if (kept.reduce((sum, block) => sum + messagesOf(block), 0n) !== index.messages) return false;
     if (kept.reduce((sum, block) => sum + block.bytes, 0n) !== index.bytes) return false;
-    if (kept.reduce((most, { lastSeq }) => (lastSeq > most ? lastSeq : most), 0n) !== index.lastSeq) return false;
+    if (kept.reduce((highest, { lastSeq }) => (lastSeq > highest ? lastSeq : highest), 0n) !== index.lastSeq) return false;
     const first = kept[0]?.firstSeq ?? 0n;
     if (first > 1n && first !== index.firstSeq) return false;
     this.checkClaimed(index, kept);
@@ -203,13 +203,13 @@ export class StreamContents {
       if (last > lastSeq) lastSeq = last;
     }
     const startsAt = BigInt(config.first_seq ?? 0);
-    const orStart = (last: bigint) => (live.size === 0 && startsAt > last ? startsAt - 1n : last);
-    this.endsAt = orStart(lastSeq);
+    const applyFirstSeq = (last: bigint) => (live.size === 0 && startsAt > last ? startsAt - 1n : last);
+    this.endsAt = applyFirstSeq(lastSeq);
     // A stale index still records the last assigned sequence, although not every server version uses it.
-    const givenOut = this.streamIndex?.lastSeq ?? 0n;
-    const knowsLater = givenOut > lastSeq;
-    if (knowsLater) lastSeq = givenOut;
-    lastSeq = orStart(lastSeq);
+    const lastAssignedSeq = this.streamIndex?.lastSeq ?? 0n;
+    const hasLaterSeqInIndex = lastAssignedSeq > lastSeq;
+    if (hasLaterSeqInIndex) lastSeq = lastAssignedSeq;
+    lastSeq = applyFirstSeq(lastSeq);
     const firstSeq = live.first() ?? firstOfEmpty(lastSeq);
     return {
       messages: live.size - uncounted,
@@ -219,7 +219,7 @@ export class StreamContents {
       lastSeq,
       // The sizes of records deleted by a later tombstone are not tracked, and removals by limits leave no trace in the
       // blocks.
-      exact: counted && !knowsLater && deleted === 0 && (indexed || !hasLimits(config)),
+      exact: counted && !hasLaterSeqInIndex && deleted === 0 && (indexed || !hasLimits(config)),
       hasTombstones: this.tally.hasTombstones,
       ...this.spreadIn([{ firstSeq, lastSeq }]),
     };

@@ -9,7 +9,7 @@ import type {
   ReplacedFile,
   StreamConfig,
 } from '../../model';
-import { wrongName } from '../../util/heldName';
+import { describeInvalidName } from '../../util/existingName';
 import { readBlockIndex } from './blockIndex';
 import { readConsumerState } from './consumerState';
 import { consumerStateUpTo } from './consumerStateUpTo';
@@ -41,7 +41,7 @@ interface ConsumerFiles {
 }
 
 /** The compressed chunk whose content is being read. */
-export interface ChunkAround {
+export interface CurrentChunk {
   /** Start of the chunk, as an offset in the archive and in the uncompressed content. */
   readonly chunkStart: { readonly compressed: number; readonly plain: number };
   /** Offset of the end of the chunk in the archive. */
@@ -70,7 +70,7 @@ export class TarArchiveReader {
   /** @param options Verifier options. If they have no stream name, the name in the archive is used. */
   constructor(
     private readonly options: { stream?: string; sent?: Partial<StreamConfig>; observer?: MessageObserver | undefined },
-    private readonly chunk: ChunkAround,
+    private readonly chunk: CurrentChunk,
   ) {
     const hashKeyOf = (json: JsonObject) => hashKeys.stream(streamFromMeta(json).config.name);
     this.meta = new MetaFile('', hashKeyOf);
@@ -112,9 +112,9 @@ export class TarArchiveReader {
     if (this.paths.has(path)) throw damaged(`${path} appears twice`);
     this.paths.add(path);
     if (path.startsWith('obs/')) this.sumUp();
-    return naming(
+    return withPathInErrors(
       path,
-      within(path, () => this.sinkFor(path, size)),
+      prefixErrors(path, () => this.sinkFor(path, size)),
     );
   }
 
@@ -127,7 +127,7 @@ export class TarArchiveReader {
       case 'msgs/index.db':
         return this.openStreamIndex(size);
       case 'errors.txt':
-        return collectFile(size, limits.metadata, failOfServer);
+        return collectFile(size, limits.metadata, throwServerError);
     }
     // Reject leading zeros: the server opens block 9 as `9.blk`, even if it found it as `09.blk`.
     const [, number, kind] = /^msgs\/([1-9]\d{0,9})\.(blk|idx|fss)$/.exec(path) ?? [];
@@ -168,7 +168,7 @@ export class TarArchiveReader {
    * Wraps a sink so that it passes the file's location to `whenDone` at the end. The callback is skipped for an empty
    * file.
    */
-  private placed(size: number, sink: FileSink, whenDone: (place: FilePlace) => void): FileSink {
+  private trackLocation(size: number, sink: FileSink, whenDone: (place: FilePlace) => void): FileSink {
     let start: { begin: number; from: number; at: number } | undefined;
     return {
       write: (bytes) => {
@@ -194,7 +194,7 @@ export class TarArchiveReader {
     });
     let index: StreamIndex | undefined;
     const sink = { write: (bytes: Uint8Array) => reader.write(bytes), end: () => void (index = reader.end()) };
-    return this.placed(size, sink, (place) => {
+    return this.trackLocation(size, sink, (place) => {
       if (index === undefined) return;
       this.contents.setStreamIndex(index);
       this.indexPlace = { version: index.version, ...place };
@@ -239,11 +239,11 @@ export class TarArchiveReader {
     let cut: Uint8Array | undefined;
     const state = collectFile(size, limits.consumer, (bytes) => {
       files.position = readConsumerState(bytes);
-      const last = this.lastFor(files.meta.json);
+      const last = this.maxDeliveredSeq(files.meta.json);
       if (files.position.delivered.stream <= last) return;
       ({ bytes: cut, position: files.position } = consumerStateUpTo(bytes, files.position, last));
     });
-    return this.placed(size, state, (place) => {
+    return this.trackLocation(size, state, (place) => {
       if (cut === undefined) return;
       this.aheadBytes = withinLimit(
         this.aheadBytes + cut.length,
@@ -258,16 +258,16 @@ export class TarArchiveReader {
    * Returns the highest stream sequence that a consumer may have delivered: the stream's last sequence, unless the
    * consumer is configured to start later.
    */
-  private lastFor(consumer: JsonObject = {}): bigint {
+  private maxDeliveredSeq(consumer: JsonObject = {}): bigint {
     const { endsAt } = this.contents;
     const { deliver_policy: policy, opt_start_seq: start } = consumer;
-    const isWhole = typeof start === 'bigint' || (typeof start === 'number' && Number.isInteger(start));
-    const begins = policy === 'by_start_sequence' && isWhole ? BigInt(start) - 1n : 0n;
+    const isInteger = typeof start === 'bigint' || (typeof start === 'number' && Number.isInteger(start));
+    const begins = policy === 'by_start_sequence' && isInteger ? BigInt(start) - 1n : 0n;
     return begins > endsAt ? begins : endsAt;
   }
 
   private addConsumer(name: string): ConsumerFiles {
-    const wrong = wrongName('consumer', name);
+    const wrong = describeInvalidName('consumer', name);
     if (wrong !== undefined) throw damaged(`its folder ${wrong}`);
     const key = hashKeys.consumer(this.streamOrFail().config.name, name);
     const files = { meta: new MetaFile(`obs/${name}/`, () => key, ['Name']) };
@@ -284,19 +284,19 @@ function consumerOf(name: string, files: ConsumerFiles): ConsumerSnapshot {
   return { name, config, position: files.position };
 }
 
-function failOfServer(bytes: Uint8Array): never {
+function throwServerError(bytes: Uint8Array): never {
   throw truncated(`the server aborted the snapshot: ${new TextDecoder().decode(bytes).trim()}`);
 }
 
 /** Wraps a sink so that every error message is prefixed with the file's path. */
-function naming(path: string, sink: FileSink): FileSink {
+function withPathInErrors(path: string, sink: FileSink): FileSink {
   return {
-    write: (bytes) => within(path, () => sink.write(bytes)),
-    end: () => within(path, () => sink.end()),
+    write: (bytes) => prefixErrors(path, () => sink.write(bytes)),
+    end: () => prefixErrors(path, () => sink.end()),
   };
 }
 
-function within<T>(path: string, work: () => T): T {
+function prefixErrors<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {

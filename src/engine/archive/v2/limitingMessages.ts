@@ -1,6 +1,6 @@
 import type { ArchiveSummary } from '../../model';
 import { isReadableTtl } from '../bytes/messageTtl';
-import { wholeNumber } from '../bytes/wholeNumber';
+import { uint64FromHalves } from '../bytes/uint64';
 
 /**
  * Tracks the messages that could make a server reject an entire V2 archive. Sequences are passed as two 32-bit halves.
@@ -12,22 +12,22 @@ export class LimitingMessages {
   private unreadableTtl: ArchiveSummary['unreadableTtl'];
 
   /** @param size Combined size of the headers and body in bytes. */
-  keepSize(high: number, low: number, size: number): void {
+  trackSize(high: number, low: number, size: number): void {
     if (size <= this.largest) return;
     this.largest = size;
     this.largestHigh = high;
     this.largestLow = low;
   }
 
-  keepTtl(high: number, low: number, ttl: string): void {
+  trackTtl(high: number, low: number, ttl: string): void {
     if (this.unreadableTtl === undefined && !isReadableTtl(ttl))
-      this.unreadableTtl = { seq: wholeNumber(high, low), ttl };
+      this.unreadableTtl = { seq: uint64FromHalves(high, low), ttl };
   }
 
   found(): Pick<ArchiveSummary, 'largest' | 'unreadableTtl'> {
     const { largest: size, largestHigh, largestLow, unreadableTtl } = this;
     return {
-      ...(size < 0 ? {} : { largest: { seq: wholeNumber(largestHigh, largestLow), size } }),
+      ...(size < 0 ? {} : { largest: { seq: uint64FromHalves(largestHigh, largestLow), size } }),
       ...(unreadableTtl === undefined ? {} : { unreadableTtl }),
     };
   }

@@ -7,7 +7,7 @@ import type {
   StreamConfig,
 } from '../../model';
 import { hasMessageId } from '../../util/hasMessageId';
-import { wrongName } from '../../util/heldName';
+import { describeInvalidName } from '../../util/existingName';
 import { damaged, truncated } from '../bytes/failure';
 import { ItemReader } from '../bytes/itemReader';
 import { highestSequence, limits, withinLimit } from '../bytes/limits';
@@ -21,7 +21,7 @@ import { stringifyJson } from '../../util/json/losslessJson';
 import type { ContentSummary } from '../v1/tarArchive';
 import { VarintReader } from '../bytes/varint';
 import { loadWasm, messageFlags } from '../bytes/wasm';
-import { isAbove, wholeNumber } from '../bytes/wholeNumber';
+import { isAbove, uint64FromHalves } from '../bytes/uint64';
 import { LimitingMessages } from './limitingMessages';
 import { countOf } from '../../util/countOf';
 
@@ -31,7 +31,7 @@ export const natsArchiveMagic = 'NATSARC1';
 const stateName = 'state.json';
 const consumerPrefix = 'consumers/';
 /** Maximum size in bytes of the headers that a server accepts. Larger headers are not inspected. */
-const longestHeaders = 64 * 1024;
+const maxHeaderBytes = 64 * 1024;
 /** Multiplier for the upper 32-bit half of a number. */
 const word = 0x1_0000_0000;
 /**
@@ -88,8 +88,8 @@ export class NatsArchiveReader {
   private lastHigh = 0;
   private lastLow = 0;
   /** The declared last sequence, as two 32-bit halves. */
-  private mostHigh = 0;
-  private mostLow = 0;
+  private declaredLastHigh = 0;
+  private declaredLastLow = 0;
   private readonly wasm = loadWasm();
   private readonly limiting = new LimitingMessages();
   private readonly spread: SpreadTally | undefined;
@@ -115,7 +115,7 @@ export class NatsArchiveReader {
       const inside = this.items.inItem ? 'inside an entry' : 'without an end marker';
       throw truncated(`it ends ${inside}, after ${this.progress()}`);
     }
-    const last = wholeNumber(this.lastHigh, this.lastLow);
+    const last = uint64FromHalves(this.lastHigh, this.lastLow);
     const lastSeq = this.messages > 0 && last > this.state.lastSeq ? last : this.state.lastSeq;
     return {
       format: 'v2',
@@ -193,7 +193,7 @@ export class NatsArchiveReader {
     const { wasm } = this;
     const { results: r } = wasm;
     const at = wasm.addressOf(bytes, start, end);
-    const flags = wasm.call.entry(at, at + end - start, longestHeaders);
+    const flags = wasm.call.entry(at, at + end - start, maxHeaderBytes);
     if (flags === 0) return -(end - start + 1);
     if (flags < 0) throw damaged('a number exceeds 64 bits');
     const headSize = r[0]!;
@@ -203,33 +203,33 @@ export class NatsArchiveReader {
     const headersSize = withinLimit(r[9]! * word + r[8]!, Number.MAX_SAFE_INTEGER, "the size of a message's headers");
     const payloadSize = withinLimit(r[11]! * word + r[10]!, Number.MAX_SAFE_INTEGER, 'the size of a message');
     const headersAt = headSize + nameSize;
-    const isToBeSeen = headersSize > 0 && headersSize <= longestHeaders;
+    const shouldInspectHeaders = headersSize > 0 && headersSize <= maxHeaderBytes;
     const isZero = (low | high) === 0;
     if (isZero && (r[4]! | r[5]!) === 0 && nameSize === 0 && headersSize === 0 && payloadSize === 0) {
       this.expects = 'nothing';
       return headSize;
     }
     // Request more input before counting anything, because the entry will be parsed again.
-    if ((flags & messageFlags.isSeen) === 0) return -(headersAt + (isToBeSeen ? headersSize : 0));
+    if ((flags & messageFlags.isSeen) === 0) return -(headersAt + (shouldInspectHeaders ? headersSize : 0));
     if (isZero) throw damaged(`an entry after ${this.progress()} is neither a message nor the end marker`);
     const size = recordOverhead + nameSize + headersSize + payloadSize + (headersSize > 0 ? 4 : 0);
-    if (size > limits.message) withinLimit(size, limits.message, `the size of message ${wholeNumber(high, low)}`);
+    if (size > limits.message) withinLimit(size, limits.message, `the size of message ${uint64FromHalves(high, low)}`);
     this.checkOrder(high, low);
     this.lastHigh = high;
     this.lastLow = low;
     this.messages++;
     this.bytes += size;
-    this.limiting.keepSize(high, low, headersSize + payloadSize);
+    this.limiting.trackSize(high, low, headersSize + payloadSize);
     if ((flags & messageFlags.hasOddForm) !== 0) this.oddMessages++;
     if ((flags & messageFlags.hasTtl) !== 0) {
       this.expiring++;
-      this.limiting.keepTtl(high, low, ttlOf(bytes, start + headersAt, start + headersAt + headersSize) ?? '');
+      this.limiting.trackTtl(high, low, ttlOf(bytes, start + headersAt, start + headersAt + headersSize) ?? '');
     }
     const { spread, sources, observer } = this;
-    if (isToBeSeen) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
+    if (shouldInspectHeaders) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
     // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
     const time = (r[5]! * word + r[4]!) / 2;
-    if (isToBeSeen && spread !== undefined && hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)) {
+    if (shouldInspectHeaders && spread !== undefined && hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)) {
       this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
     }
     observer?.message(this.position, headersAt + headersSize + payloadSize, high, low, time);
@@ -240,14 +240,14 @@ export class NatsArchiveReader {
   }
 
   private checkOrder(high: number, low: number): void {
-    if (this.firstSeq === undefined) this.firstSeq = this.checkFirst(wholeNumber(high, low));
+    if (this.firstSeq === undefined) this.firstSeq = this.checkFirst(uint64FromHalves(high, low));
     else if (!isAbove(high, low, this.lastHigh, this.lastLow)) {
       throw damaged(
-        `message ${wholeNumber(high, low)} comes after message ${wholeNumber(this.lastHigh, this.lastLow)}`,
+        `message ${uint64FromHalves(high, low)} comes after message ${uint64FromHalves(this.lastHigh, this.lastLow)}`,
       );
     }
-    if (isAbove(high, low, this.mostHigh, this.mostLow))
-      throw damaged(`message ${wholeNumber(high, low)} is above the declared last sequence`);
+    if (isAbove(high, low, this.declaredLastHigh, this.declaredLastLow))
+      throw damaged(`message ${uint64FromHalves(high, low)} is above the declared last sequence`);
   }
 
   private checkFirst(seq: bigint): bigint {
@@ -281,8 +281,8 @@ export class NatsArchiveReader {
       );
     }
     this.state = { messages, firstSeq, lastSeq, consumers };
-    this.mostHigh = Number(lastSeq >> 32n);
-    this.mostLow = Number(lastSeq & 0xffff_ffffn);
+    this.declaredLastHigh = Number(lastSeq >> 32n);
+    this.declaredLastLow = Number(lastSeq & 0xffff_ffffn);
     this.declared = Object.fromEntries(declaredFields.map((name) => [name, json[name]]));
     this.expects = consumers > 0 ? 'consumer' : 'message';
   }
@@ -295,7 +295,7 @@ export class NatsArchiveReader {
       );
     }
     const name = entry.slice(consumerPrefix.length);
-    const wrong = wrongName('consumer', name);
+    const wrong = describeInvalidName('consumer', name);
     if (wrong !== undefined) throw damaged(`an entry ${wrong}`);
     if (this.consumers.has(name)) throw damaged(`consumer ${name} appears twice`);
     const json = parseObject(data, entry);

@@ -15,7 +15,7 @@ export class RedirectedConsumers {
   private readonly numbers = new VarintReader();
   private readonly parts: Buffer[] = [];
   /** Number of bytes still needed to complete the current entry, if its size is known. */
-  private lacking = 0;
+  private missingBytes = 0;
   private hasMagic = false;
   /** Number of consumer entries still to come. Undefined until `state.json` is read. */
   private remaining: number | undefined;
@@ -33,15 +33,15 @@ export class RedirectedConsumers {
   take(bytes: Uint8Array): void {
     if (this.remaining === 0) return this.write(bytes);
     this.parts.push(Buffer.from(bytes));
-    this.lacking -= bytes.length;
-    if (this.lacking > 0) return;
-    let held = Buffer.concat(this.parts.splice(0));
+    this.missingBytes -= bytes.length;
+    if (this.missingBytes > 0) return;
+    let buffered = Buffer.concat(this.parts.splice(0));
     while (this.remaining !== 0) {
-      const used = this.hasMagic ? this.copyEntry(held) : this.copyMagic(held);
-      if (used === 0) return void this.parts.push(held);
-      held = held.subarray(used);
+      const used = this.hasMagic ? this.copyEntry(buffered) : this.copyMagic(buffered);
+      if (used === 0) return void this.parts.push(buffered);
+      buffered = buffered.subarray(used);
     }
-    this.write(held);
+    this.write(buffered);
   }
 
   /** @throws BackupError `archiveTruncated` */
@@ -49,16 +49,16 @@ export class RedirectedConsumers {
     if (this.remaining !== 0) throw truncated('it ends before its last consumer');
   }
 
-  private copyMagic(held: Buffer): number {
-    if (held.length < natsArchiveMagic.length) return 0;
-    this.write(held.subarray(0, natsArchiveMagic.length));
+  private copyMagic(buffered: Buffer): number {
+    if (buffered.length < natsArchiveMagic.length) return 0;
+    this.write(buffered.subarray(0, natsArchiveMagic.length));
     this.hasMagic = true;
     return natsArchiveMagic.length;
   }
 
   /** Copies the next entry and returns its size, or 0 if it is incomplete. */
-  private copyEntry(held: Buffer): number {
-    const numbers = this.numbers.at(held, 0, held.length);
+  private copyEntry(buffered: Buffer): number {
+    const numbers = this.numbers.at(buffered, 0, buffered.length);
     if (!numbers.read()) return 0;
     const nameSize = withinLimit(numbers.number, limits.entryName, 'the length of a name');
     // Time, sequence and header size are copied unchanged.
@@ -67,10 +67,10 @@ export class RedirectedConsumers {
     if (!numbers.read()) return 0;
     const [nameAt, dataAt] = [numbers.position, numbers.position + nameSize];
     const end = dataAt + withinLimit(numbers.number, limits.consumer, 'the size of an entry');
-    this.lacking = end - held.length;
-    if (this.lacking > 0) return 0;
-    const data = this.convert(held.subarray(dataAt, end));
-    [held.subarray(0, sizeAt), encodeVarint(data.length), held.subarray(nameAt, dataAt), data].forEach(this.write);
+    this.missingBytes = end - buffered.length;
+    if (this.missingBytes > 0) return 0;
+    const data = this.convert(buffered.subarray(dataAt, end));
+    [buffered.subarray(0, sizeAt), encodeVarint(data.length), buffered.subarray(nameAt, dataAt), data].forEach(this.write);
     return end;
   }
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { configurationNamesIn } from '../layout/lookInto';
+import { configurationNamesIn } from '../layout/listFolder';
 import {
   assignConsumerNames,
   consumerFileName,
@@ -10,7 +10,7 @@ import {
 } from '../layout/names';
 import { renameWhenFree } from '../../disk/renameWhenFree';
 import { withFileErrors } from '../../disk/fileError';
-import { readConfigurationFile } from './readFile';
+import { readConfigurationFile } from './readConfigurationFile';
 
 /**
  * Renames files to their currently assigned names. Creating or deleting a stream `orders` alongside `ORDERS` changes
@@ -34,11 +34,11 @@ export async function renameFiles(
   for (const file of files) {
     const { stream: part, consumer } = partsOfFileName(file) ?? {};
     if (part === undefined || consumer !== undefined || streams.has(part)) continue;
-    const stream = await nameIn(folder, file, 'stream');
-    const now = stream === undefined || !consumers.has(stream) ? undefined : parts.get(stream);
-    if (stream === undefined || now === undefined || !isStreamFileName(file, stream)) continue;
+    const stream = await readEntityName(folder, file, 'stream');
+    const currentPart = stream === undefined || !consumers.has(stream) ? undefined : parts.get(stream);
+    if (stream === undefined || currentPart === undefined || !isStreamFileName(file, stream)) continue;
     streams.set(part, stream);
-    renames.set(file, streamFileName(now));
+    renames.set(file, streamFileName(currentPart));
   }
   const consumerParts = new Map<string, Map<string, string>>();
   for (const file of files) {
@@ -48,33 +48,33 @@ export async function renameFiles(
     if (part === undefined || stream === undefined || live === undefined) continue;
     const assigned = consumerParts.get(stream) ?? assignConsumerNames(live);
     consumerParts.set(stream, assigned);
-    const now = assigned.get(part) === part ? part : await partNow(folder, file, part, assigned);
-    const name = consumerFileName(parts.get(stream) ?? streamPart, now);
+    const currentPart = assigned.get(part) === part ? part : await findCurrentPart(folder, file, part, assigned);
+    const name = consumerFileName(parts.get(stream) ?? streamPart, currentPart);
     if (name !== file) renames.set(file, name);
   }
   return await rename(folder, renames, new Set(files));
 }
 
 /** Returns the consumer's current file name component. A deleted consumer keeps its existing one. */
-async function partNow(folder: string, file: string, part: string, assigned: Map<string, string>): Promise<string> {
-  const consumer = await nameIn(folder, file, 'consumer');
+async function findCurrentPart(folder: string, file: string, part: string, assigned: Map<string, string>): Promise<string> {
+  const consumer = await readEntityName(folder, file, 'consumer');
   return consumer !== undefined && isConsumerPart(part, consumer) ? (assigned.get(consumer) ?? part) : part;
 }
 
-async function nameIn(folder: string, file: string, kind: 'stream' | 'consumer'): Promise<string | undefined> {
+async function readEntityName(folder: string, file: string, kind: 'stream' | 'consumer'): Promise<string | undefined> {
   const read = await readConfigurationFile(join(folder, file));
   if (!('parsed' in read) || read.parsed.form !== 'plain' || read.parsed.kind !== kind) return undefined;
   return read.parsed.name;
 }
 
 /** Renames files without overwriting any. If both names exist, the user has to decide which file to keep. */
-async function rename(folder: string, renames: Map<string, string>, there: Set<string>): Promise<Set<string>> {
-  const made = new Set<string>();
+async function rename(folder: string, renames: Map<string, string>, existing: Set<string>): Promise<Set<string>> {
+  const renamed = new Set<string>();
   for (const [from, to] of renames) {
-    if (there.has(to)) continue;
+    if (existing.has(to)) continue;
     const path = join(folder, from);
     await withFileErrors('rename the file', path, () => renameWhenFree(path, join(folder, to)));
-    made.add(to);
+    renamed.add(to);
   }
-  return made;
+  return renamed;
 }

@@ -1,10 +1,10 @@
 import { join } from 'node:path';
 import { setFolderName } from '../layout/layout';
 import { partsOfFileName, streamFileName } from '../layout/names';
-import { maxConfigurationBytes, readConfigurationFile } from './readFile';
+import { maxConfigurationBytes, readConfigurationFile } from './readConfigurationFile';
 import { flush, writePrivateFile } from '../../disk/privateFile';
 import { readSmallFile } from '../../disk/readJson';
-import { newUndoFolder } from './saved';
+import { createUndoFolder } from './saveConfigurations';
 
 /**
  * Saves the contents of files before they are overwritten or removed, because they may contain uncommitted edits. The
@@ -12,7 +12,7 @@ import { newUndoFolder } from './saved';
  */
 export class ReplacedFiles {
   private folder: Promise<string> | undefined;
-  private made: string | undefined;
+  private createdFolder: string | undefined;
   private readonly kept = new Set<string>();
 
   /**
@@ -27,7 +27,7 @@ export class ReplacedFiles {
 
   /** Absolute path of the created folder, or undefined if no file was saved. */
   get path(): string | undefined {
-    return this.made;
+    return this.createdFolder;
   }
 
   /**
@@ -50,9 +50,9 @@ export class ReplacedFiles {
 
   private async write(name: string, text: string): Promise<void> {
     this.kept.add(name);
-    this.folder ??= newUndoFolder(this.undoFolder, setFolderName(this.now));
-    this.made = await this.folder;
-    const path = join(this.made, name);
+    this.folder ??= createUndoFolder(this.undoFolder, setFolderName(this.now));
+    this.createdFolder = await this.folder;
+    const path = join(this.createdFolder, name);
     await writePrivateFile(path, text);
     await flush(path, 'file');
   }

@@ -48,7 +48,7 @@ export function isSetFolderName(name: string): boolean {
 }
 
 /** Returns the path of a read lock, a folder next to a set that marks the set as being read. */
-export function readSignOf(set: string, random: string): string {
+export function readLockPathOf(set: string, random: string): string {
   return `${set}.read-${random}`;
 }
 
@@ -57,7 +57,7 @@ export function readSignOf(set: string, random: string): string {
  *
  * @param set Name of the locked set. Default: any set.
  */
-export function isReadSign(name: string, set?: string): boolean {
+export function isReadLockName(name: string, set?: string): boolean {
   const [, of] = /^(.+)\.read-[0-9a-f]{8}$/.exec(name) ?? [];
   return of !== undefined && (set === undefined || of === set);
 }
@@ -71,6 +71,6 @@ export function isConfigurationName(file: string): boolean {
  * Extracts the stream name from the file name of a standalone archive, as written by the legacy `nats backup` or by an
  * export. Returns undefined for any other file. The archive's content may name a different stream.
  */
-export function nameOfLoneArchive(file: string): string | undefined {
+export function streamNameOfStandaloneArchive(file: string): string | undefined {
   return /^stream_(.+)\.(?:tgz|tar\.gz|tar\.s2|arc\.s2)$/.exec(file)?.[1];
 }

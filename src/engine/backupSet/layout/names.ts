@@ -16,7 +16,7 @@ const hashMark = '~';
  * Characters that must be escaped: those that a file system or Git rejects, invisible ones, and our markers `%` and
  * `~`.
  */
-const refused = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
+const unsafeCharacter = /[<>:"/\\|?*%~\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
 
 /** Fast path for the majority of names, which need no escaping. */
 const plain = /^[\w$-]+$/;
@@ -177,7 +177,7 @@ function escapeName(name: string): string {
   return characters
     .map((character, index) => {
       const atEdge = (index === 0 && /[. ]/.test(character)) || (index === last && /[. ]/.test(character));
-      return refused.test(character) || atEdge || (reserved && index === 0) ? percentEncoded(character) : character;
+      return unsafeCharacter.test(character) || atEdge || (reserved && index === 0) ? percentEncoded(character) : character;
     })
     .join('');
 }
@@ -193,11 +193,11 @@ function percentEncoded(character: string): string {
 function withHash(name: string, part: string, digits: number): string {
   // Hash the UTF-16 form, because UTF-8 encodes all lone surrogates identically.
   const hash = createHash('sha256').update(Buffer.from(name, 'utf16le')).digest('hex').slice(0, digits);
-  const room = maxPartBytes - hashMark.length - digits;
+  const maxPrefixBytes = maxPartBytes - hashMark.length - digits;
   let kept = '';
   // Never truncate in the middle of an escape sequence.
   for (const [token] of part.matchAll(/%u[0-9A-F]{4}|(?:%[0-9A-F]{2})+|./gsu)) {
-    if (Buffer.byteLength(kept + token) > room) break;
+    if (Buffer.byteLength(kept + token) > maxPrefixBytes) break;
     kept += token;
   }
   return `${kept}${hashMark}${hash}`;

@@ -1,6 +1,6 @@
 import { realpath } from 'node:fs/promises';
 import { join, sep } from 'node:path';
-import type { FolderLook } from './lookInto';
+import type { FolderListing } from './listFolder';
 
 /** A symbolic link to a folder. Both paths are absolute. */
 export interface FolderLink {
@@ -9,7 +9,7 @@ export interface FolderLink {
 }
 
 /** Resolves the linked folders of a folder. Omits dangling links, and links to the folder itself or to one of its parents. */
-export async function resolveLinks({ path: folder, linkedFolders }: FolderLook): Promise<FolderLink[]> {
+export async function resolveLinks({ path: folder, linkedFolders }: FolderListing): Promise<FolderLink[]> {
   if (linkedFolders.length === 0) return [];
   const parent = await realPathOf(folder);
   const links: FolderLink[] = [];

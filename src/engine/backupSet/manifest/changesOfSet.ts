@@ -5,22 +5,22 @@ import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import { ifExists } from '../../disk/readJson';
 import { inParallel } from '../../util/inParallel';
-import { inTurns, Turns } from '../../util/turns';
+import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
 import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
-import { lookInto } from '../layout/lookInto';
+import { listFolder } from '../layout/listFolder';
 import { assignStreamNames, partsOfFileName } from '../layout/names';
 import { checkFiles, type FileProblem } from './checkFiles';
 import type { Manifest } from './manifest';
 import { readManifest } from './manifestFile';
 import { groupBy } from '../../util/groupBy';
 
-const filesAtOnce = 16;
+const maxConcurrentFiles = 16;
 /** Maximum size of a modified file that is hashed to check its content. Most archives are larger. */
 const smallBytes = 1024 * 1024;
 /** Timestamp tolerance. Some file systems have a resolution of two seconds. */
 const timeStepMs = 2000;
 /** Files that file managers and users leave in any folder: dotfiles, `Thumbs.db` and `desktop.ini`. */
-const litter = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
+const ignoredFileName = /^(\..*|Thumbs\.db|desktop\.ini)$/i;
 
 /** A file of a set that differs from what was backed up. Its path is as in the manifest. */
 export interface ChangedFile extends FileProblem {
@@ -68,7 +68,7 @@ export async function changesOfSet(
   const found = await checkFiles(set, manifest, {
     only: ({ path, size }) => files.get(path)?.size !== size || (size <= smallBytes && isLater(path)),
   });
-  const { problems: foreign, added } = await whatCame(set, manifest, files.keys());
+  const { problems: foreign, added } = await findAdditions(set, manifest, files.keys());
   const streamOf = createStreamLookup(manifest);
   const changed = await withStreams(streamOf, found);
   return {
@@ -80,7 +80,7 @@ export async function changesOfSet(
     ),
     added,
     streamOf,
-    unproved: await unprovedArchives(set, manifest, isLater),
+    unproved: await findUnverifiedArchives(set, manifest, isLater),
   };
 }
 
@@ -96,14 +96,14 @@ interface FileState {
 async function filesIn(set: string, visit?: (folder: string) => void): Promise<Map<string, FileState>> {
   const list = async (folder: string, depth: number): Promise<string[]> => {
     visit?.(join(set, folder));
-    const { files, folders, linkedFolders } = await lookInto(join(set, folder));
+    const { files, folders, linkedFolders } = await listFolder(join(set, folder));
     const own = files.map((name) => `${folder}${name}`);
     if (depth === 0) return own;
     const names = [...folders, ...linkedFolders];
-    return [...own, ...(await inParallel(names, filesAtOnce, (name) => list(`${folder}${name}/`, depth - 1))).flat()];
+    return [...own, ...(await inParallel(names, maxConcurrentFiles, (name) => list(`${folder}${name}/`, depth - 1))).flat()];
   };
   const paths = await list('', 2);
-  const states = await inParallel(paths, filesAtOnce, async (path) => {
+  const states = await inParallel(paths, maxConcurrentFiles, async (path) => {
     const found = await ifExists(stat(join(set, path)));
     if (found === undefined) return [];
     const { size, mtimeMs: modified, ctimeMs, ino } = found;
@@ -114,9 +114,9 @@ async function filesIn(set: string, visit?: (folder: string) => void): Promise<M
 
 async function stampOf(files: ReadonlyMap<string, FileState>): Promise<string> {
   const hash = createHash('sha256');
-  const turns = new Turns();
+  const turns = new EventLoopYielder();
   for (const [path, { stamp }] of files) {
-    await turns.next();
+    await turns.yieldIfDue();
     hash.update(`${path}\0${stamp}\n`);
   }
   return hash.digest('hex');
@@ -136,7 +136,7 @@ async function withStreams(streamOf: SetChanges['streamOf'], found: readonly Fil
   if (found.length === 0) return [];
   // Yield to the event loop first, because building the index is slow for 10,000 streams.
   await setImmediate();
-  return await inTurns(found, (each) => {
+  return await mapYielding(found, (each) => {
     const stream = streamOf(each.path);
     return stream === undefined ? each : { ...each, stream };
   });
@@ -153,7 +153,7 @@ function streamPart(path: string): string | undefined {
  * Finds files that are not in the manifest. An unknown folder in `data` is a problem, because it prevents the NATS CLI
  * from restoring the account.
  */
-async function whatCame(
+async function findAdditions(
   set: string,
   manifest: Manifest,
   paths: Iterable<string>,
@@ -162,10 +162,10 @@ async function whatCame(
   const streams = new Set(manifest.streams.map(({ folder }) => folder));
   const foreign = new Set<string>();
   const added: string[] = [];
-  const turns = new Turns();
+  const turns = new EventLoopYielder();
   for (const path of paths) {
-    await turns.next();
-    if (listed.has(path) || litter.test(path.slice(path.lastIndexOf('/') + 1))) continue;
+    await turns.yieldIfDue();
+    if (listed.has(path) || ignoredFileName.test(path.slice(path.lastIndexOf('/') + 1))) continue;
     const [top, name, inside] = path.split('/');
     if (top === dataFolder && inside !== undefined && !streams.has(name)) foreign.add(`${top}/${name}`);
     else added.push(path);
@@ -177,16 +177,16 @@ async function whatCame(
   return { problems, added };
 }
 
-async function unprovedArchives(
+async function findUnverifiedArchives(
   set: string,
   { streams, files }: Manifest,
   isLater: (path: string) => boolean,
 ): Promise<Map<string, string>> {
-  const turns = new Turns();
+  const turns = new EventLoopYielder();
   const verified = new Map(streams.map(({ folder, verified }) => [`${dataFolder}/${folder}`, verified]));
   const unproved = new Map<string, string>();
   for (const { path, size } of files) {
-    await turns.next();
+    await turns.yieldIfDue();
     const folder = path.slice(0, path.lastIndexOf('/'));
     if (!verified.has(folder) || path === `${folder}/${backupJsonName}`) continue;
     const reason =

@@ -4,7 +4,7 @@ import { BackupError, isCancelled, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
 import { readChunks } from '../../disk/archiveFile';
 import { assertInside } from '../../disk/assertInside';
-import { regularFile } from '../../disk/readJson';
+import { statRegularFile } from '../../disk/readJson';
 import { withFileErrors } from '../../disk/fileError';
 import type { ManifestFile } from './manifest';
 
@@ -55,7 +55,7 @@ async function checkFile(
 ): Promise<void> {
   const file = join(set, path);
   await assertInside(set, file);
-  const found = await withFileErrors('read the file', file, () => regularFile(file));
+  const found = await withFileErrors('read the file', file, () => statRegularFile(file));
   if (found.size !== size) {
     const message = `${file} is ${found.size} bytes long, but the manifest lists ${size}.`;
     throw new BackupError(found.size < size ? 'archiveTruncated' : 'archiveMismatch', message);

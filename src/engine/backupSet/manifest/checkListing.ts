@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import type { FileProblem } from './checkFiles';
 import { backupJsonName, configFolder, dataFolder, manifestName } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, lookBelow, lookInto } from '../layout/lookInto';
+import { isEmptyFolder, isStreamFolder, listSubfolders, listFolder } from '../layout/listFolder';
 import type { Manifest, ManifestStream } from './manifest';
 import { assignStreamNames, partsOfFileName, streamFileName } from '../layout/names';
 import { ifExists } from '../../disk/readJson';
@@ -38,11 +38,11 @@ function missingOf(
 ): string[] {
   const own = `${configFolder}/${streamFileName(part)}`;
   const isSaved = outcome === 'backedUp' || outcome === 'configurationOnly';
-  const wanted = [
+  const required = [
     ...(isSaved ? [own] : []),
     ...(folder === undefined ? [] : [`${dataFolder}/${folder}/${backupJsonName}`]),
   ];
-  const missing = wanted.filter((path) => !listed.has(path));
+  const missing = required.filter((path) => !listed.has(path));
   const count = counts.get(part) ?? 0;
   const isFull = configurations === undefined || configurations === count || missing.includes(own);
   return [
@@ -82,9 +82,9 @@ export interface Strays {
  */
 export async function findStrays(folder: string): Promise<Strays> {
   if ((await ifExists(stat(folder))) === undefined) return { folders: [], files: [] };
-  const look = await lookInto(folder);
-  const names = [...look.folders, ...look.linkedFolders].sort();
-  const strays = (await lookBelow(folder, names)).flatMap((child): FileProblem[] => {
+  const listing = await listFolder(folder);
+  const names = [...listing.folders, ...listing.linkedFolders].sort();
+  const strays = (await listSubfolders(folder, names)).flatMap((child): FileProblem[] => {
     if ('problem' in child) return [child];
     return isStreamFolder(child) || isEmptyFolder(child)
       ? []
@@ -92,7 +92,7 @@ export async function findStrays(folder: string): Promise<Strays> {
   });
   return {
     folders: strays,
-    files: look.files.map((name) => join(folder, name)),
+    files: listing.files.map((name) => join(folder, name)),
   };
 }
 

@@ -1,17 +1,17 @@
 import { setImmediate } from 'node:timers/promises';
-import { misspelling } from '../../config/fields/fieldSpelling';
+import { findMisspelling } from '../../config/fields/fieldSpelling';
 import { withoutNull } from '../../config/fields/withoutNull';
 import type { ConfigurationKind } from '../../configurationResults';
 import { BackupError } from '../../errors';
 import type { JsonObject, JsonValue } from '../../model';
-import { wrongName } from '../../util/heldName';
+import { describeInvalidName } from '../../util/existingName';
 import { isObject } from '../../util/isObject';
 
 /**
  * Matches paths that could escape their folder: an empty, `.` or `..` segment, a NUL, or a Windows backslash, drive or
  * alternate data stream.
  */
-const leads = /(?:^|\/)\.{0,2}(?:\/|$)|[\\:\0]/;
+const unsafePath = /(?:^|\/)\.{0,2}(?:\/|$)|[\\:\0]/;
 
 /**
  * An untrusted value in a JSON file. Each accessor returns the value if it has the expected type. Otherwise it throws
@@ -48,8 +48,8 @@ export class JsonMember {
    */
   configuration(kind: ConfigurationKind): JsonObject {
     const config = this.object();
-    const misspelt = misspelling(kind, config);
-    return misspelt === undefined ? withoutNull(config) : this.fail(misspelt.what.replace(/\.$/, ''));
+    const misspelled = findMisspelling(kind, config);
+    return misspelled === undefined ? withoutNull(config) : this.fail(misspelled.what.replace(/\.$/, ''));
   }
 
   list<T>(read: (element: JsonMember) => T): T[] {
@@ -73,7 +73,7 @@ export class JsonMember {
   /** Returns a valid stream or consumer name. */
   nameOf(kind: 'stream' | 'consumer'): string {
     const name = this.text();
-    const wrong = wrongName(kind, name);
+    const wrong = describeInvalidName(kind, name);
     return wrong === undefined ? name : this.fail(wrong);
   }
 
@@ -108,7 +108,7 @@ export class JsonMember {
   /** Returns a relative path with forward slashes that cannot escape its folder, even on Windows. */
   path(): string {
     const path = this.text();
-    return leads.test(path) ? this.fail('is not a path inside the backup set') : path;
+    return unsafePath.test(path) ? this.fail('is not a path inside the backup set') : path;
   }
 
   /** Returns a path that has a single segment. */

@@ -30,7 +30,7 @@ const levelsInSet = 3;
 /** Identifies the set that is or contains a path. Reads the manifest, because the folder may have been renamed. */
 export async function knownSource(source: string): Promise<KnownSource> {
   const path = resolve(source);
-  const folder = await setAround(path);
+  const folder = await findEnclosingSet(path);
   const manifest = folder === undefined ? undefined : await readManifest(folder).catch(() => undefined);
   if (folder === undefined || manifest === undefined) return { path };
   const { context, started } = manifest;
@@ -40,7 +40,7 @@ export async function knownSource(source: string): Promise<KnownSource> {
 }
 
 /** Returns the folder with a manifest that is or contains a path. Does not check which program wrote the manifest. */
-export async function setAround(source: string): Promise<string | undefined> {
+export async function findEnclosingSet(source: string): Promise<string | undefined> {
   const path = resolve(source);
   let folder = path;
   for (let level = 0; level <= levelsInSet; level += 1, folder = dirname(folder)) {

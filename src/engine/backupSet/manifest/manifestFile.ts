@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { JsonObject } from '../../model';
 import { jsonTexts } from '../../util/json/jsonInSlices';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { checkManifest } from './checkManifest';
 import { manifestName } from '../layout/layout';
 import { manifestKind, manifestVersion, type Manifest, type ManifestStream } from './manifest';
@@ -13,7 +13,7 @@ const maxBytes = 256 * 1024 * 1024;
 
 /** Writes the manifest into a set's folder. The caller must flush it. */
 export async function writeManifest(folder: string, manifest: Manifest): Promise<void> {
-  const streams = await inTurns(manifest.streams, plain);
+  const streams = await mapYielding(manifest.streams, plain);
   const content = { kind: manifestKind, version: manifestVersion, ...manifest, streams };
   await writePrivateFile(join(folder, manifestName), jsonTexts(content, 2));
 }

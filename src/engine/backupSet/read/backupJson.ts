@@ -1,9 +1,9 @@
 import { join } from 'node:path';
-import { misspelling } from '../../config/fields/fieldSpelling';
+import { findMisspelling } from '../../config/fields/fieldSpelling';
 import { withoutNull } from '../../config/fields/withoutNull';
 import { BackupError } from '../../errors';
 import type { JsonObject, StreamConfig } from '../../model';
-import { wrongName } from '../../util/heldName';
+import { describeInvalidName } from '../../util/existingName';
 import { parseReplyJson, stringifyJson } from '../../util/json/losslessJson';
 import { fileError } from '../../disk/fileError';
 import { backupJsonName } from '../layout/layout';
@@ -22,18 +22,18 @@ export interface BackupJson {
 }
 
 /**
- * Writes `backup.json` synchronously into a stream's folder, and flushes it by default. `answer` is the server's
+ * Writes `backup.json` synchronously into a stream's folder, and flushes it by default. `response` is the server's
  * response, as text or parsed by `parseReplyJson`. Only its `config` and `state` are kept, exactly as the server sent
  * them.
  *
  * @throws BackupError `archiveDamaged` if the response has no config or state; `diskFull` or `fileAccess`.
  */
-export function writeBackupJson(folder: string, answer: string | JsonObject | BackupJson, flushes = true): WrittenFile {
+export function writeBackupJson(folder: string, response: string | JsonObject | BackupJson, shouldFlush = true): WrittenFile {
   const path = join(folder, backupJsonName);
-  const { config, state } = checked(typeof answer === 'string' ? parseReplyJson(answer) : answer, "The server's reply");
+  const { config, state } = checked(typeof response === 'string' ? parseReplyJson(response) : response, "The server's reply");
   try {
     const text = `${stringifyJson({ config, state }, 2)}\n`;
-    return { name: backupJsonName, ...writePrivateFileSync(path, text, flushes) };
+    return { name: backupJsonName, ...writePrivateFileSync(path, text, shouldFlush) };
   } catch (error) {
     throw fileError(error, 'write the file', path);
   }
@@ -56,12 +56,12 @@ function checked(value: unknown, what: string): BackupJson {
   if (!isObject(config) || !isObject(state)) {
     throw new BackupError('archiveDamaged', `${what} is missing the stream's configuration or state.`);
   }
-  const misspelt = misspelling('stream', config);
-  if (misspelt !== undefined) throw new BackupError('archiveDamaged', `${what} ${misspelt.what}`);
+  const misspelled = findMisspelling('stream', config);
+  if (misspelled !== undefined) throw new BackupError('archiveDamaged', `${what} ${misspelled.what}`);
   if (typeof config['name'] !== 'string' || config['name'] === '') {
     throw new BackupError('archiveDamaged', `${what} does not contain a stream name.`);
   }
-  const wrong = wrongName('stream', config['name']);
+  const wrong = describeInvalidName('stream', config['name']);
   if (wrong !== undefined) throw new BackupError('archiveDamaged', `${what} ${wrong}. Do not restore from it.`);
   return { config: config as StreamConfig, state };
 }

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { inParallel } from '../../util/inParallel';
 import type { StreamFile } from './filesOfStream';
 import { isConfigurationName, isSetFolderName } from '../layout/layout';
-import { lookInto, type FolderLook } from '../layout/lookInto';
+import { listFolder, type FolderListing } from '../layout/listFolder';
 import { ifExists } from '../../disk/readJson';
 
 /** Counts the stream and consumer configuration files in a folder, by file name. */
-export function countConfigurations({ files }: Pick<FolderLook, 'files'>): { streams: number; consumers: number } {
+export function countConfigurations({ files }: Pick<FolderListing, 'files'>): { streams: number; consumers: number } {
   const named = files.filter(isConfigurationName);
   const consumers = named.filter(isConsumerName).length;
   return { streams: named.length - consumers, consumers };
@@ -19,7 +19,7 @@ export function countConfigurations({ files }: Pick<FolderLook, 'files'>): { str
  * @throws BackupError `fileAccess` if the folder cannot be listed.
  */
 export async function configurationFilesIn(folder: string): Promise<StreamFile[]> {
-  const names = (await lookInto(folder)).files.filter(isConfigurationName);
+  const names = (await listFolder(folder)).files.filter(isConfigurationName);
   return await inParallel(names, 16, async (name) => {
     const path = join(folder, name);
     const kind = isConsumerName(name) ? 'consumerConfiguration' : 'streamConfiguration';
@@ -29,7 +29,7 @@ export async function configurationFilesIn(folder: string): Promise<StreamFile[]
 }
 
 /** Returns the names of the `undo` subfolders that hold configurations from before a change, newest first. */
-export function savedFolders({ folders }: Pick<FolderLook, 'folders'>): string[] {
+export function savedFolders({ folders }: Pick<FolderListing, 'folders'>): string[] {
   return folders.filter(isSetFolderName).sort(newestFirst);
 }
 

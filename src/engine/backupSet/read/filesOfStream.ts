@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { inParallel } from '../../util/inParallel';
-import { archiveNames, backupJsonName, configFolder, isConfigurationName, nameOfLoneArchive } from '../layout/layout';
-import { lookInto } from '../layout/lookInto';
+import { archiveNames, backupJsonName, configFolder, isConfigurationName, streamNameOfStandaloneArchive } from '../layout/layout';
+import { listFolder } from '../layout/listFolder';
 import type { Manifest } from '../manifest/manifest';
 import { assignStreamNames, consumerFileName, streamFileName } from '../layout/names';
 import { ifExists } from '../../disk/readJson';
@@ -35,7 +35,7 @@ export async function filesOfStream(
   const { manifest } = source;
   const flat = source.kind === 'flatFolder';
   const at = flat && folder === undefined ? source.path : folder;
-  const names = at === undefined ? [] : (await lookInto(at)).files;
+  const names = at === undefined ? [] : (await listFolder(at)).files;
   const data = names.filter((name) => !flat || isInFlatFolder(name, stream)).map((name) => dataFile(at ?? '', name));
   const config = source.kind === 'set' && manifest !== undefined ? configurationsOf(source.path, manifest, stream) : [];
   return await inParallel([...data, ...config], 16, async (file) => {
@@ -50,11 +50,11 @@ export async function filesOfStream(
  */
 function isInFlatFolder(name: string, stream: string): boolean {
   const own = [streamFileName(stream), consumerFileName(stream, '').replace(/\.json$/, '')];
-  return nameOfLoneArchive(name) === stream || name === own[0] || name.startsWith(own[1] ?? '');
+  return streamNameOfStandaloneArchive(name) === stream || name === own[0] || name.startsWith(own[1] ?? '');
 }
 
 function dataFile(folder: string, name: string): StreamFile {
-  const archive = Object.values(archiveNames).includes(name) || nameOfLoneArchive(name) !== undefined;
+  const archive = Object.values(archiveNames).includes(name) || streamNameOfStandaloneArchive(name) !== undefined;
   const configuration = kindOfConfiguration(name);
   if (configuration !== undefined) return { path: join(folder, name), kind: configuration };
   return { path: join(folder, name), kind: archive ? 'archive' : name === backupJsonName ? 'backupJson' : 'other' };

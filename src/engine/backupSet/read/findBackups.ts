@@ -9,16 +9,16 @@ import {
   catalogFolderName,
   isConfigurationName,
   isPartialFolderName,
-  isReadSign,
+  isReadLockName,
   manifestName,
   undoFolderName,
 } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, lookBelow, lookIfThere, type Look, type FolderLook } from '../layout/lookInto';
+import { isEmptyFolder, isStreamFolder, listSubfolders, listFolderIfExists, type FolderListingResult, type FolderListing } from '../layout/listFolder';
 import { realPathOf, resolveLinks, type FolderLink } from '../layout/resolveLinks';
 import { isAbandoned } from '../../disk/owner';
 import { readStreamFolder } from './readStreamFolder';
 import type { SetSummary } from '../manifest/summarize';
-import { KnownSummaries } from './knownSummaries';
+import { SetSummaryCache } from './setSummaryCache';
 
 /**
  * A result of a search for backups. `inspectSource` returns the details of a set or a stream, account or flat folder.
@@ -50,7 +50,7 @@ export interface FindOptions {
   /** Called with each symbolic link before it is followed. Recursive file watchers do not follow links. */
   visitLink?: (link: string) => void;
   /** Cache from an earlier search, which avoids rereading unchanged manifests. */
-  summaries?: Pick<KnownSummaries, 'of'>;
+  summaries?: Pick<SetSummaryCache, 'of'>;
   signal?: AbortSignal;
 }
 
@@ -61,15 +61,15 @@ interface Search extends FindOptions {
 
 /** A link may be a context folder or a set. Searching deeper would mix the sets of another location into this one. */
 const maxDepthBelowLink = 1;
-const foldersAtOnce = 16;
+const maxConcurrentFolders = 16;
 /**
  * Maximum number of manifests read concurrently. Each may list 10,000 streams and then takes a few milliseconds per
  * event loop iteration.
  */
-const manifestsAtOnce = 4;
+const maxConcurrentManifests = 4;
 
 /** Folders that the search skips, because they are large or hold no backups. */
-export const passedOver: ReadonlySet<string> = new Set(['.git', 'node_modules', catalogFolderName]);
+export const skippedFolderNames: ReadonlySet<string> = new Set(['.git', 'node_modules', catalogFolderName]);
 
 /**
  * Searches a folder recursively for backups without opening any archive. All disk access is asynchronous. A missing
@@ -86,9 +86,9 @@ export async function* findBackups(root: string, options: FindOptions = {}): Asy
   const reported = new Set<string>();
   async function* searchFrom(start: FolderLink, depth: number): AsyncGenerator<FoundBackup, void> {
     beforeListing(start.path, options);
-    const look = await lookIfThere(start.path);
-    if (look === undefined) return;
-    for await (const found of search(look, await setIn(look, options), depth, state)) {
+    const listing = await listFolderIfExists(start.path);
+    if (listing === undefined) return;
+    for await (const found of search(listing, await setIn(listing, options), depth, state)) {
       const realPath = join(start.target, relative(start.path, found.path));
       if (reported.has(realPath)) continue;
       reported.add(realPath);
@@ -121,54 +121,54 @@ async function hasManifest(folder: string): Promise<boolean> {
  * @param set The result of reading the folder's manifest, if it has one.
  */
 async function* search(
-  look: Look,
+  listing: FolderListingResult,
   set: FoundBackup | undefined,
   depth: number,
   options: Search,
 ): AsyncGenerator<FoundBackup, void> {
-  if ('problem' in look) {
-    yield { kind: 'damaged', ...look };
+  if ('problem' in listing) {
+    yield { kind: 'damaged', ...listing };
     return;
   }
-  const { path } = look;
+  const { path } = listing;
   if (set !== undefined) yield set;
-  else if (archivesInFlatFolder(look) > 0) yield flatFolder(look);
-  else if (isStreamFolder(look)) yield { kind: 'streamFolder', path };
-  else if (isUndoFolder(look)) yield { kind: 'undoFolder', path, saved: savedFolders(look) };
+  else if (archivesInFlatFolder(listing) > 0) yield flatFolder(listing);
+  else if (isStreamFolder(listing)) yield { kind: 'streamFolder', path };
+  else if (isUndoFolder(listing)) yield { kind: 'undoFolder', path, saved: savedFolders(listing) };
   else {
-    if (look.files.some(isConfigurationName)) yield { kind: 'configurationFolder', path, ...countConfigurations(look) };
-    if (depth > 0) yield* searchBelow(look, depth, options);
+    if (listing.files.some(isConfigurationName)) yield { kind: 'configurationFolder', path, ...countConfigurations(listing) };
+    if (depth > 0) yield* searchBelow(listing, depth, options);
   }
 }
 
-function flatFolder(look: FolderLook): FoundBackup {
-  const [archives, configurations] = [archivesInFlatFolder(look), countConfigurations(look).streams];
-  return { kind: 'flatFolder', path: look.path, archives, configurations };
+function flatFolder(listing: FolderListing): FoundBackup {
+  const [archives, configurations] = [archivesInFlatFolder(listing), countConfigurations(listing).streams];
+  return { kind: 'flatFolder', path: listing.path, archives, configurations };
 }
 
-function isUndoFolder(look: FolderLook): boolean {
-  return basename(look.path) === undoFolderName && savedFolders(look).length > 0;
+function isUndoFolder(listing: FolderListing): boolean {
+  return basename(listing.path) === undoFolderName && savedFolders(listing).length > 0;
 }
 
-async function* searchBelow(look: FolderLook, depth: number, options: Search): AsyncGenerator<FoundBackup, void> {
-  const names = look.folders.filter((name) => !passedOver.has(name) && !isReadSign(name));
+async function* searchBelow(listing: FolderListing, depth: number, options: Search): AsyncGenerator<FoundBackup, void> {
+  const names = listing.folders.filter((name) => !skippedFolderNames.has(name) && !isReadLockName(name));
   for (const name of names.filter(isPartialFolderName)) {
-    const path = join(look.path, name);
+    const path = join(listing.path, name);
     yield { kind: 'partial', path, abandoned: await isAbandoned(path) };
   }
   const others = names.filter((name) => !isPartialFolderName(name));
-  const below = await lookBelow(look.path, others, (path) => beforeListing(path, options));
-  const streamFolders = below.filter(isStreamLook);
+  const below = await listSubfolders(listing.path, others, (path) => beforeListing(path, options));
+  const streamFolders = below.filter(isStreamListing);
   if (await isAccountFolder(below, streamFolders)) {
-    yield { kind: 'accountFolder', path: look.path, streamFolders: streamFolders.length };
+    yield { kind: 'accountFolder', path: listing.path, streamFolders: streamFolders.length };
     return;
   }
-  for (const link of await resolveLinks(look)) {
+  for (const link of await resolveLinks(listing)) {
     const name = basename(link.path);
-    if (passedOver.has(name) || isPartialFolderName(name)) continue;
+    if (skippedFolderNames.has(name) || isPartialFolderName(name)) continue;
     options.links.push({ ...link, depth: Math.min(depth - 1, maxDepthBelowLink) });
   }
-  const sets = await inParallel(below, manifestsAtOnce, (child) => setIn(child, options));
+  const sets = await inParallel(below, maxConcurrentManifests, (child) => setIn(child, options));
   for (const [index, child] of below.entries()) yield* search(child, sets[index], depth - 1, options);
 }
 
@@ -176,18 +176,18 @@ async function* searchBelow(look: FolderLook, depth: number, options: Search): A
  * Returns whether sibling stream folders form an account backup: there is nothing else among them, and each is named
  * for its stream as the NATS CLI does. Otherwise each is a separate backup. Checks only the first few names.
  */
-async function isAccountFolder(below: Look[], streamFolders: FolderLook[]): Promise<boolean> {
-  const alone = below.every((child) => isStreamLook(child) || (!('problem' in child) && isEmptyFolder(child)));
+async function isAccountFolder(below: FolderListingResult[], streamFolders: FolderListing[]): Promise<boolean> {
+  const alone = below.every((child) => isStreamListing(child) || (!('problem' in child) && isEmptyFolder(child)));
   if (!alone || streamFolders.length === 0) return false;
-  const named = await inParallel(streamFolders.slice(0, 8), foldersAtOnce, async ({ path }) => {
+  const named = await inParallel(streamFolders.slice(0, 8), maxConcurrentFolders, async ({ path }) => {
     return (await readStreamFolder(path, basename(path))).name === basename(path);
   });
   return named.every(Boolean);
 }
 
-function isStreamLook(look: Look): look is FolderLook {
-  if ('problem' in look || look.hasManifest) return false;
-  return isStreamFolder(look) && archivesInFlatFolder(look) === 0;
+function isStreamListing(listing: FolderListingResult): listing is FolderListing {
+  if ('problem' in listing || listing.hasManifest) return false;
+  return isStreamFolder(listing) && archivesInFlatFolder(listing) === 0;
 }
 
 function beforeListing(path: string, { visit, signal }: FindOptions): void {
@@ -197,12 +197,12 @@ function beforeListing(path: string, { visit, signal }: FindOptions): void {
 
 /** Reads a folder as a set. Returns undefined if it has no manifest or another program's manifest. */
 async function setIn(
-  look: Look,
-  { summaries = new KnownSummaries(), signal }: FindOptions,
+  listing: FolderListingResult,
+  { summaries = new SetSummaryCache(), signal }: FindOptions,
 ): Promise<FoundBackup | undefined> {
-  if ('problem' in look || !look.hasManifest) return undefined;
+  if ('problem' in listing || !listing.hasManifest) return undefined;
   throwIfAborted(signal, 'The search for backups');
-  const { path } = look;
+  const { path } = listing;
   try {
     return { kind: 'set', path, summary: await summaries.of(path) };
   } catch (error) {

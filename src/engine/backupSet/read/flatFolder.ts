@@ -3,58 +3,58 @@ import { stat } from 'node:fs/promises';
 import { assertInside } from '../../disk/assertInside';
 import { BackupError, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
-import type { FoundConfiguration } from '../configuration/gathered';
-import { isConfigurationName, nameOfLoneArchive } from '../layout/layout';
+import type { FoundConfiguration } from '../configuration/collectedConfigurations';
+import { isConfigurationName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { streamFileName } from '../layout/names';
-import { isStreamFolder, lookInto, type FolderLook } from '../layout/lookInto';
+import { isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { readMagic } from '../../disk/magic';
-import { nameConsumers } from '../configuration/nameConsumers';
-import { withoutDoubles } from './readAccountFolder';
-import { readConfigurationFile, type ReadConfiguration } from '../configuration/readFile';
+import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { markDuplicateStreams } from './readAccountFolder';
+import { readConfigurationFile, type ReadConfiguration } from '../configuration/readConfigurationFile';
 import { readStreamFolder } from './readStreamFolder';
 import type { BackupSource, SourceStream } from './source';
 
-const filesAtOnce = 16;
+const maxConcurrentFiles = 16;
 
 /**
  * Counts the archives in a flat folder, or returns 0 if the folder is not flat. Until 2022, `nats backup` wrote
  * archives next to the configurations: at first one `stream_<name>.tgz` per stream, and in later versions only the last
  * stream's archive.
  */
-export function archivesInFlatFolder(look: FolderLook): number {
-  const lone = look.files.filter((name) => nameOfLoneArchive(name) !== undefined).length;
-  if (lone > 0) return lone + (isStreamFolder(look) ? 1 : 0);
-  return isStreamFolder(look) && look.files.some(isConfigurationName) ? 1 : 0;
+export function archivesInFlatFolder(listing: FolderListing): number {
+  const lone = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined).length;
+  if (lone > 0) return lone + (isStreamFolder(listing) ? 1 : 0);
+  return isStreamFolder(listing) && listing.files.some(isConfigurationName) ? 1 : 0;
 }
 
 /** Reads a folder in which {@link archivesInFlatFolder} found archives. Does not parse the archives. */
-export async function readFlatFolder(look: FolderLook): Promise<BackupSource> {
-  const { path } = look;
-  const read = await inParallel(look.files.filter(isConfigurationName), filesAtOnce, (name) =>
+export async function readFlatFolder(listing: FolderListing): Promise<BackupSource> {
+  const { path } = listing;
+  const read = await inParallel(listing.files.filter(isConfigurationName), maxConcurrentFiles, (name) =>
     readConfigurationFile(join(path, name)),
   );
-  const lone = look.files.filter((name) => nameOfLoneArchive(name) !== undefined);
-  const streams = await inParallel(lone, filesAtOnce, (name) => loneArchive(join(path, name), read));
-  if (isStreamFolder(look)) streams.push(await readStreamFolder(path, basename(path)));
-  const all = withoutDoubles(streams);
+  const lone = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined);
+  const streams = await inParallel(lone, maxConcurrentFiles, (name) => describeStandaloneArchive(join(path, name), read));
+  if (isStreamFolder(listing)) streams.push(await readStreamFolder(path, basename(path)));
+  const all = markDuplicateStreams(streams);
   const held = new Set(all.map(({ name }) => name));
-  const { found } = await nameConsumers(read);
+  const { found } = await resolveConsumerStreams(read);
   const configured = found.flatMap(({ kind, stream }) => (kind === 'stream' ? [stream] : []));
   const configurationOnly = [...new Set(configured)].filter((name) => !held.has(name)).sort();
   return { kind: 'flatFolder', path, streams: all, configurationOnly };
 }
 
 /** Reads a standalone archive and the configuration file next to it, if there is one. */
-export async function readLoneArchive(path: string): Promise<SourceStream> {
-  const guess = nameOfLoneArchive(basename(path));
+export async function readStandaloneArchive(path: string): Promise<SourceStream> {
+  const guess = streamNameOfStandaloneArchive(basename(path));
   const beside = guess === undefined ? undefined : join(path, '..', streamFileName(guess));
-  const look = await lookInto(join(path, '..'));
-  const has = beside !== undefined && look.files.includes(basename(beside));
-  return await loneArchive(path, has ? [await readConfigurationFile(beside)] : []);
+  const listing = await listFolder(join(path, '..'));
+  const has = beside !== undefined && listing.files.includes(basename(beside));
+  return await describeStandaloneArchive(path, has ? [await readConfigurationFile(beside)] : []);
 }
 
-async function loneArchive(path: string, read: readonly ReadConfiguration[]): Promise<SourceStream> {
-  const guess = nameOfLoneArchive(basename(path)) ?? basename(path);
+async function describeStandaloneArchive(path: string, read: readonly ReadConfiguration[]): Promise<SourceStream> {
+  const guess = streamNameOfStandaloneArchive(basename(path)) ?? basename(path);
   const stream: SourceStream = { name: guess, folder: join(path, '..'), archiveBytes: 0, missingConsumers: [] };
   let at = path;
   try {
@@ -76,7 +76,7 @@ async function loneArchive(path: string, read: readonly ReadConfiguration[]): Pr
 }
 
 async function configurationOf(beside: ReadConfiguration): Promise<Extract<FoundConfiguration, { kind: 'stream' }>> {
-  const { found, problems } = await nameConsumers([beside]);
+  const { found, problems } = await resolveConsumerStreams([beside]);
   const [problem] = problems;
   if (problem !== undefined) throw problem.error;
   const stream = found.find((each) => each.kind === 'stream');

@@ -2,10 +2,10 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { stat } from 'node:fs/promises';
 import { BackupError, toBackupError } from '../../errors';
 import { withFileErrors } from '../../disk/fileError';
-import { archivesInFlatFolder, readFlatFolder, readLoneArchive } from './flatFolder';
+import { archivesInFlatFolder, readFlatFolder, readStandaloneArchive } from './flatFolder';
 import { kindOfFile } from './kindOfFile';
 import { archiveNames, dataFolder, isConfigurationName, manifestName } from '../layout/layout';
-import { isStreamFolder, lookInto, type FolderLook } from '../layout/lookInto';
+import { isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
 import { readMagic } from '../../disk/magic';
 import { readManifest } from '../manifest/manifestFile';
 import { readAccountFolder } from './readAccountFolder';
@@ -25,13 +25,13 @@ import { countOf } from '../../util/countOf';
 export async function inspectSource(source: string): Promise<BackupSource> {
   const path = resolve(source);
   const found = await withFileErrors('read the backup', path, () => stat(path));
-  if (!found.isDirectory()) return await archiveAlone(path);
-  const look = await lookInto(path);
-  const set = look.hasManifest ? await readSet(path) : undefined;
+  if (!found.isDirectory()) return await inspectArchiveFile(path);
+  const listing = await listFolder(path);
+  const set = listing.hasManifest ? await readSet(path) : undefined;
   if (set !== undefined) return set;
-  if (archivesInFlatFolder(look) > 0) return await readFlatFolder(look);
-  if (isStreamFolder(look)) return await streamFolder(path);
-  const around = basename(path) === dataFolder ? await lookInto(dirname(path)) : undefined;
+  if (archivesInFlatFolder(listing) > 0) return await readFlatFolder(listing);
+  if (isStreamFolder(listing)) return await streamFolder(path);
+  const around = basename(path) === dataFolder ? await listFolder(dirname(path)) : undefined;
   const setAround = around?.hasManifest === true ? await readSet(around.path) : undefined;
   if (setAround !== undefined) return setAround;
   const streams = await readAccountFolder(path);
@@ -41,7 +41,7 @@ export async function inspectSource(source: string): Promise<BackupSource> {
   if (streams.some(isStream)) {
     return { kind: 'accountFolder', path, streams };
   }
-  throw new BackupError('notABackup', `${path} does not contain a stream backup: ${whatIsIn(look)}`);
+  throw new BackupError('notABackup', `${path} does not contain a stream backup: ${describeContents(listing)}`);
 }
 
 /** Reads a stream's folder. If it is part of a set, adds the SHA-256 and the omitted consumers from the manifest. */
@@ -57,17 +57,17 @@ async function streamFolder(path: string): Promise<BackupSource> {
       }
     } catch (error) {
       const problem = toBackupError(error);
-      if (problem.code !== 'notABackup') return { ...(await aloneStream(path)), problem };
+      if (problem.code !== 'notABackup') return { ...(await readStandaloneStream(path)), problem };
     }
   }
-  return await aloneStream(path);
+  return await readStandaloneStream(path);
 }
 
-async function aloneStream(path: string): Promise<BackupSource> {
+async function readStandaloneStream(path: string): Promise<BackupSource> {
   return { kind: 'streamFolder', path, streams: [await readStreamFolder(path, basename(path))] };
 }
 
-function whatIsIn({ files, folders, linkedFolders }: FolderLook): string {
+function describeContents({ files, folders, linkedFolders }: FolderListing): string {
   const count = folders.length + linkedFolders.length;
   if (files.length + count === 0) return 'it is empty.';
   const configurations = files.filter(isConfigurationName);
@@ -85,11 +85,11 @@ function whatIsIn({ files, folders, linkedFolders }: FolderLook): string {
  * Reads a standalone archive. Rejects an archive in a stream's folder, which must be restored from that folder with its
  * configuration.
  */
-async function archiveAlone(path: string): Promise<BackupSource> {
+async function inspectArchiveFile(path: string): Promise<BackupSource> {
   const inFolder =
-    Object.values(archiveNames).includes(basename(path)) && (await lookInto(dirname(path))).hasBackupJson;
+    Object.values(archiveNames).includes(basename(path)) && (await listFolder(dirname(path))).hasBackupJson;
   if (inFolder || (await readMagic(path)) === undefined) throw await notAFolder(path);
-  return { kind: 'flatFolder', path, streams: [await readLoneArchive(path)] };
+  return { kind: 'flatFolder', path, streams: [await readStandaloneArchive(path)] };
 }
 
 async function notAFolder(path: string): Promise<BackupError> {

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { archiveNames, dataFolder } from '../layout/layout';
 import { readManifest } from '../manifest/manifestFile';
 import type { BackupSource, SourceStream } from './source';
@@ -13,7 +13,7 @@ import type { BackupSource, SourceStream } from './source';
 export async function outlineSet(path: string): Promise<BackupSource> {
   const manifest = await readManifest(path);
   const entries = manifest.streams.filter(({ folder }) => folder !== undefined);
-  const streams = await inTurns(entries, (manifestEntry): SourceStream => {
+  const streams = await mapYielding(entries, (manifestEntry): SourceStream => {
     const { name, format = 'v1', archiveBytes, missingConsumers } = manifestEntry;
     const folder = join(path, dataFolder, manifestEntry.folder ?? '');
     const archivePath = join(folder, archiveNames[format]);

@@ -1,38 +1,38 @@
 import { basename, join } from 'node:path';
 import { BackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
-import { inTurns } from '../../util/turns';
-import { nameOfLoneArchive } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, lookBelow, lookInto } from '../layout/lookInto';
+import { mapYielding } from '../../util/eventLoopYielder';
+import { streamNameOfStandaloneArchive } from '../layout/layout';
+import { isEmptyFolder, isStreamFolder, listSubfolders, listFolder } from '../layout/listFolder';
 import { readStreamFolder } from './readStreamFolder';
 import type { SourceStream } from './source';
 
-const foldersAtOnce = 16;
+const maxConcurrentFolders = 16;
 
 /**
  * Reads the streams in a folder of stream folders, ordered by folder name. An empty folder is included with a problem.
- * Other folders are skipped, as are those whose path `wanted` rejects.
+ * Other folders are skipped, as are those whose path `shouldInclude` rejects.
  *
  * @param backup The folder that the user selected. No link may lead outside it.
  * @throws BackupError `fileAccess`
  */
 export async function readAccountFolder(
   path: string,
-  wanted: (folder: string) => boolean = () => true,
+  shouldInclude: (folder: string) => boolean = () => true,
   backup = path,
 ): Promise<SourceStream[]> {
-  const { folders, linkedFolders } = await lookInto(path);
+  const { folders, linkedFolders } = await listFolder(path);
   const all = [...folders, ...linkedFolders].sort();
-  const names = (await inTurns(all, (name) => (wanted(join(path, name)) ? [name] : []))).flat();
-  const ofStreams = (await lookBelow(path, names)).filter(
-    (look) => 'problem' in look || isStreamFolder(look) || isEmptyFolder(look),
+  const names = (await mapYielding(all, (name) => (shouldInclude(join(path, name)) ? [name] : []))).flat();
+  const ofStreams = (await listSubfolders(path, names)).filter(
+    (listing) => 'problem' in listing || isStreamFolder(listing) || isEmptyFolder(listing),
   );
-  const read = (look: { path: string }) => readStreamFolder(look.path, basename(look.path), backup);
-  return withoutDoubles(await inParallel(ofStreams, foldersAtOnce, read));
+  const read = (listing: { path: string }) => readStreamFolder(listing.path, basename(listing.path), backup);
+  return markDuplicateStreams(await inParallel(ofStreams, maxConcurrentFolders, read));
 }
 
 /** Marks folders or archives that contain the same stream with a problem, because it is ambiguous which one to use. */
-export function withoutDoubles(streams: SourceStream[]): SourceStream[] {
+export function markDuplicateStreams(streams: SourceStream[]): SourceStream[] {
   const first = new Map<string, string>();
   const last = new Map<string, string>();
   for (const stream of streams) {
@@ -54,5 +54,5 @@ export function withoutDoubles(streams: SourceStream[]): SourceStream[] {
  * otherwise the folder.
  */
 function placeOf({ folder, archivePath }: SourceStream): string {
-  return archivePath !== undefined && nameOfLoneArchive(basename(archivePath)) !== undefined ? archivePath : folder;
+  return archivePath !== undefined && streamNameOfStandaloneArchive(basename(archivePath)) !== undefined ? archivePath : folder;
 }

@@ -1,16 +1,16 @@
 import { basename, join } from 'node:path';
 import { BackupError, toBackupError } from '../../errors';
 import { inParallel } from '../../util/inParallel';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { backupJsonName, dataFolder } from '../layout/layout';
-import { lookInto } from '../layout/lookInto';
+import { listFolder } from '../layout/listFolder';
 import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
 import { readManifest } from '../manifest/manifestFile';
 import { readAccountFolder } from './readAccountFolder';
 import { readStreamFolder } from './readStreamFolder';
 import type { BackupSource, SourceStream } from './source';
 
-const foldersAtOnce = 16;
+const maxConcurrentFolders = 16;
 
 /**
  * Reads a set's manifest and each stream's `backup.json`. If the manifest is damaged, the error becomes the source's
@@ -46,8 +46,8 @@ export async function readListedStreams(
 ): Promise<SourceStream[]> {
   if (entries.length === 0) return [];
   const files = new Map<string, ManifestFile>();
-  await inTurns(manifest.files, (file) => void files.set(file.path, file));
-  return await inParallel(entries, foldersAtOnce, (entry) => readListed(path, entry, files));
+  await mapYielding(manifest.files, (file) => void files.set(file.path, file));
+  return await inParallel(entries, maxConcurrentFolders, (entry) => readListed(path, entry, files));
 }
 
 async function readListed(
@@ -105,8 +105,8 @@ function unlisted(stream: SourceStream): SourceStream {
   return { ...stream, problem: new BackupError('archiveMismatch', message), problemPath: stream.folder };
 }
 
-async function foldersOf(path: string, wanted?: (folder: string) => boolean): Promise<SourceStream[]> {
-  const { folders, linkedFolders } = await lookInto(path);
+async function foldersOf(path: string, shouldInclude?: (folder: string) => boolean): Promise<SourceStream[]> {
+  const { folders, linkedFolders } = await listFolder(path);
   const hasData = [...folders, ...linkedFolders].includes(dataFolder);
-  return hasData ? await readAccountFolder(join(path, dataFolder), wanted, path) : [];
+  return hasData ? await readAccountFolder(join(path, dataFolder), shouldInclude, path) : [];
 }

@@ -4,8 +4,8 @@ import { readBackupJson } from './backupJson';
 import { assertInside } from '../../disk/assertInside';
 import { withFileErrors } from '../../disk/fileError';
 import { archiveNames, backupJsonName } from '../layout/layout';
-import { isEmptyFolder, lookInto, type FolderLook } from '../layout/lookInto';
-import { regularFile } from '../../disk/readJson';
+import { isEmptyFolder, listFolder, type FolderListing } from '../layout/listFolder';
+import { statRegularFile } from '../../disk/readJson';
 import type { SourceStream } from './source';
 
 /**
@@ -19,18 +19,18 @@ export async function readStreamFolder(folder: string, fallbackName: string, bac
   const stream: SourceStream = { name: fallbackName, folder, archiveBytes: 0, missingConsumers: [] };
   let at = folder;
   try {
-    const look = await lookInto(folder);
-    if (look.hasBackupJson) {
+    const listing = await listFolder(folder);
+    if (listing.hasBackupJson) {
       at = join(folder, backupJsonName);
       await assertInside(backup, at);
       const { config, state, sha256 } = await readBackupJson(folder);
       Object.assign(stream, { name: config.name, config, state, backupJsonSha256: sha256 });
     }
     at = folder;
-    const archivePath = onlyArchive(look);
+    const archivePath = onlyArchive(listing);
     at = archivePath;
     await assertInside(backup, at);
-    const { size } = await withFileErrors('read the archive', archivePath, () => regularFile(archivePath));
+    const { size } = await withFileErrors('read the archive', archivePath, () => statRegularFile(archivePath));
     Object.assign(stream, { archivePath, archiveBytes: size });
   } catch (error) {
     Object.assign(stream, { problem: toBackupError(error), problemPath: at });
@@ -39,29 +39,29 @@ export async function readStreamFolder(folder: string, fallbackName: string, bac
 }
 
 /** Returns the path of the folder's archive. Throws unless there is exactly one archive and a `backup.json`. */
-function onlyArchive(look: FolderLook): string {
-  const [format, another] = look.archives;
-  if (isEmptyFolder(look)) {
+function onlyArchive(listing: FolderListing): string {
+  const [format, another] = listing.archives;
+  if (isEmptyFolder(listing)) {
     const cause = 'The NATS CLI leaves an empty folder when it cannot back up a memory stream';
-    throw new BackupError('notABackup', `${look.path} is empty. ${cause}. Remove the folder.`);
+    throw new BackupError('notABackup', `${listing.path} is empty. ${cause}. Remove the folder.`);
   }
   if (format === undefined) {
     const wanted = Object.values(archiveNames).join(' or ');
     throw new BackupError(
       'notABackup',
-      `${look.path} does not contain an archive (${wanted}). The backup was not completed.`,
+      `${listing.path} does not contain an archive (${wanted}). The backup was not completed.`,
     );
   }
   if (another !== undefined) {
     const both = Object.values(archiveNames).join(' and ');
     throw new BackupError(
       'notABackup',
-      `${look.path} contains both ${both}. Remove the archive that does not belong to this backup.`,
+      `${listing.path} contains both ${both}. Remove the archive that does not belong to this backup.`,
     );
   }
-  if (!look.hasBackupJson) {
+  if (!listing.hasBackupJson) {
     const next = `Without ${backupJsonName}, the stream's configuration is unknown.`;
-    throw new BackupError('notABackup', `${look.path} contains an archive but no ${backupJsonName}. ${next}`);
+    throw new BackupError('notABackup', `${listing.path} contains an archive but no ${backupJsonName}. ${next}`);
   }
-  return join(look.path, archiveNames[format]);
+  return join(listing.path, archiveNames[format]);
 }

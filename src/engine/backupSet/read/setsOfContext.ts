@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { BackupError } from '../../errors';
 import { isSetFolderName, setFolderName } from '../layout/layout';
-import { lookIfThere, type FolderLook } from '../layout/lookInto';
+import { listFolderIfExists, type FolderListing } from '../layout/listFolder';
 import { contextFolderName } from '../layout/names';
 import { realPathOf, resolveLinks } from '../layout/resolveLinks';
 
@@ -13,21 +13,21 @@ import { realPathOf, resolveLinks } from '../layout/resolveLinks';
  * @throws BackupError `fileAccess`
  */
 export async function setsOfContext(backupFolder: string, context: string): Promise<string[]> {
-  const look = await lookIfThere(join(backupFolder, contextFolderName(context)));
-  if (look === undefined) return [];
-  if ('problem' in look) throw look.problem;
+  const listing = await listFolderIfExists(join(backupFolder, contextFolderName(context)));
+  if (listing === undefined) return [];
+  if ('problem' in listing) throw listing.problem;
   const now = setFolderName(new Date());
-  return (await findSetNames(look))
+  return (await findSetNames(listing))
     .filter((name) => name.slice(0, now.length) <= now)
     .sort()
     .reverse()
-    .map((name) => join(look.path, name));
+    .map((name) => join(listing.path, name));
 }
 
-async function findSetNames(look: FolderLook): Promise<string[]> {
-  const folder = await realPathOf(look.path);
-  const names = new Map(look.folders.filter(isSetFolderName).map((name) => [join(folder, name), name]));
-  for (const { path, target } of await resolveLinks(look)) {
+async function findSetNames(listing: FolderListing): Promise<string[]> {
+  const folder = await realPathOf(listing.path);
+  const names = new Map(listing.folders.filter(isSetFolderName).map((name) => [join(folder, name), name]));
+  for (const { path, target } of await resolveLinks(listing)) {
     if (isSetFolderName(basename(path)) && !names.has(target)) names.set(target, basename(path));
   }
   return [...names.values()];

@@ -2,30 +2,30 @@ import { basename, join } from 'node:path';
 import { stat } from 'node:fs/promises';
 import type { ConfigurationArchive } from '../configuration/configurationSource';
 import { checkConfiguration } from '../../config/text/parseConfiguration';
-import type { FoundConfiguration, Gathered } from '../configuration/gathered';
+import type { FoundConfiguration, CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { readBackupJson } from '../read/backupJson';
-import { archiveNames, backupJsonName, nameOfLoneArchive } from '../layout/layout';
+import { archiveNames, backupJsonName, streamNameOfStandaloneArchive } from '../layout/layout';
 import { streamFileName } from '../layout/names';
-import type { FolderLook } from '../layout/lookInto';
+import type { FolderListing } from '../layout/listFolder';
 import { readMagic } from '../../disk/magic';
-import { problemOf } from '../configuration/readFile';
+import { problemOf } from '../configuration/readConfigurationFile';
 import { ifExists } from '../../disk/readJson';
 
 /** Collects the configuration in a folder's `backup.json` and lists the archives that may contain more. */
-export async function dataConfigurations(look: FolderLook, named: readonly FoundConfiguration[]): Promise<Gathered> {
-  const gathered: Gathered = { found: [], problems: [], archives: [] };
-  const stream = look.hasBackupJson ? await addBackupJson(look.path, gathered) : undefined;
-  for (const format of look.archives) {
-    const path = join(look.path, archiveNames[format]);
-    await addArchive(path, stream ?? basename(look.path), stream !== undefined, gathered);
+export async function readDataConfigurations(listing: FolderListing, named: readonly FoundConfiguration[]): Promise<CollectedConfigurations> {
+  const collected: CollectedConfigurations = { found: [], problems: [], archives: [] };
+  const stream = listing.hasBackupJson ? await addBackupJson(listing.path, collected) : undefined;
+  for (const format of listing.archives) {
+    const path = join(listing.path, archiveNames[format]);
+    await addArchive(path, stream ?? basename(listing.path), stream !== undefined, collected);
   }
-  for (const name of look.files) {
-    const guess = nameOfLoneArchive(name);
+  for (const name of listing.files) {
+    const guess = streamNameOfStandaloneArchive(name);
     if (guess === undefined) continue;
     const hasFile = named.some(({ kind, file }) => kind === 'stream' && basename(file) === streamFileName(guess));
-    if (!hasFile) await addArchive(join(look.path, name), guess, false, gathered);
+    if (!hasFile) await addArchive(join(listing.path, name), guess, false, collected);
   }
-  return gathered;
+  return collected;
 }
 
 /**
@@ -35,7 +35,7 @@ export async function dataConfigurations(look: FolderLook, named: readonly Found
  */
 export async function addBackupJson(
   folder: string,
-  { found, problems }: Pick<Gathered, 'found' | 'problems'>,
+  { found, problems }: Pick<CollectedConfigurations, 'found' | 'problems'>,
 ): Promise<string | undefined> {
   const file = join(folder, backupJsonName);
   try {
@@ -53,7 +53,7 @@ async function addArchive(
   path: string,
   stream: string,
   configurationKnown: boolean,
-  { archives, problems }: { archives: ConfigurationArchive[] } & Pick<Gathered, 'problems'>,
+  { archives, problems }: { archives: ConfigurationArchive[] } & Pick<CollectedConfigurations, 'problems'>,
 ): Promise<void> {
   try {
     const found = await ifExists(stat(path));

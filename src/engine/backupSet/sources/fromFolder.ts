@@ -1,8 +1,8 @@
 import { basename, join } from 'node:path';
 import { inParallel } from '../../util/inParallel';
-import { dataConfigurations } from './fromData';
-import { passedOver } from '../read/findBackups';
-import { gatheredOf, type Gathered } from '../configuration/gathered';
+import { readDataConfigurations } from './fromData';
+import { skippedFolderNames } from '../read/findBackups';
+import { mergeCollectedConfigurations, type CollectedConfigurations } from '../configuration/collectedConfigurations';
 import {
   backupJsonName,
   isConfigurationName,
@@ -10,14 +10,14 @@ import {
   manifestName,
   undoFolderName,
 } from '../layout/layout';
-import { lookBelow, type FolderLook, type Look } from '../layout/lookInto';
-import { nameConsumers } from '../configuration/nameConsumers';
-import { readConfigurationFile, type ReadConfiguration } from '../configuration/readFile';
-import { setConfigurations } from './fromSet';
+import { listSubfolders, type FolderListing, type FolderListingResult } from '../layout/listFolder';
+import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { readConfigurationFile, type ReadConfiguration } from '../configuration/readConfigurationFile';
+import { readSetConfigurations } from './fromSet';
 
 /** Maximum depth to search below the requested folder: a context folder, a backup set, and one more level. */
 const maxDepth = 3;
-const filesAtOnce = 16;
+const maxConcurrentReads = 16;
 
 /**
  * Collects configurations from a folder that is not a backup set: `stream_*.json` files, stream data and archives.
@@ -26,23 +26,23 @@ const filesAtOnce = 16;
  *
  * @throws BackupError `fileAccess` if the top-level folder cannot be listed.
  */
-export async function folderConfigurations(look: FolderLook, depth = 0): Promise<Gathered> {
-  const read = await readFiles(look, { others: depth === 0 });
-  const named = await nameConsumers(read);
-  const own = gatheredOf([named, await dataConfigurations(look, named.found)]);
+export async function readFolderConfigurations(listing: FolderListing, depth = 0): Promise<CollectedConfigurations> {
+  const read = await readConfigurationFiles(listing, { others: depth === 0 });
+  const named = await resolveConsumerStreams(read);
+  const own = mergeCollectedConfigurations([named, await readDataConfigurations(listing, named.found)]);
   if (depth >= maxDepth) return own;
-  const folders = look.folders.filter(
-    (name) => !passedOver.has(name) && name !== undoFolderName && !isPartialFolderName(name),
+  const folders = listing.folders.filter(
+    (name) => !skippedFolderNames.has(name) && name !== undoFolderName && !isPartialFolderName(name),
   );
-  const looks = await lookBelow(look.path, folders);
-  const below = await inParallel(looks, filesAtOnce, (each) => folderBelow(each, depth + 1));
-  return gatheredOf([own, ...below]);
+  const listings = await listSubfolders(listing.path, folders);
+  const below = await inParallel(listings, maxConcurrentReads, (each) => readSubfolder(each, depth + 1));
+  return mergeCollectedConfigurations([own, ...below]);
 }
 
-async function folderBelow(look: Look, depth: number): Promise<Partial<Gathered>> {
-  if ('problem' in look) return { problems: [{ file: look.path, error: look.problem }] };
-  const set = look.hasManifest ? await setConfigurations(look.path) : undefined;
-  return set === undefined ? await folderConfigurations(look, depth) : { ...set, sets: [look.path] };
+async function readSubfolder(listing: FolderListingResult, depth: number): Promise<Partial<CollectedConfigurations>> {
+  if ('problem' in listing) return { problems: [{ file: listing.path, error: listing.problem }] };
+  const set = listing.hasManifest ? await readSetConfigurations(listing.path) : undefined;
+  return set === undefined ? await readFolderConfigurations(listing, depth) : { ...set, sets: [listing.path] };
 }
 
 export interface ReadFilesOptions {
@@ -55,12 +55,12 @@ export interface ReadFilesOptions {
  * Reads the configuration files in one folder. An invalid file is reported only if it is named like a configuration
  * file.
  */
-export async function readFiles(
-  { path, files }: FolderLook,
+export async function readConfigurationFiles(
+  { path, files }: FolderListing,
   { others, read: readOne = readConfigurationFile }: ReadFilesOptions,
 ): Promise<ReadConfiguration[]> {
-  const wanted = files.filter((name) => isConfigurationName(name) || (others && isOtherJson(name)));
-  const read = await inParallel(wanted, filesAtOnce, (name) => readOne(join(path, name)));
+  const candidates = files.filter((name) => isConfigurationName(name) || (others && isOtherJson(name)));
+  const read = await inParallel(candidates, maxConcurrentReads, (name) => readOne(join(path, name)));
   return read.filter((each) => 'parsed' in each || isConfigurationName(basename(each.file)));
 }
 

@@ -2,15 +2,15 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { BackupError } from '../../errors';
 import type { ConfigurationSource } from '../configuration/configurationSource';
-import { fileConfigurations } from './fromFile';
+import { readFileConfigurations } from './fromFile';
 import { withFileErrors } from '../../disk/fileError';
-import { folderConfigurations } from './fromFolder';
-import type { Gathered } from '../configuration/gathered';
+import { readFolderConfigurations } from './fromFolder';
+import type { CollectedConfigurations } from '../configuration/collectedConfigurations';
 import { configFolder, dataFolder, manifestName } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, lookInto, type FolderLook } from '../layout/lookInto';
-import { isFile, oneOfEach } from '../configuration/oneOfEach';
+import { isEmptyFolder, isStreamFolder, listFolder, type FolderListing } from '../layout/listFolder';
+import { isStandaloneFile, deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
 import { ifExists } from '../../disk/readJson';
-import { setConfigurations, type SetConfigurations } from './fromSet';
+import { readSetConfigurations, type SetConfigurations } from './fromSet';
 
 /**
  * Reads the configurations at a path. The path can be a backup set or part of one, a folder of `stream_*.json` files
@@ -24,61 +24,61 @@ import { setConfigurations, type SetConfigurations } from './fromSet';
 export async function readConfigurations(source: string): Promise<ConfigurationSource> {
   const path = resolve(source);
   const stats = await withFileErrors('read the configuration', path, () => stat(path));
-  if (!stats.isDirectory()) return await sourceOf('file', path, await fileConfigurations(path));
-  const set = await partOfSet(path);
+  if (!stats.isDirectory()) return await buildSource('file', path, await readFileConfigurations(path));
+  const set = await readEnclosingSet(path);
   if (set !== undefined) return set;
-  const look = await lookInto(path);
-  const gathered = await folderConfigurations(look);
-  const { found, problems, archives } = gathered;
-  if (found.length + problems.length + archives.length === 0) throw nothingIn(look);
-  assertOneBackup(path, gathered);
+  const listing = await listFolder(path);
+  const collected = await readFolderConfigurations(listing);
+  const { found, problems, archives } = collected;
+  if (found.length + problems.length + archives.length === 0) throw noConfigurationError(listing);
+  assertOneBackup(path, collected);
   const files = [...found, ...problems].some(({ file }) => basename(file).startsWith('stream_'));
-  const other = isStreamFolder(look) ? 'streamFolder' : 'accountFolder';
-  return await sourceOf(files ? 'configurationFolder' : other, path, gathered);
+  const other = isStreamFolder(listing) ? 'streamFolder' : 'accountFolder';
+  return await buildSource(files ? 'configurationFolder' : other, path, collected);
 }
 
 /** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
-async function partOfSet(path: string): Promise<ConfigurationSource | undefined> {
-  const [above, name] = [dirname(path), basename(path)];
-  const whole = (await setAt(path)) ?? (name === configFolder || name === dataFolder ? await setAt(above) : undefined);
+async function readEnclosingSet(path: string): Promise<ConfigurationSource | undefined> {
+  const [parent, name] = [dirname(path), basename(path)];
+  const whole = (await readSetSource(path)) ?? (name === configFolder || name === dataFolder ? await readSetSource(parent) : undefined);
   if (whole !== undefined) return whole;
-  if (basename(above) !== dataFolder) return undefined;
-  const part = await ourSet(dirname(above), name);
-  return part === undefined ? undefined : await sourceOf('streamFolder', path, part);
+  if (basename(parent) !== dataFolder) return undefined;
+  const part = await tryReadSet(dirname(parent), name);
+  return part === undefined ? undefined : await buildSource('streamFolder', path, part);
 }
 
-async function setAt(path: string): Promise<ConfigurationSource | undefined> {
-  const set = await ourSet(path);
-  return set === undefined ? undefined : await sourceOf('set', path, set);
+async function readSetSource(path: string): Promise<ConfigurationSource | undefined> {
+  const set = await tryReadSet(path);
+  return set === undefined ? undefined : await buildSource('set', path, set);
 }
 
 /**
  * Reads the backup set at `path`. Returns undefined if there is none, or if the set has no configuration for the stream
  * folder `only`.
  */
-async function ourSet(path: string, only?: string): Promise<SetConfigurations | undefined> {
+async function tryReadSet(path: string, only?: string): Promise<SetConfigurations | undefined> {
   if ((await ifExists(stat(join(path, manifestName)))) === undefined) return undefined;
-  const set = await setConfigurations(path, only);
+  const set = await readSetConfigurations(path, only);
   return set === undefined || (only !== undefined && set.found.length === 0) ? undefined : set;
 }
 
-async function sourceOf(
+async function buildSource(
   kind: ConfigurationSource['kind'],
   path: string,
-  gathered: SetConfigurations | Gathered,
+  collected: SetConfigurations | CollectedConfigurations,
 ): Promise<ConfigurationSource> {
-  const { configurations, problems } = await oneOfEach(gathered.found);
+  const { configurations, problems } = await deduplicateConfigurations(collected.found);
   // A tool that wrote a stream's file also wrote files for all its durable consumers.
   const inFiles = new Set(
-    gathered.found.flatMap(({ form, kind, stream }) => (isFile(form) && kind === 'stream' ? [stream] : [])),
+    collected.found.flatMap(({ form, kind, stream }) => (isStandaloneFile(form) && kind === 'stream' ? [stream] : [])),
   );
-  const context = 'context' in gathered ? gathered.context : undefined;
+  const context = 'context' in collected ? collected.context : undefined;
   return {
     kind,
     path,
     configurations,
-    problems: [...gathered.problems, ...problems],
-    archives: gathered.archives.filter(({ stream }) => !inFiles.has(stream)),
+    problems: [...collected.problems, ...problems],
+    archives: collected.archives.filter(({ stream }) => !inFiles.has(stream)),
     ...(context === undefined ? {} : { context }),
   };
 }
@@ -87,7 +87,7 @@ async function sourceOf(
  * Throws if the folder contains several backup sets, or a set and other configuration files. They date from different
  * times, so the choice would be ambiguous.
  */
-function assertOneBackup(path: string, { found, archives, sets = [] }: Gathered): void {
+function assertOneBackup(path: string, { found, archives, sets = [] }: CollectedConfigurations): void {
   const files = [...found.map(({ file }) => file), ...archives.map((archive) => archive.path)];
   const others = files.filter((file) => !sets.some((set) => file.startsWith(set + sep)));
   if (sets.length === 0 || (sets.length === 1 && others.length === 0)) return;
@@ -99,12 +99,12 @@ function assertOneBackup(path: string, { found, archives, sets = [] }: Gathered)
   throw new BackupError('notABackup', `${path} contains ${what} (${named})${beside}. Choose the one you want to use.`);
 }
 
-function nothingIn(look: FolderLook): BackupError {
-  const what = isEmptyFolder(look)
+function noConfigurationError(listing: FolderListing): BackupError {
+  const what = isEmptyFolder(listing)
     ? 'the folder is empty.'
     : 'the folder and its subfolders contain no stream_*.json files or stream backups.';
   return new BackupError(
     'notABackup',
-    `No stream configuration was found in ${look.path}: ${what} Choose another folder.`,
+    `No stream configuration was found in ${listing.path}: ${what} Choose another folder.`,
   );
 }

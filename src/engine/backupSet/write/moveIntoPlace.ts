@@ -5,10 +5,10 @@ import { ifExists } from '../../disk/readJson';
 import { renameWhenFree } from '../../disk/renameWhenFree';
 
 /** Error codes of a rename whose target exists: a nonempty folder or, on Windows, anything. */
-const taken = ['ENOTEMPTY', 'EEXIST'];
+const targetExistsCodes = ['ENOTEMPTY', 'EEXIST'];
 
 /** Maximum rename attempts. A virus scanner reads every file of a new set and can block the rename. */
-const tries = 10;
+const maxRenameAttempts = 10;
 
 /**
  * Renames a folder to `path`, or to `path-2`, `path-3` and so on if that exists. Never overwrites anything.
@@ -34,8 +34,8 @@ export async function moveIntoPlace(folder: string, path: string): Promise<strin
 export async function moveIfFree(folder: string, path: string): Promise<boolean> {
   return await withFileErrors('rename the backup set', path, async () => {
     // Check first, because a rename would replace an empty folder. If two callers race, one rename still fails with a
-    // code in `taken`.
-    return (await ifExists(lstat(path))) === undefined && (await renamed(folder, path));
+    // code in `targetExistsCodes`.
+    return (await ifExists(lstat(path))) === undefined && (await tryRename(folder, path));
   });
 }
 
@@ -54,12 +54,12 @@ export async function removeUpTo(folder: string, topmost: string): Promise<void>
   }
 }
 
-async function renamed(from: string, to: string): Promise<boolean> {
+async function tryRename(from: string, to: string): Promise<boolean> {
   try {
-    await renameWhenFree(from, to, tries);
+    await renameWhenFree(from, to, maxRenameAttempts);
     return true;
   } catch (error) {
-    if (taken.includes(errorNumber(error) ?? '')) return false;
+    if (targetExistsCodes.includes(errorNumber(error) ?? '')) return false;
     throw error;
   }
 }

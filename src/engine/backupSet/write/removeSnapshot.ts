@@ -1,7 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withFileErrors } from '../../disk/fileError';
-import { whenFree } from '../../disk/renameWhenFree';
+import { retryWhileFileBusy } from '../../disk/renameWhenFree';
 import { archiveNames, backupJsonName } from '../layout/layout';
 
 /**
@@ -12,6 +12,6 @@ import { archiveNames, backupJsonName } from '../layout/layout';
 export async function removeSnapshot(folder: string): Promise<void> {
   for (const name of [archiveNames.v2, backupJsonName]) {
     const path = join(folder, name);
-    await withFileErrors('replace the file', path, () => whenFree(() => rm(path)));
+    await withFileErrors('replace the file', path, () => retryWhileFileBusy(() => rm(path)));
   }
 }

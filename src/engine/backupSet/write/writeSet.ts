@@ -5,7 +5,7 @@ import { canonicalConsumerConfig, canonicalStreamConfig } from '../../config/tex
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { inParallel } from '../../util/inParallel';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { withFileErrors } from '../../disk/fileError';
 import { configFolder, dataFolder, manifestName, partialFolderName, setFolderName } from '../layout/layout';
 import type { Manifest, ManifestFile, ManifestStream } from '../manifest/manifest';
@@ -19,8 +19,8 @@ import {
   streamFileName,
 } from '../layout/names';
 import { claimFolder, ownerFile, type Heartbeat } from '../../disk/owner';
-import { renameWhenFree, whenFree } from '../../disk/renameWhenFree';
-import { flush, makePrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
+import { renameWhenFree, retryWhileFileBusy } from '../../disk/renameWhenFree';
+import { flush, createPrivateFolder, writePrivateFile, type WrittenFile } from '../../disk/privateFile';
 
 export interface NewSet {
   /** Absolute path of the backup location, which is created if necessary. */
@@ -35,7 +35,7 @@ export interface NewSet {
  * Maximum number of concurrent flushes. A journaling file system commits several for little more than the cost of one,
  * and Node.js has four threads for them.
  */
-export const flushesAtOnce = 8;
+export const maxConcurrentFlushes = 8;
 
 /** Manifest fields that the run provides when it ends. The writer adds the paths and files. */
 export type ManifestContent = Omit<Manifest, 'files' | 'streams'> & {
@@ -96,8 +96,8 @@ export async function createSet(options: NewSet): Promise<BackupSetWriter> {
   const parent = join(options.backupFolder, contextFolderName(options.context));
   const finalPath = join(parent, setFolderName(options.startedAt));
   const path = partialFolderName(finalPath, randomBytes(4).toString('hex'));
-  const topmostMade = (await makePrivateFolder(path)) ?? path;
-  const removeAll = () => removeUpTo(path, topmostMade);
+  const topmostCreated = (await createPrivateFolder(path)) ?? path;
+  const removeAll = () => removeUpTo(path, topmostCreated);
   try {
     const heartbeat = await claimFolder(path);
     return new SetWriter(path, finalPath, assignStreamNames(options.streams), heartbeat, removeAll);
@@ -112,7 +112,7 @@ class SetWriter implements BackupSetWriter {
   private readonly dataFiles = new Map<string, ManifestFile[]>();
   private readonly madeFolders = new Set<string>();
   /** Streams whose folder could not be removed. */
-  private readonly held = new Set<string>();
+  private readonly lockedStreams = new Set<string>();
 
   constructor(
     public path: string,
@@ -134,7 +134,7 @@ class SetWriter implements BackupSetWriter {
     const names = assignConsumerNames(byName.keys());
     for (const { path } of this.configFiles.get(stream) ?? []) {
       const file = join(this.path, path);
-      await withFileErrors('replace the file', file, () => whenFree(() => rm(file)));
+      await withFileErrors('replace the file', file, () => retryWhileFileBusy(() => rm(file)));
     }
     const files: ManifestFile[] = [];
     this.configFiles.set(stream, files);
@@ -148,7 +148,7 @@ class SetWriter implements BackupSetWriter {
   async makeStreamFolder(stream: string): Promise<string> {
     const path = this.streamPath(stream);
     await this.makeFolder(dataFolder);
-    await makePrivateFolder(path);
+    await createPrivateFolder(path);
     this.dataFiles.set(stream, []);
     return path;
   }
@@ -169,19 +169,19 @@ class SetWriter implements BackupSetWriter {
   }
 
   async finish(content: ManifestContent): Promise<string> {
-    const whole = new Set(content.streams.flatMap(({ name, outcome }) => (outcome === 'backedUp' ? [name] : [])));
+    const backedUp = new Set(content.streams.flatMap(({ name, outcome }) => (outcome === 'backedUp' ? [name] : [])));
     for (const stream of this.dataFiles.keys()) {
-      if (!whole.has(stream)) await this.discardStream(stream);
+      if (!backedUp.has(stream)) await this.discardStream(stream);
     }
-    for (const stream of this.held) await this.removeStream(stream);
-    if (this.held.size > 0) await this.moveFromHeld();
+    for (const stream of this.lockedStreams) await this.removeStream(stream);
+    if (this.lockedStreams.size > 0) await this.moveAwayFromLocked();
     if (this.dataFiles.size === 0 && this.madeFolders.delete(dataFolder)) await rmdir(join(this.path, dataFolder));
     await writeManifest(this.path, {
       ...content,
-      streams: await inTurns(content.streams, (stream) => {
+      streams: await mapYielding(content.streams, (stream) => {
         const configurations = this.configFiles.get(stream.name)?.length;
         const counted = { ...stream, ...(configurations === undefined ? {} : { configurations }) };
-        return whole.has(stream.name) ? this.withFolder(counted) : counted;
+        return backedUp.has(stream.name) ? this.withFolder(counted) : counted;
       }),
       files: [...this.configFiles.values(), ...this.dataFiles.values()].flat(),
     });
@@ -211,10 +211,10 @@ class SetWriter implements BackupSetWriter {
 
   private async removeStream(stream: string): Promise<void> {
     try {
-      await whenFree(() => rm(this.streamPath(stream), { recursive: true, force: true }));
-      this.held.delete(stream);
+      await retryWhileFileBusy(() => rm(this.streamPath(stream), { recursive: true, force: true }));
+      this.lockedStreams.delete(stream);
     } catch {
-      this.held.add(stream);
+      this.lockedStreams.add(stream);
     }
   }
 
@@ -223,10 +223,10 @@ class SetWriter implements BackupSetWriter {
    * program cannot be removed or, on Windows, moved with the set. The old folder has no owner and is later offered for
    * removal.
    */
-  private async moveFromHeld(): Promise<void> {
+  private async moveAwayFromLocked(): Promise<void> {
     const next = partialFolderName(this.finalPath, randomBytes(4).toString('hex'));
     await withFileErrors('move the backup set', next, async () => {
-      await makePrivateFolder(join(next, dataFolder));
+      await createPrivateFolder(join(next, dataFolder));
       const streams = [...this.dataFiles.keys()].map((stream) => relative(this.path, this.streamPath(stream)));
       const others = [...this.madeFolders].filter((folder) => folder !== dataFolder);
       for (const name of [...others, ...streams]) await renameWhenFree(join(this.path, name), join(next, name));
@@ -248,9 +248,9 @@ class SetWriter implements BackupSetWriter {
   /** Flushes all files and folders concurrently, except the data files, which their writers flush. */
   private async flushAll(): Promise<void> {
     const written = [...[...this.configFiles.values()].flat().map(({ path }) => path), manifestName, '.gitignore'];
-    await inParallel(written, flushesAtOnce, (file) => flush(join(this.path, file), 'file'));
-    await inParallel([...this.dataFiles.keys()], flushesAtOnce, (stream) => flush(this.streamPath(stream), 'folder'));
-    await inParallel([...this.madeFolders], flushesAtOnce, (folder) => flush(join(this.path, folder), 'folder'));
+    await inParallel(written, maxConcurrentFlushes, (file) => flush(join(this.path, file), 'file'));
+    await inParallel([...this.dataFiles.keys()], maxConcurrentFlushes, (stream) => flush(this.streamPath(stream), 'folder'));
+    await inParallel([...this.madeFolders], maxConcurrentFlushes, (folder) => flush(join(this.path, folder), 'folder'));
   }
 
   private async writeConfigFile(name: string, text: string): Promise<ManifestFile> {
@@ -261,7 +261,7 @@ class SetWriter implements BackupSetWriter {
 
   private async makeFolder(name: string): Promise<void> {
     if (this.madeFolders.has(name)) return;
-    await makePrivateFolder(join(this.path, name));
+    await createPrivateFolder(join(this.path, name));
     this.madeFolders.add(name);
   }
 

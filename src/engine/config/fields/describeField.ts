@@ -22,7 +22,7 @@ export function describeField(kind: ConfigurationKind, path: readonly string[], 
   const meaning = meaningOf(kind, path.join('.'));
   if (meaning === undefined) return undefined;
   const special = meaning.special[value.toString()];
-  return special ?? quantity(BigInt(value), meaning.unit);
+  return special ?? formatQuantity(BigInt(value), meaning.unit);
 }
 
 /**
@@ -34,9 +34,9 @@ export function describeChange(kind: ConfigurationKind, { field, from, to }: Com
   const meaning = meaningOf(kind, field);
   if (meaning === undefined) return undefined;
   const values = [from, to].map((value) => integersOf(value));
-  const saysMore = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
-  if (!saysMore) return undefined;
-  return values.map((integers) => integers.map((value) => inWords(value, meaning)).join(', ') || 'not set').join(' → ');
+  const isInformative = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
+  if (!isInformative) return undefined;
+  return values.map((integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set').join(' → ');
 }
 
 function meaningOf(kind: ConfigurationKind, path: string): Meaning | undefined {
@@ -44,7 +44,7 @@ function meaningOf(kind: ConfigurationKind, path: string): Meaning | undefined {
   return unit && { unit, special };
 }
 
-function quantity(value: bigint, unit: FieldUnit): string | undefined {
+function formatQuantity(value: bigint, unit: FieldUnit): string | undefined {
   const grouped = groupDigits(value);
   switch (unit) {
     case 'nanoseconds':
@@ -61,9 +61,9 @@ function quantity(value: bigint, unit: FieldUnit): string | undefined {
 }
 
 /** Formats any value, however small. Omits the exact byte count, because the raw number is shown next to the result. */
-function inWords(value: bigint, { unit, special }: Meaning): string {
-  const said = special[value.toString()];
-  if (said !== undefined) return said;
+function formatValue(value: bigint, { unit, special }: Meaning): string {
+  const specialText = special[value.toString()];
+  if (specialText !== undefined) return specialText;
   const grouped = groupDigits(value);
   switch (unit) {
     case 'nanoseconds':

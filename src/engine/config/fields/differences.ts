@@ -11,16 +11,16 @@ export interface FieldDifference {
 }
 
 /** Array fields whose order the server ignores. */
-export const unordered: ReadonlySet<string> = new Set(['subjects', 'filter_subjects', 'tags']);
+export const unorderedFields: ReadonlySet<string> = new Set(['subjects', 'filter_subjects', 'tags']);
 
 /**
  * Returns the fields that differ between two configurations, without applying defaults. Nested objects are compared
  * property by property. Arrays are compared as a single value.
  */
-export function differencesOf(from: JsonObject, to: JsonObject, above = ''): FieldDifference[] {
+export function differencesOf(from: JsonObject, to: JsonObject, prefix = ''): FieldDifference[] {
   const fields = new Set([...Object.keys(from), ...Object.keys(to)]);
   return [...fields].flatMap((name) => {
-    const field = `${above}${name}`;
+    const field = `${prefix}${name}`;
     const [a, b] = [from[name], to[name]];
     if (isObject(a) && isObject(b)) return differencesOf(a, b, `${field}.`);
     return sameValue(name, a, b) ? [] : [{ field, from: a, to: b }];
@@ -31,7 +31,7 @@ export function differencesOf(from: JsonObject, to: JsonObject, above = ''): Fie
 export function sameValue(name: string, a: JsonValue | undefined, b: JsonValue | undefined): boolean {
   if (Array.isArray(a) && Array.isArray(b)) {
     if (a.length !== b.length) return false;
-    const [left, right] = unordered.has(name) ? [sorted(a), sorted(b)] : [a, b];
+    const [left, right] = unorderedFields.has(name) ? [sorted(a), sorted(b)] : [a, b];
     return left.every((value, index) => sameValue('', value, right[index]));
   }
   if (isObject(a) && isObject(b)) return differencesOf(a, b).length === 0;

@@ -9,17 +9,17 @@ const second = 1_000_000_000;
 
 /** Special values of a limit. Servers 2.9 and later convert 0 to -1. */
 const unlimited = { '-1': 'unlimited', '0': 'unlimited' };
-const upTo = (unit: FieldUnit): FieldMeaning => ({ unit, default: -1, special: unlimited });
+const limit = (unit: FieldUnit): FieldMeaning => ({ unit, default: -1, special: unlimited });
 
-const sequence = (ofZero: string): FieldMeaning => ({ unit: 'sequence', special: { '0': ofZero } });
+const sequence = (zeroMeaning: string): FieldMeaning => ({ unit: 'sequence', special: { '0': zeroMeaning } });
 
 /** Describes a duration field, given the meaning of 0. */
-const duration = (ofZero: string): FieldMeaning => ({ special: { '0': ofZero } });
+const duration = (zeroMeaning: string): FieldMeaning => ({ special: { '0': zeroMeaning } });
 
-/** Describes a field for which the server replaces 0 with its own default. `where` states when that default applies. */
-function usually(value: number, where: string, unit: FieldUnit = 'nanoseconds'): FieldMeaning {
-  const words = unit === 'nanoseconds' ? formatDuration(value) : groupDigits(value);
-  return { unit, usual: value, special: { '0': `the server's default: ${words}${where}` } };
+/** Describes a field for which the server replaces 0 with its own default. `condition` states when that default applies. */
+function serverDefault(value: number, condition: string, unit: FieldUnit = 'nanoseconds'): FieldMeaning {
+  const formatted = unit === 'nanoseconds' ? formatDuration(value) : groupDigits(value);
+  return { unit, usual: value, special: { '0': `the server's default: ${formatted}${condition}` } };
 }
 
 /**
@@ -30,14 +30,14 @@ export const fieldMeanings: {
   readonly [Struct in keyof Declared]?: { readonly [Name in keyof Declared[Struct]]?: FieldMeaning };
 } = {
   StreamConfig: {
-    max_consumers: upTo('consumers'),
-    max_msgs: upTo('messages'),
-    max_bytes: upTo('bytes'),
+    max_consumers: limit('consumers'),
+    max_msgs: limit('messages'),
+    max_bytes: limit('bytes'),
     max_age: duration('unlimited'),
-    max_msgs_per_subject: upTo('messages'),
-    max_msg_size: upTo('bytes'),
+    max_msgs_per_subject: limit('messages'),
+    max_msg_size: limit('bytes'),
     num_replicas: { unit: 'servers', default: 1, special: { '0': '1 server' } },
-    duplicate_window: usually(120 * second, ', or max_age if that is shorter'),
+    duplicate_window: serverDefault(120 * second, ', or max_age if that is shorter'),
     first_seq: sequence('starts at 1'),
     subject_delete_marker_ttl: duration('no markers'),
   },
@@ -50,23 +50,23 @@ export const fieldMeanings: {
   },
   ConsumerConfig: {
     opt_start_seq: sequence('none'),
-    ack_wait: usually(30 * second, ' if acknowledgments are required'),
-    max_deliver: upTo('deliveries'),
+    ack_wait: serverDefault(30 * second, ' if acknowledgments are required'),
+    max_deliver: limit('deliveries'),
     backoff: duration('immediately'),
     rate_limit_bps: { unit: 'bits per second', special: { '0': 'unlimited' } },
-    max_waiting: usually(512, ' for a pull consumer', 'requests'),
-    max_ack_pending: withNone(usually(1000, ' if acknowledgments are required', 'messages')),
+    max_waiting: serverDefault(512, ' for a pull consumer', 'requests'),
+    max_ack_pending: withUnlimited(serverDefault(1000, ' if acknowledgments are required', 'messages')),
     max_batch: { unit: 'messages', special: { '0': 'unlimited' } },
     max_expires: duration('unlimited'),
     max_bytes: { unit: 'bytes', special: { '0': 'unlimited' } },
     idle_heartbeat: duration('no heartbeat'),
     inactive_threshold: duration('a durable consumer is not removed for being idle'),
     num_replicas: { unit: 'servers', special: { '0': 'same as the stream' } },
-    priority_timeout: usually(120 * second, ''),
+    priority_timeout: serverDefault(120 * second, ''),
   },
 };
 
 /** Adds -1 as a special value that means unlimited. */
-function withNone(meaning: FieldMeaning): FieldMeaning {
+function withUnlimited(meaning: FieldMeaning): FieldMeaning {
   return { ...meaning, special: { '-1': 'unlimited', ...meaning.special } };
 }

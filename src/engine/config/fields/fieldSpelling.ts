@@ -19,35 +19,35 @@ export interface Misspelling {
  * Returns undefined if there is none. Every configuration reader must call this, or a field that the server applies
  * would be reported as unknown.
  */
-export function misspelling(kind: ConfigurationKind, config: JsonObject): Misspelling | undefined {
-  return misspeltMember(config, fieldsOf(kind));
+export function findMisspelling(kind: ConfigurationKind, config: JsonObject): Misspelling | undefined {
+  return findMisspelledMember(config, fieldsOf(kind));
 }
 
-function misspeltMember(object: JsonObject, fields: Readonly<Record<string, unknown>>): Misspelling | undefined {
+function findMisspelledMember(object: JsonObject, fields: Readonly<Record<string, unknown>>): Misspelling | undefined {
   const seen = new Map<string, string>();
   for (const [name, value] of Object.entries(object)) {
     const folded = foldName(name);
-    const meant = Object.hasOwn(fields, folded) ? folded : (seen.get(folded) ?? name);
-    if (meant !== name) {
-      const [written, right] = [JSON.stringify(name), JSON.stringify(meant)];
+    const intended = Object.hasOwn(fields, folded) ? folded : (seen.get(folded) ?? name);
+    if (intended !== name) {
+      const [written, right] = [JSON.stringify(name), JSON.stringify(intended)];
       return {
         path: [name],
         what: `has ${written}, which the server reads as ${right}. Use that spelling, and specify the field only once.`,
       };
     }
     seen.set(folded, name);
-    const below = misspeltBelow(name, value);
+    const below = findNestedMisspelling(name, value);
     if (below !== undefined) return { ...below, path: [name, ...below.path] };
   }
   return undefined;
 }
 
-function misspeltBelow(name: string, value: JsonValue | undefined): Misspelling | undefined {
+function findNestedMisspelling(name: string, value: JsonValue | undefined): Misspelling | undefined {
   const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
   if (members === undefined) return undefined;
-  if (isObject(value)) return misspeltMember(value, members);
+  if (isObject(value)) return findMisspelledMember(value, members);
   for (const [index, element] of (Array.isArray(value) ? value : []).entries()) {
-    const found = isObject(element) ? misspeltMember(element, members) : undefined;
+    const found = isObject(element) ? findMisspelledMember(element, members) : undefined;
     if (found !== undefined) return { ...found, path: [index, ...found.path] };
   }
   return undefined;

@@ -75,9 +75,9 @@ export interface Field extends Omit<DeclaredField, 'default'>, Omit<FieldMeaning
 }
 
 /** Returns why the server cannot decode the value as this type (error 10025), or undefined if it can. */
-export function wrongType(type: FieldType, value: JsonValue | undefined, version: string): string | undefined {
+export function checkFieldType(type: FieldType, value: JsonValue | undefined, version: string): string | undefined {
   if (value === undefined || value === null) return undefined;
-  if (typeof type === 'object') return value === type.alias ? undefined : wrongChoice(type.choice, value, version);
+  if (typeof type === 'object') return value === type.alias ? undefined : checkEnumValue(type.choice, value, version);
   const expected = isOfType[type](value) ? undefined : typeNames[type];
   return expected === undefined ? undefined : `The server cannot parse this value (10025): it must be ${expected}.`;
 }
@@ -119,12 +119,12 @@ function isText(value: JsonValue): boolean {
   return typeof value === 'string';
 }
 
-function isBetween(value: JsonValue, least: bigint, most: bigint): boolean {
+function isBetween(value: JsonValue, min: bigint, max: bigint): boolean {
   if (typeof value !== 'bigint' && !(typeof value === 'number' && Number.isInteger(value))) return false;
-  return BigInt(value) >= least && BigInt(value) <= most;
+  return BigInt(value) >= min && BigInt(value) <= max;
 }
 
-function wrongChoice(choice: Readonly<Record<string, number>>, value: JsonValue, version: string): string | undefined {
+function checkEnumValue(choice: Readonly<Record<string, number>>, value: JsonValue, version: string): string | undefined {
   const known = Object.keys(choice).filter((word) => isAtLeast(version, choice[word] ?? 0));
   if (typeof value === 'string' && known.includes(value)) return undefined;
   const since = typeof value === 'string' && Object.hasOwn(choice, value) ? choice[value] : undefined;

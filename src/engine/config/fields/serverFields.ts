@@ -8,11 +8,11 @@ import { fieldsOf, memberFields } from './knownFields';
 import { isObject } from '../../util/isObject';
 
 /** The newest server version in the field table. Later versions may have additional fields. */
-export const newestKnown: string = serversRead.at(-1) ?? '';
+export const newestKnownVersion: string = serversRead.at(-1) ?? '';
 
 /** Returns whether the server is newer than the versions that the fields and rules were verified against. */
 export function isNewerThanTable(version: string): boolean {
-  return isAtLeast(version, minorOf(newestKnown) + 1);
+  return isAtLeast(version, minorOf(newestKnownVersion) + 1);
 }
 
 /**
@@ -35,7 +35,7 @@ export interface UnknownField {
  * Returns whether this server version supports the field. A server newer than the table is assumed to support fields
  * that are not in it.
  */
-export function isKnown(field: Field | undefined, version: string): boolean {
+export function isFieldSupported(field: Field | undefined, version: string): boolean {
   if (field === undefined) return isNewerThanTable(version);
   return isAtLeast(version, field.since) && (field.until === undefined || !isAtLeast(version, field.until));
 }
@@ -44,7 +44,7 @@ export function isKnown(field: Field | undefined, version: string): boolean {
  * Removes unsupported fields that have their default value. The other unsupported fields are kept in `config` and
  * listed in `unknown`.
  */
-export function splitUnknown<T extends JsonObject>(
+export function splitUnknownFields<T extends JsonObject>(
   kind: ConfigurationKind,
   config: T,
   version: string,
@@ -54,7 +54,7 @@ export function splitUnknown<T extends JsonObject>(
     const kept: JsonObject = {};
     for (const [name, value] of Object.entries(object)) {
       const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
-      if (isKnown(field, version)) kept[name] = splitMembers(name, value, path);
+      if (isFieldSupported(field, version)) kept[name] = splitMembers(name, value, path);
       else if (value !== undefined && !isUnset(name, value, field)) {
         kept[name] = value;
         const { since, until } = field ?? {};
@@ -84,10 +84,10 @@ export function splitUnknown<T extends JsonObject>(
  * Removes the fields that the server does not support. Servers 2.12 and later reject such a request, and older ones
  * silently drop the field. Also returns the removed non-default fields, so that they can be reported to the user.
  */
-export function knownToServer(config: StreamConfig, version: string): { config: StreamConfig; dropped: string[] } {
-  const { config: kept, unknown } = splitUnknown('stream', config, version);
+export function dropUnsupportedFields(config: StreamConfig, version: string): { config: StreamConfig; dropped: string[] } {
+  const { config: kept, unknown } = splitUnknownFields('stream', config, version);
   return {
-    config: without(
+    config: omitPaths(
       kept,
       unknown.map(({ field }) => field),
     ),
@@ -99,7 +99,7 @@ export function knownToServer(config: StreamConfig, version: string): { config: 
  * Returns a copy of the object without the properties at the given paths. In an array, they are removed from every
  * element.
  */
-export function without<T extends JsonObject>(config: T, paths: readonly string[]): T {
+export function omitPaths<T extends JsonObject>(config: T, paths: readonly string[]): T {
   const remove = (value: JsonValue | undefined, [first, ...rest]: string[]): JsonValue | undefined => {
     if (Array.isArray(value)) return value.map((each) => remove(each, [first ?? '', ...rest]) ?? null);
     if (!isObject(value) || first === undefined || !Object.hasOwn(value, first)) return value;

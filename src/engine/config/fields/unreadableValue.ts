@@ -1,44 +1,44 @@
 import type { ConfigurationKind } from '../../configurationResults';
 import type { JsonObject, JsonValue } from '../../model';
 import { isObject } from '../../util/isObject';
-import { wrongType, type Field } from './fieldTypes';
+import { checkFieldType, type Field } from './fieldTypes';
 import { fieldsOf, memberFields } from './knownFields';
-import { newestKnown } from './serverFields';
+import { newestKnownVersion } from './serverFields';
 
 /** Syntax of the enum values that servers write. */
-const aWord = /^[a-z][a-z0-9_]*$/;
+const enumValuePattern = /^[a-z][a-z0-9_]*$/;
 
 /**
  * Returns the path of the first value that no server can decode, such as `mirror.opt_start_seq`, or undefined if there
  * is none.
  *
- * @param anyWord Whether to accept unknown enum values, which a newer server may have written.
+ * @param allowUnknownEnums Whether to accept unknown enum values, which a newer server may have written.
  */
-export function unreadableValue(kind: ConfigurationKind, config: JsonObject, anyWord: boolean): string | undefined {
-  return unreadableMember(config, fieldsOf(kind), anyWord);
+export function findUnreadableValue(kind: ConfigurationKind, config: JsonObject, allowUnknownEnums: boolean): string | undefined {
+  return findUnreadableMember(config, fieldsOf(kind), allowUnknownEnums);
 }
 
-function unreadableMember(
+function findUnreadableMember(
   object: JsonObject,
   fields: Readonly<Record<string, Field>>,
-  anyWord: boolean,
+  allowUnknownEnums: boolean,
 ): string | undefined {
   for (const [name, value] of Object.entries(object)) {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
     if (field === undefined) continue;
-    const mayBeNew = anyWord && typeof field.type === 'object' && typeof value === 'string' && aWord.test(value);
-    if (!mayBeNew && wrongType(field.type, value, newestKnown) !== undefined) return name;
-    const below = unreadableBelow(name, value, anyWord);
+    const mayBeNew = allowUnknownEnums && typeof field.type === 'object' && typeof value === 'string' && enumValuePattern.test(value);
+    if (!mayBeNew && checkFieldType(field.type, value, newestKnownVersion) !== undefined) return name;
+    const below = findUnreadableNested(name, value, allowUnknownEnums);
     if (below !== undefined) return `${name}.${below}`;
   }
   return undefined;
 }
 
-function unreadableBelow(name: string, value: JsonValue | undefined, anyWord: boolean): string | undefined {
+function findUnreadableNested(name: string, value: JsonValue | undefined, allowUnknownEnums: boolean): string | undefined {
   const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
   if (members === undefined) return undefined;
   for (const each of Array.isArray(value) ? value : [value]) {
-    const found = isObject(each) ? unreadableMember(each, members, anyWord) : undefined;
+    const found = isObject(each) ? findUnreadableMember(each, members, allowUnknownEnums) : undefined;
     if (found !== undefined) return found;
   }
   return undefined;

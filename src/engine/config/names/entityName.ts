@@ -1,7 +1,7 @@
-import { heldNameProblem } from '../../util/heldName';
+import { existingNameProblem } from '../../util/existingName';
 
 /** Patterns that a name in a configuration must not contain, in addition to those that no server has ever allowed. */
-const refused: readonly [RegExp, string][] = [
+const forbiddenPatterns: readonly [RegExp, string][] = [
   [/\.\./, 'two consecutive dots'],
   [/\//, 'a slash'],
   [/\\/, 'a backslash'],
@@ -13,6 +13,6 @@ const refused: readonly [RegExp, string][] = [
  * name.
  */
 export function entityNameProblem(name: string): string | undefined {
-  const found = refused.find(([pattern]) => pattern.test(name));
-  return found === undefined ? heldNameProblem(name) : `contains ${found[1]}`;
+  const found = forbiddenPatterns.find(([pattern]) => pattern.test(name));
+  return found === undefined ? existingNameProblem(name) : `contains ${found[1]}`;
 }

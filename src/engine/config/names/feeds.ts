@@ -29,8 +29,8 @@ export function relatedStreamName(
  * Sorts streams so that origins precede the streams that mirror or source them. Otherwise keeps the input order,
  * including within a cycle.
  */
-export function originsFirst<T>(streams: readonly T[], configOf: (stream: T) => StreamConfig): T[] {
-  return inOrder(
+export function sortOriginsFirst<T>(streams: readonly T[], configOf: (stream: T) => StreamConfig): T[] {
+  return sortByDependencies(
     streams,
     (stream) => configOf(stream).name,
     (stream) => originsOf(configOf(stream)),
@@ -38,22 +38,22 @@ export function originsFirst<T>(streams: readonly T[], configOf: (stream: T) => 
 }
 
 /**
- * Sorts streams so that each follows the streams named by `before`. Otherwise keeps the input order, including within a
+ * Sorts streams so that each follows the streams named by `dependenciesOf`. Otherwise keeps the input order, including within a
  * cycle.
  */
-export function inOrder<T>(
+export function sortByDependencies<T>(
   streams: readonly T[],
   nameOf: (stream: T) => string,
-  before: (stream: T) => readonly string[],
+  dependenciesOf: (stream: T) => readonly string[],
 ): T[] {
-  if (streams.every((stream) => before(stream).length === 0)) return [...streams];
+  if (streams.every((stream) => dependenciesOf(stream).length === 0)) return [...streams];
   const byName = new Map(streams.map((stream) => [nameOf(stream), stream]));
   const ordered = new Set<T>();
   const visiting = new Set<T>();
   const visit = (stream: T): void => {
     if (ordered.has(stream) || visiting.has(stream)) return;
     visiting.add(stream);
-    for (const name of before(stream)) {
+    for (const name of dependenciesOf(stream)) {
       const found = byName.get(name);
       if (found !== undefined) visit(found);
     }

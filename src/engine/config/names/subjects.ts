@@ -3,7 +3,7 @@
  * tokens. The server rejects a stream whose subjects overlap those of another stream (10065).
  */
 export function subjectsOverlap(a: string, b: string): boolean {
-  if (beginOtherwise(a, b)) return false;
+  if (haveDifferentFirstTokens(a, b)) return false;
   const [left, right] = [a.split('.'), b.split('.')];
   for (let index = 0; ; index += 1) {
     const [x, y] = [left[index], right[index]];
@@ -17,7 +17,7 @@ export function subjectsOverlap(a: string, b: string): boolean {
  * Returns whether the first tokens are different literals. This fast path decides nearly all pairs in an account
  * without splitting the subjects.
  */
-function beginOtherwise(a: string, b: string): boolean {
+function haveDifferentFirstTokens(a: string, b: string): boolean {
   if (/^[*>]/.test(a) || /^[*>]/.test(b)) return false;
   for (let index = 0; ; index += 1) {
     const [x, y] = [a[index], b[index]];
@@ -28,7 +28,7 @@ function beginOtherwise(a: string, b: string): boolean {
 }
 
 /** The configuration fields that determine which subjects a stream listens on. */
-export interface TakesSubjects {
+export interface SubjectConfig {
   name: string;
   subjects?: string[];
   mirror?: object;
@@ -39,8 +39,8 @@ export interface TakesSubjects {
  * Returns the subjects that a stream listens on. If none are configured, this is the stream name, unless the stream is
  * a mirror or has sources.
  */
-export function effectiveSubjects(config: TakesSubjects): string[] {
+export function effectiveSubjects(config: SubjectConfig): string[] {
   if (config.subjects !== undefined && config.subjects.length > 0) return config.subjects;
-  const fed = config.mirror !== undefined || (config.sources?.length ?? 0) > 0;
-  return fed ? [] : [config.name];
+  const hasMirrorOrSources = config.mirror !== undefined || (config.sources?.length ?? 0) > 0;
+  return hasMirrorOrSources ? [] : [config.name];
 }

@@ -5,7 +5,7 @@ import { parseJsonText, type JsonText } from './jsonText';
 import { isObject } from '../../util/isObject';
 
 /** The contents of an envelope. A consumer envelope also names its stream. */
-export type Opened = { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
+export type EnvelopeContents = { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
 
 /** Returns whether a JSON object is the envelope that `nats backup` wrote around each configuration until 2022. */
 export function isEnvelope({ type, configuration }: JsonObject): boolean {
@@ -17,7 +17,7 @@ export function isEnvelope({ type, configuration }: JsonObject): boolean {
  *
  * @throws ConfigurationError `archiveDamaged`, `notSupported` for a template, `notABackup`
  */
-export function openEnvelope({ value, lineOf }: JsonText, file: string): Opened {
+export function openEnvelope({ value, lineOf }: JsonText, file: string): EnvelopeContents {
   const { type, checksum } = value;
   const bytes = Buffer.from(value['configuration'] as string, 'base64');
   const found = createHash('sha256').update(bytes).digest('hex');
@@ -26,8 +26,8 @@ export function openEnvelope({ value, lineOf }: JsonText, file: string): Opened 
     throw new ConfigurationError('archiveDamaged', file, what, lineOf(['checksum']) ?? lineOf(['configuration']));
   }
   const inner = parseJsonText(bytes.toString(), `${file} (inside its envelope)`).value;
-  if (type === 'stream') return { kind: 'stream', config: ownedByNone(inner, file) };
-  if (type === 'consumer') return consumerIn(inner, file);
+  if (type === 'stream') return { kind: 'stream', config: rejectTemplateOwned(inner, file) };
+  if (type === 'consumer') return extractConsumer(inner, file);
   if (type === 'stream_template') {
     const { name } = inner;
     const what =
@@ -42,7 +42,7 @@ export function openEnvelope({ value, lineOf }: JsonText, file: string): Opened 
 /**
  * Rejects a stream that belongs to a template. The NATS CLI that wrote these files did not restore such streams either.
  */
-function ownedByNone(config: JsonObject, file: string): JsonObject {
+function rejectTemplateOwned(config: JsonObject, file: string): JsonObject {
   const { name, template_owner: template } = config;
   if (typeof template !== 'string' || template === '') return config;
   const what =
@@ -51,7 +51,7 @@ function ownedByNone(config: JsonObject, file: string): JsonObject {
   throw new ConfigurationError('notSupported', file, what);
 }
 
-function consumerIn(inner: JsonObject, file: string): Opened {
+function extractConsumer(inner: JsonObject, file: string): EnvelopeContents {
   const { stream, config, name } = inner;
   if (typeof stream !== 'string' || !isObject(config)) {
     throw new ConfigurationError(

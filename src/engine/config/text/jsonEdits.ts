@@ -2,9 +2,9 @@ import { parseTree, type Node } from 'jsonc-parser';
 import type { JsonObject, JsonValue } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
 import { inFieldOrder } from './canonicalJson';
-import { sameValue, unordered } from '../fields/differences';
+import { sameValue, unorderedFields } from '../fields/differences';
 import type { Shape } from '../fields/fieldOrder';
-import { brackets, endOf, indentAt, render, styleOf, textOf, type JsonStyle } from './jsonStyle';
+import { encloseInBrackets, endOf, indentAt, renderJson, detectJsonStyle, textOf, type JsonStyle } from './jsonStyle';
 import { isObject } from '../../util/isObject';
 
 /**
@@ -14,10 +14,10 @@ import { isObject } from '../../util/isObject';
  * @param path Property names and array indexes.
  * @param order Determines where a new property is inserted.
  */
-export function withMemberOf(text: string, path: readonly (string | number)[], from: JsonObject, order: Shape): string {
+export function copyMemberIntoText(text: string, path: readonly (string | number)[], from: JsonObject, order: Shape): string {
   const root = parseTree(text);
   if (root?.type !== 'object') return text;
-  const edit = new Edit(text, styleOf(text, root));
+  const edit = new Edit(text, detectJsonStyle(text, root));
   let [node, value, shape]: [Node, JsonValue, Shape] = [root, from, order];
   for (const [index, key] of path.entries()) {
     const member = memberOf(node, key);
@@ -28,8 +28,8 @@ export function withMemberOf(text: string, path: readonly (string | number)[], f
     if (present === undefined) return text;
     // An array's shape describes its elements, so an index does not change the shape.
     shape = typeof key === 'string' ? (shape[key] ?? {}) : shape;
-    const goesOn = index + 1 < path.length && isContainerOf(present, wanted);
-    if (!goesOn) return edit.replace(present, String(key), wanted, shape);
+    const shouldDescend = index + 1 < path.length && isContainerOf(present, wanted);
+    if (!shouldDescend) return edit.replace(present, String(key), wanted, shape);
     [node, value] = [present, wanted];
   }
   return text;
@@ -47,8 +47,8 @@ class Edit {
     const inline = (node.children ?? []).length > 0 && !textOf(this.text, node).includes('\n');
     const written =
       Array.isArray(value) && node.type === 'array' && (node.children ?? []).length > 0
-        ? this.list(node, value, shape, unordered.has(name), indent, inline)
-        : render(inFieldOrder(value, shape), indent, this.style, inline);
+        ? this.list(node, value, shape, unorderedFields.has(name), indent, inline)
+        : renderJson(inFieldOrder(value, shape), indent, this.style, inline);
     return this.splice(node.offset, endOf(node), written);
   }
 
@@ -66,14 +66,14 @@ class Edit {
     const wanted = inFieldOrder(value, shape[name] ?? {});
     const [first] = members;
     if (first === undefined) {
-      const written = render({ [name]: wanted }, indentAt(this.text, parent.offset), this.style, false);
+      const written = renderJson({ [name]: wanted }, indentAt(this.text, parent.offset), this.style, false);
       return this.splice(parent.offset, endOf(parent), written);
     }
     const before = members.findLast((each) => comesBefore(nameOf(each), name, shape));
     const between = this.separator(parent, members, before ?? first);
     const inline = !between.includes('\n');
     const indent = /[ \t]*$/.exec(between)?.[0] ?? '';
-    const written = `${JSON.stringify(name)}${this.style.colon}${render(wanted, indent, this.style, inline)}`;
+    const written = `${JSON.stringify(name)}${this.style.colon}${renderJson(wanted, indent, this.style, inline)}`;
     if (before === undefined) return this.splice(first.offset, first.offset, written + between);
     return this.splice(endOf(before), endOf(before), between + written);
   }
@@ -107,13 +107,13 @@ class Edit {
     const inlineElements = inline || present.every(({ written }) => !written.includes('\n'));
     const write = (value: JsonValue) =>
       present.find((each) => sameValue('', each.value, value))?.written ??
-      render(inFieldOrder(value, shape), inner, this.style, inlineElements);
+      renderJson(inFieldOrder(value, shape), inner, this.style, inlineElements);
     const has = (list: JsonValue[], value: JsonValue) => list.some((each) => sameValue('', each, value));
     const old = present.map(({ value }) => value);
     const ordered = anyOrder
       ? [...old.filter((value) => has(values, value)), ...values.filter((value) => !has(old, value))]
       : values;
-    return brackets(ordered.map(write), true, indent, this.style, inline);
+    return encloseInBrackets(ordered.map(write), true, indent, this.style, inline);
   }
 
   private splice(begin: number, end: number, written: string): string {

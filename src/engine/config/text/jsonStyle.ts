@@ -19,7 +19,7 @@ export interface JsonStyle {
 }
 
 /** Detects the formatting of a JSON text. `root` is its parse tree. */
-export function styleOf(text: string, root: Node): JsonStyle {
+export function detectJsonStyle(text: string, root: Node): JsonStyle {
   const nodes = allNodes(root);
   const [first] = root.children ?? [];
   const isOneLine = (node: Node) => !textOf(text, node).includes('\n');
@@ -50,20 +50,20 @@ export function styleOf(text: string, root: Node): JsonStyle {
  * @param indent Indentation of the line on which the value starts.
  * @param inline Whether to keep the value on that line.
  */
-export function render(value: JsonValue, indent: string, style: JsonStyle, inline: boolean): string {
+export function renderJson(value: JsonValue, indent: string, style: JsonStyle, inline: boolean): string {
   if (!Array.isArray(value) && !isObject(value)) return stringifyJson(value);
   const oneLine = inline || (Array.isArray(value) && style.inlineLists && value.every(isPlain));
   const inner = indent + style.unit;
   const items = Array.isArray(value)
-    ? value.map((element) => render(element, inner, style, oneLine))
+    ? value.map((element) => renderJson(element, inner, style, oneLine))
     : Object.entries(value).flatMap(([key, member]) =>
-        member === undefined ? [] : [`${stringifyJson(key)}${style.colon}${render(member, inner, style, oneLine)}`],
+        member === undefined ? [] : [`${stringifyJson(key)}${style.colon}${renderJson(member, inner, style, oneLine)}`],
       );
-  return brackets(items, Array.isArray(value), indent, style, oneLine);
+  return encloseInBrackets(items, Array.isArray(value), indent, style, oneLine);
 }
 
 /** Joins rendered elements or properties and encloses them in brackets or braces. */
-export function brackets(items: string[], list: boolean, indent: string, style: JsonStyle, inline: boolean): string {
+export function encloseInBrackets(items: string[], list: boolean, indent: string, style: JsonStyle, inline: boolean): string {
   const [open, close] = list ? ['[', ']'] : ['{', '}'];
   if (items.length === 0) return open + close;
   if (inline) {

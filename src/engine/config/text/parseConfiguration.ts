@@ -4,10 +4,10 @@ import { foldName } from '../../util/json/repeatedName';
 import { ConfigurationError } from './configurationError';
 import { entityNameProblem } from '../names/entityName';
 import { isEnvelope, openEnvelope } from './envelope';
-import { misspelling } from '../fields/fieldSpelling';
+import { findMisspelling } from '../fields/fieldSpelling';
 import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
 import { parseJsonText, type JsonText } from './jsonText';
-import { wantedType } from '../fields/wantedType';
+import { describeExpectedType } from '../fields/expectedType';
 import { withoutNull } from '../fields/withoutNull';
 import { isObject } from '../../util/isObject';
 
@@ -42,29 +42,29 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
   const { value, lineOf } = json;
   if (isEnvelope(value)) {
     const opened = openEnvelope(json, file);
-    if (opened.kind === 'stream') return { ...checkedStream(opened.config, file), form: 'envelope' };
+    if (opened.kind === 'stream') return { ...validateStream(opened.config, file), form: 'envelope' };
     assertName('stream', opened.stream, file);
-    return { ...checkedConsumer(opened.config, file), stream: opened.stream, form: 'envelope' };
+    return { ...validateConsumer(opened.config, file), stream: opened.stream, form: 'envelope' };
   }
   const { config, state, stream_name: stream } = value;
   if (isObject(config)) {
     const lineInside: LineOf = (path) => lineOf(['config', ...path]);
-    if (isObject(state)) return { ...checkedStream(config, file, lineInside), form: 'backupJson' };
+    if (isObject(state)) return { ...validateStream(config, file, lineInside), form: 'backupJson' };
     if (typeof stream === 'string') {
       assertName('stream', stream, file, lineOf(['stream_name']));
-      return { ...checkedConsumer(namedConsumer(config, value), file, lineInside), stream, form: 'backupJson' };
+      return { ...validateConsumer(withConsumerName(config, value), file, lineInside), stream, form: 'backupJson' };
     }
-    assertNoneBeside(json, file);
+    assertNoFieldsOutsideConfig(json, file);
   }
   switch (kindOfConfig(value)) {
     case 'stream':
       return {
-        ...checkedStream(value, file, lineOf),
+        ...validateStream(value, file, lineOf),
         form: 'plain',
         ...(hasOnlyCommonFields(value) ? { uncertain: true } : {}),
       };
     case 'consumer':
-      return { ...checkedConsumer(value, file, lineOf), form: 'plain' };
+      return { ...validateConsumer(value, file, lineOf), form: 'plain' };
     case undefined: {
       const what = 'has no stream or consumer fields and may belong to another tool. Move or rename it.';
       throw new ConfigurationError('notABackup', file, what, 1);
@@ -78,7 +78,7 @@ export function parseConfiguration(text: string, file: string): ParsedConfigurat
  * @throws ConfigurationError `notABackup`
  */
 export function checkConfiguration(config: JsonObject, file: string): { name: string } {
-  return checkedStream(config, file);
+  return validateStream(config, file);
 }
 
 type LineOf = (path: JSONPath) => number | undefined;
@@ -94,11 +94,11 @@ function kindOfConfig(config: JsonObject): 'stream' | 'consumer' | undefined {
   // Ignore case here. A name in the wrong case is rejected after the kind is known.
   const fields = Object.keys(config).map(foldName);
   const known = (order: object) => fields.filter((field) => Object.hasOwn(order, field) && !commonFields.has(field));
-  const [ofStream, ofConsumer] = [known(streamConfigOrder), known(consumerConfigOrder)];
-  const onlyStream = ofStream.some((field) => !Object.hasOwn(consumerConfigOrder, field));
-  const onlyConsumer = ofConsumer.some((field) => !Object.hasOwn(streamConfigOrder, field));
+  const [streamFields, consumerFields] = [known(streamConfigOrder), known(consumerConfigOrder)];
+  const onlyStream = streamFields.some((field) => !Object.hasOwn(consumerConfigOrder, field));
+  const onlyConsumer = consumerFields.some((field) => !Object.hasOwn(streamConfigOrder, field));
   if (onlyConsumer && !onlyStream) return 'consumer';
-  return ofStream.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
+  return streamFields.length > 0 || hasOnlyCommonFields(config) ? 'stream' : undefined;
 }
 
 function hasOnlyCommonFields(config: JsonObject): boolean {
@@ -108,7 +108,7 @@ function hasOnlyCommonFields(config: JsonObject): boolean {
 /**
  * Copies the consumer name into the configuration. Older servers report an ephemeral consumer's name only outside it.
  */
-function namedConsumer(config: JsonObject, { name }: JsonObject): JsonObject {
+function withConsumerName(config: JsonObject, { name }: JsonObject): JsonObject {
   const isNamed = [config['durable_name'], config['name']].some((own) => typeof own === 'string' && own !== '');
   return isNamed || name === undefined ? config : { ...config, name };
 }
@@ -117,17 +117,17 @@ function namedConsumer(config: JsonObject, { name }: JsonObject): JsonObject {
  * Rejects configuration fields at the same level as `config`, because either they or the contents of `config` would be
  * ignored.
  */
-function assertNoneBeside({ value, lineOf }: JsonText, file: string): void {
+function assertNoFieldsOutsideConfig({ value, lineOf }: JsonText, file: string): void {
   const known = { ...streamConfigOrder, ...consumerConfigOrder };
-  const beside = Object.keys(value).find((field) => Object.hasOwn(known, field));
-  if (beside === undefined || typeof value['name'] === 'string') return;
+  const strayField = Object.keys(value).find((field) => Object.hasOwn(known, field));
+  if (strayField === undefined || typeof value['name'] === 'string') return;
   const what =
-    `has ${JSON.stringify(beside)} at the same level as "config". ` +
+    `has ${JSON.stringify(strayField)} at the same level as "config". ` +
     `Put all configuration fields in one object, without the "config" wrapper.`;
-  throw new ConfigurationError('notABackup', file, what, lineOf([beside]));
+  throw new ConfigurationError('notABackup', file, what, lineOf([strayField]));
 }
 
-function checkedStream(config: JsonObject, file: string, lineOf: LineOf = noLine) {
+function validateStream(config: JsonObject, file: string, lineOf: LineOf = noLine) {
   checkSpelling('stream', config, file, lineOf);
   const { name } = config;
   const line = lineOf(['name']);
@@ -145,7 +145,7 @@ function checkedStream(config: JsonObject, file: string, lineOf: LineOf = noLine
   return { kind: 'stream' as const, name, config: given, ...(line === undefined ? {} : { line }) };
 }
 
-function checkedConsumer(config: JsonObject, file: string, lineOf: LineOf = noLine) {
+function validateConsumer(config: JsonObject, file: string, lineOf: LineOf = noLine) {
   checkSpelling('consumer', config, file, lineOf);
   const { durable_name: durable, name: own } = config;
   const isDurable = durable !== undefined && durable !== null && durable !== '';
@@ -173,15 +173,15 @@ function assertName(kind: 'stream' | 'consumer', name: string, file: string, lin
 }
 
 function checkSpelling(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineOf): void {
-  const found = misspelling(kind, config);
+  const found = findMisspelling(kind, config);
   if (found !== undefined) throw new ConfigurationError('notABackup', file, found.what, lineOf(found.path));
 }
 
 function checkTypes(kind: 'stream' | 'consumer', config: JsonObject, file: string, lineOf: LineOf): void {
   for (const [field, value] of Object.entries(config)) {
-    const wanted = wantedType(kind, field, value);
-    if (wanted === undefined) continue;
-    const what = `has the wrong type for ${JSON.stringify(field)}: it must be ${wanted}.`;
+    const expected = describeExpectedType(kind, field, value);
+    if (expected === undefined) continue;
+    const what = `has the wrong type for ${JSON.stringify(field)}: it must be ${expected}.`;
     throw new ConfigurationError('notABackup', file, what, lineOf([field]));
   }
 }

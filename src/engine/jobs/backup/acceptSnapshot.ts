@@ -5,13 +5,13 @@ import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
 import type { ComparedArchive, StreamBackupResult } from '../../results';
 import { formatBytes } from '../../util/formatBytes';
-import { tellNotRestorable } from '../run/notRestorable';
+import { notRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream, StreamBackup } from './backupManifest';
 import { durableConfigs, emptyResult } from './backupStreams';
 import { compareWithServer } from './compareWithServer';
 import { completeSnapshot, type Snapshot, type TailContext } from './completeSnapshot';
-import { consumersBehind, whyFewer } from './completeness';
+import { describeLaggingConsumers, explainMissingMessages } from './completeness';
 import { describeComparison } from './describeComparison';
 import { consumersOffline, withErrors } from './incompleteBackup';
 
@@ -56,12 +56,12 @@ export async function acceptSnapshot(
     verified: true,
     takenAt: snapshot.takenAt.toISOString(),
     ...(tail.rewritten === undefined ? compared : comparedWithTail(compared, snapshot, summary)),
-    ...tellNotRestorable(name, summary),
+    ...notRestorableField(name, summary),
     missingConsumers: missingConsumers.map((consumer) => consumer.name),
     ...withErrors([consumersOffline(name, offlineConsumers), tail.error]),
   };
   report(context, result, snapshot.seconds);
-  for (const text of consumersBehind(name, summary, backup.consumers ?? [])) context.log('warning', text);
+  for (const text of describeLaggingConsumers(name, summary, backup.consumers ?? [])) context.log('warning', text);
   return {
     ...backup,
     result,
@@ -87,7 +87,7 @@ function comparedWithTail(compared: ComparedArchive, snapshot: Snapshot, summary
   const fewer = compared.announced - summary.messages;
   const differsBecause =
     fewer > 0
-      ? whyFewer(snapshot.config, fewer)
+      ? explainMissingMessages(snapshot.config, fewer)
       : `messages were overwritten during the snapshot, so it was extended to sequence ${summary.lastSeq}`;
   return { ...compared, differsBecause };
 }

@@ -6,9 +6,9 @@ import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
 import type { BackupResult } from '../../results';
 import { formatBytes } from '../../util/formatBytes';
-import { checkStreamNames } from '../../util/heldName';
+import { checkStreamNames } from '../../util/existingName';
 import { endSoonAfterAbort, throwIfAborted, untilAborted } from '../../util/abort';
-import { BackupLanes } from './backupLanes';
+import { BackupScheduler } from './backupScheduler';
 import { backupManifest, type StreamBackup } from './backupManifest';
 import { failedStream, writeConfigurations, selectStreams, type SelectedStreams } from './backupStreams';
 import { runEvents } from '../run/runEvents';
@@ -82,9 +82,9 @@ async function backUpWith(
     const selected = await selectStreams(api, request.streams);
     const { streams, unsure } = selected;
     if (unsure) emit({ kind: 'message', level: 'warning', text: mayLackStreams });
-    await api.hearLeaders(streams);
+    await api.detectLeaderVersions(streams);
     throwIfAborted(signal, 'The backup');
-    if (request.data) await announce(api, streams, request, emit);
+    if (request.data) await reportPreflight(api, streams, request, emit);
     const run = { ...selected, request, pool, startedAt, server, api, emit, signal };
     const { backupFolder, settings } = request;
     const created = createSet({ backupFolder, context: settings.context, startedAt, streams: namesOf(run) });
@@ -97,7 +97,7 @@ async function backUpWith(
       signal,
       () => set.answers(),
       () => {
-        const error = new BackupError('cancelled', hanging(set.path));
+        const error = new BackupError('cancelled', unresponsiveDiskMessage(set.path));
         emit({ kind: 'message', level: 'warning', text: error.message });
         return allFailed(run, error);
       },
@@ -113,7 +113,7 @@ async function fillSet(set: BackupSetWriter, run: BackupRun): Promise<BackupResu
   const { unreachable, emit } = run;
   try {
     const backups = await backUpInto(set, run);
-    tellTimes(backups, emit);
+    reportSnapshotTimes(backups, emit);
     const all = [...backups, ...unreachable.map((result) => ({ result, missingConsumers: [] }))];
     const directory = await finish(set, run, all);
     const kept = directory === undefined ? {} : { directory };
@@ -140,7 +140,7 @@ function secondsOf({ startedAt }: BackupRun): number {
   return (Date.now() - startedAt.getTime()) / 1000;
 }
 
-function hanging(folder: string): string {
+function unresponsiveDiskMessage(folder: string): string {
   return (
     `The backup was canceled, but the disk is not responding. When it responds, ${folder} will be removed or its ` +
     'complete streams will be kept. If VS Code exits first, the folder is kept and offered for removal later.'
@@ -151,14 +151,14 @@ async function backUpInto(set: BackupSetWriter, run: BackupRun): Promise<StreamB
   const { request, pool, server, api, streams, emit, signal } = run;
   const saved = await writeConfigurations(set, api, streams, request.consumers, signal);
   if (pool === undefined) return saved;
-  return await new BackupLanes(set, server, api, request, pool, emit, signal).run(saved);
+  return await new BackupScheduler(set, server, api, request, pool, emit, signal).run(saved);
 }
 
 /**
  * Reports what a snapshot blocks on this server version, and warns if the disk may be too small. Runs before any
  * transfer.
  */
-async function announce(api: JetStreamApi, streams: StreamInfo[], request: BackupRequest, emit: Emit): Promise<void> {
+async function reportPreflight(api: JetStreamApi, streams: StreamInfo[], request: BackupRequest, emit: Emit): Promise<void> {
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotHoldsBack}` });
   const bytes = streams.reduce((sum, stream) => sum + stream.state.bytes, 0);
   const free = await freeBytes(request.backupFolder).catch((error: unknown) => {
@@ -180,7 +180,7 @@ async function announce(api: JetStreamApi, streams: StreamInfo[], request: Backu
  * Reports that the streams were saved at different times. A message that moved between two streams may be in both
  * archives or in neither.
  */
-function tellTimes(backups: StreamBackup[], emit: Emit): void {
+function reportSnapshotTimes(backups: StreamBackup[], emit: Emit): void {
   const times = backups.flatMap(({ result }) => result.takenAt ?? []).sort();
   if (times.length < 2) return;
   const text =
@@ -195,8 +195,8 @@ async function finish(
   { request, api, startedAt, unsure, signal }: BackupRun,
   backups: StreamBackup[],
 ): Promise<string | undefined> {
-  const whole = backups.some(({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly');
-  if (!whole || (signal.aborted && !request.keepPartial)) {
+  const hasSavedStream = backups.some(({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly');
+  if (!hasSavedStream || (signal.aborted && !request.keepPartial)) {
     await set.discard();
     return undefined;
   }

@@ -1,7 +1,7 @@
 import { isCancelled, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { AccountBackup, BackupResult } from '../../results';
-import { follow, type Told } from '../run/follow';
+import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
 import { runEvents } from '../run/runEvents';
 import { backup } from './backup';
 import type { BackupRequest } from './backupRequest';
@@ -21,7 +21,7 @@ export function backupAccounts(
     for (const request of requests) {
       const { context } = request.settings;
       try {
-        const result = await follow(backup(request, signal), (event) => emit(ofAccount(context, event)));
+        const result = await forwardRunEvents(backup(request, signal), (event) => emit(labelEvent(context, event)));
         streams.push(...result.streams.map((stream) => ({ ...stream, context })));
         const { directory, resets, missingStreams } = result;
         accounts.push({
@@ -31,7 +31,7 @@ export function backupAccounts(
           ...(missingStreams && { missingStreams }),
         });
       } catch (thrown) {
-        const error = ofContext(context, toPlainError(thrown));
+        const error = labelError(context, toPlainError(thrown));
         accounts.push({ context, error });
         if (!isCancelled(thrown)) emit({ kind: 'message', level: 'error', text: error.message });
       }
@@ -41,12 +41,12 @@ export function backupAccounts(
 }
 
 /** Prefixes an error message with the context name, unless it already contains the name. */
-function ofContext(context: string, error: PlainError): PlainError {
+function labelError(context: string, error: PlainError): PlainError {
   return error.message.includes(`"${context}"`) ? error : { ...error, message: `${context}: ${error.message}` };
 }
 
 /** Adds the context name to a message or progress event. */
-function ofAccount(context: string, event: Told): Told {
+function labelEvent(context: string, event: InterimRunEvent): InterimRunEvent {
   if (event.kind === 'message') return { ...event, text: `${context}: ${event.text}` };
   const active = event.progress.active.map((stream) => `${stream} of ${context}`);
   return { ...event, progress: { ...event.progress, active } };

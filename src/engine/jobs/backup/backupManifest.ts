@@ -31,8 +31,8 @@ export function backupManifest(
 ): ManifestContent {
   const { serverName, clusterName } = api.server;
   // If a server other than the connected one handles the API, only its API prefix is known.
-  const name = api.answersItself ? serverName : api.connection.settings.apiPrefix;
-  const cluster = api.answersItself && api.clustered && clusterName !== undefined ? { cluster: clusterName } : {};
+  const name = api.isHandledLocally ? serverName : api.connection.settings.apiPrefix;
+  const cluster = api.isHandledLocally && api.clustered && clusterName !== undefined ? { cluster: clusterName } : {};
   const { data, consumers, checkMessages, streams, safety } = request;
   return {
     tool: { name: 'jetstream-backup', version: request.toolVersion },

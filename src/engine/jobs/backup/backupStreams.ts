@@ -2,14 +2,14 @@ import type { BackupSetWriter } from '../../backupSet/write/writeSet';
 import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import { toBackupError, toPlainError, type BackupError } from '../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamInfo } from '../../model';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { StreamBackupResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import type { StreamBackup } from './backupManifest';
 import { consumersOffline, withErrors } from './incompleteBackup';
 import { hasNoConsumers } from '../run/hasNoConsumers';
-import { unanswered } from '../run/unanswered';
+import { unavailableStreamError } from '../run/streamAvailability';
 
 export interface SelectedStreams {
   streams: StreamInfo[];
@@ -20,15 +20,15 @@ export interface SelectedStreams {
 }
 
 /** Returns the requested streams, or all streams of the account, sorted by name. */
-export async function selectStreams(api: JetStreamApi, asked: string[] | undefined): Promise<SelectedStreams> {
-  if (asked === undefined) {
+export async function selectStreams(api: JetStreamApi, requested: string[] | undefined): Promise<SelectedStreams> {
+  if (requested === undefined) {
     const listing = await api.listStreams();
-    const unreachable = listing.missing.map((name) => failedStream(name, unanswered(name)));
+    const unreachable = listing.missing.map((name) => failedStream(name, unavailableStreamError(name)));
     return { streams: listing.streams, unreachable, ...(listing.unsure ? { unsure: true } : {}) };
   }
   const streams: StreamInfo[] = [];
   const unreachable: StreamBackupResult[] = [];
-  await inParallel([...new Set(asked)].sort(), requestsAtOnce, async (name) => {
+  await inParallel([...new Set(requested)].sort(), maxConcurrentApiRequests, async (name) => {
     try {
       streams.push(await api.streamInfo(name));
     } catch (error) {
@@ -41,7 +41,7 @@ export async function selectStreams(api: JetStreamApi, asked: string[] | undefin
 }
 
 /** Maximum number of streams read concurrently. Network latency dominates these requests. */
-const streamsAtOnce = 64;
+const maxConcurrentStreams = 64;
 
 /** Writes the configuration files of every stream. An error while reading a stream fails only that stream. */
 export async function writeConfigurations(
@@ -51,7 +51,7 @@ export async function writeConfigurations(
   withConsumers: boolean,
   signal: AbortSignal,
 ): Promise<StreamBackup[]> {
-  return await inParallel(streams, streamsAtOnce, async (info) => {
+  return await inParallel(streams, maxConcurrentStreams, async (info) => {
     const name = info.config.name;
     try {
       throwIfAborted(signal, `The backup of stream ${name}`);

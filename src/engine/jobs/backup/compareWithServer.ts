@@ -4,10 +4,10 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
 import type { ComparedArchive } from '../../results';
 import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
-import { forgetsSequences, removedOnesIn } from '../run/announced';
+import { hasLostLastSequence, countRemovedMessages } from '../run/announcedState';
 import type { ServerWatch } from '../run/serverWatch';
 import type { ListedStream } from './backupManifest';
-import { checkCompleteness, whyFewer } from './completeness';
+import { checkCompleteness, explainMissingMessages } from './completeness';
 import { findOmittedConsumers, type OmittedConsumers } from './omittedConsumers';
 import { groupDigits } from '../../util/groupDigits';
 
@@ -34,8 +34,8 @@ export async function compareWithServer(
   const { name } = backup.info.config;
   const announced = toStreamState(state);
   const unanswered: string[] = [];
-  const ask = <T>(question: () => Promise<T>) =>
-    server.ask(question).catch((error: unknown) => void unanswered.push(messageOf(error)));
+  const ask = <T>(sendRequest: () => Promise<T>) =>
+    server.requestWithRetry(sendRequest).catch((error: unknown) => void unanswered.push(messageOf(error)));
 
   const after = await ask(async () => ({ stream: await api.findStream(name) }));
   const live = after?.stream;
@@ -53,7 +53,7 @@ export async function compareWithServer(
   if (because !== undefined) {
     return { ...found, compared: { ...figures, compared: 'notCompared', notComparedBecause: because } };
   }
-  const differsBecause = whyDifferent(config, summary, announced);
+  const differsBecause = explainDifference(config, summary, announced);
   if (differsBecause === undefined) return { ...found, compared: { ...figures, compared: 'equal' } };
   return { ...found, compared: { ...figures, compared: 'differs', differsBecause } };
 }
@@ -62,13 +62,13 @@ export async function compareWithServer(
  * Explains how an archive differs from the announced state. Returns undefined if it has the same message count and
  * continues from the same sequence.
  */
-function whyDifferent(config: StreamConfig, summary: ArchiveSummary, announced: StreamState): string | undefined {
+function explainDifference(config: StreamConfig, summary: ArchiveSummary, announced: StreamState): string | undefined {
   const more = summary.messages + (summary.uncounted ?? 0) - announced.messages;
-  if (more < 0) return whyFewer(config, -more);
-  if (forgetsSequences(summary, announced)) {
+  if (more < 0) return explainMissingMessages(config, -more);
+  if (hasLostLastSequence(summary, announced)) {
     return `the server saved ${summary.lastSeq} as the last sequence, but the stream was at ${announced.lastSeq}`;
   }
-  const back = removedOnesIn(summary, announced);
+  const back = countRemovedMessages(summary, announced);
   const causes = [
     ...(more > back
       ? [`${groupDigits(more - back)} more ${more - back === 1 ? 'was' : 'were'} published during the snapshot`]

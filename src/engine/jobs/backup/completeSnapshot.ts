@@ -5,7 +5,7 @@ import type { ConnectionSettings, StreamConfig, StreamInfo, StreamState } from '
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { BackupTaskResult, TailTask, TailTaskResult } from '../../transfer/threads/transferTasks';
 import type { WorkerPool } from '../../transfer/threads/workerPool';
-import type { AtMost } from '../../util/atMost';
+import type { Semaphore } from '../../util/semaphore';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
 import { countSubjectsAtRisk, wereExpiredOrConsumed } from './omittedSubjects';
@@ -37,7 +37,7 @@ export interface TailContext {
   pool: WorkerPool;
   settings: ConnectionSettings;
   /** Limit on concurrent tail reads, because each one queues many requests on the server. */
-  tails: AtMost;
+  tails: Semaphore;
   log: (level: 'info' | 'warning' | 'error', text: string) => void;
   signal: AbortSignal;
 }
@@ -96,7 +96,7 @@ async function runTailTask(
  */
 function leafLinkRisk(api: JetStreamApi, { cluster }: StreamInfo, config: StreamConfig): PlainError | undefined {
   const { clusterName, maxPayload } = api.server;
-  if (api.answersItself && (!cluster?.name || cluster.name === clusterName)) return undefined;
+  if (api.isHandledLocally && (!cluster?.name || cluster.name === clusterName)) return undefined;
   const safeSize = Math.max(1, Math.floor((Math.max(maxPayload / 2, maxPayload - replyOverheadBytes) * 3) / 4));
   const maxSize = Number(config['max_msg_size'] ?? -1);
   if (maxSize > 0 && maxSize <= safeSize) return undefined;

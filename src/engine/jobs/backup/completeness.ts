@@ -52,7 +52,7 @@ function messageBounds(
 const limits = ['max_age', 'max_msgs', 'max_bytes', 'max_msgs_per_subject'] as const;
 
 /** Lists the possible causes of messages being removed during a snapshot, based on the stream's configuration. */
-export function whyFewer(config: StreamConfig, fewer: number): string {
+export function explainMissingMessages(config: StreamConfig, fewer: number): string {
   const limited = limits.filter((field) => Number(config[field] ?? 0) > 0);
   const causes = [
     ...(config.retention === 'workqueue' || config.retention === 'interest' ? ['acknowledgments'] : []),
@@ -73,7 +73,7 @@ export function whyFewer(config: StreamConfig, fewer: number): string {
  *
  * @param before Live consumers before the snapshot.
  */
-export function consumersBehind(
+export function describeLaggingConsumers(
   stream: string,
   { consumers }: Pick<ArchiveSummary, 'consumers'>,
   before: readonly Pick<ConsumerSnapshot, 'name' | 'position'>[],

@@ -2,7 +2,7 @@ import type { StreamBackupResult } from '../../results';
 import { countOf } from '../../util/countOf';
 import { groupDigits } from '../../util/groupDigits';
 
-type Told = Pick<
+type ComparedStream = Pick<
   StreamBackupResult,
   'name' | 'messages' | 'announced' | 'compared' | 'notComparedBecause' | 'differsBecause'
 >;
@@ -11,7 +11,7 @@ type Told = Pick<
  * Returns a warning if an archive was not compared with the server or has fewer messages than announced, otherwise
  * undefined.
  */
-export function describeComparison(stream: Told): string | undefined {
+export function describeComparison(stream: ComparedStream): string | undefined {
   const { name, messages, announced = messages, compared, notComparedBecause, differsBecause } = stream;
   if (compared === 'notCompared') {
     return `Stream ${name} was backed up and verified, but not compared with the server. ${notComparedBecause}`;

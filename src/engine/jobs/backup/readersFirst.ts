@@ -1,6 +1,6 @@
 import { originsOf } from '../../config/names/feeds';
 import type { StreamConfig } from '../../model';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { eachInOrder } from '../run/eachInOrder';
 
 /**
@@ -21,9 +21,9 @@ export async function readersFirst<T>(
 
 /** Maps each stream to the streams that must be backed up before it. */
 async function streamsBefore(configs: readonly StreamConfig[]): Promise<Map<string, string[]>> {
-  const byName = new Map(await inTurns(configs, (config) => [config.name, config] as const));
-  const before = new Map(await inTurns(configs, ({ name }): [string, string[]] => [name, []]));
-  await inTurns(configs, (reader) => {
+  const byName = new Map(await mapYielding(configs, (config) => [config.name, config] as const));
+  const before = new Map(await mapYielding(configs, ({ name }): [string, string[]] => [name, []]));
+  await mapYielding(configs, (reader) => {
     for (const name of originsOf(reader)) {
       const origin = byName.get(name);
       if (origin === undefined) continue;

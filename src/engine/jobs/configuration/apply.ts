@@ -1,11 +1,11 @@
-import { changesBetween } from '../../config/verdict/inFormOf';
-import { withoutUnknownInCluster } from '../../config/verdict/judge';
-import { saveConfigurations } from '../../backupSet/configuration/saved';
+import { changesBetween } from '../../config/verdict/formatToMatch';
+import { withoutUnknownInCluster } from '../../config/verdict/evaluateConfiguration';
+import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
 import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../configurationResults';
 import { isPaused } from '../../config/names/pausedSubject';
 import { BackupError, isCancelled, toBackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
-import { JetStreamApi, requestsAtOnce } from '../../nats/api/jetstreamApi';
+import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
@@ -13,10 +13,10 @@ import { inParallel } from '../../util/inParallel';
 import { ServerWatch } from '../run/serverWatch';
 import type { ApplyRequest, ConfigurationPlan, PlannedConfiguration } from './plan/plan';
 import { CountMeter } from '../run/countMeter';
-import { awaitedOf, reservesMore, type Sent } from './plan/sendingOrder';
+import { findPrerequisites, reservationDelta, type OutgoingConfiguration } from './plan/sendingOrder';
 import { assertSameServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { ServerTurns } from '../run/serverTurns';
+import { ServerLock } from '../run/serverLock';
 import { assertStillAsPlanned, nameOf } from './plan/stillAsPlanned';
 
 /**
@@ -31,11 +31,11 @@ export function applyConfiguration(
   plan: ConfigurationPlan,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreConfigurationResult>, void> {
-  return runEvents((emit) => carryOut(request, plan, emit, signal));
+  return runEvents((emit) => applyPlan(request, plan, emit, signal));
 }
 
 /** Applies a plan like {@link applyConfiguration}, for use as a step of another job. */
-export async function carryOut(
+export async function applyPlan(
   request: ApplyRequest,
   plan: ConfigurationPlan,
   emit: (event: RunEvent<never>) => void,
@@ -51,7 +51,7 @@ export async function carryOut(
     emit({ kind: 'message', level: 'error', text: error.message });
   };
   for (const item of plan.items) {
-    if (item.change.action === 'refused') fail(item, refusal(item));
+    if (item.change.action === 'refused') fail(item, rejectionError(item));
   }
   let saved: string | undefined;
   if (wanted.length > 0) {
@@ -60,7 +60,7 @@ export async function carryOut(
       const api = await JetStreamApi.open(watch.connection);
       await assertSameServer(plan, api);
       const updates = wanted.filter(({ change }) => change.action === 'update');
-      const undo = savedOf(updates);
+      const undo = collectUndoConfigurations(updates);
       if (undo.streams.length > 0) saved = await saveConfigurations(request.undoFolder, undo);
       const meter = new CountMeter('apply', wanted.length, (progress) => emit({ kind: 'progress', progress }));
       const applyItem = async (item: PlannedConfiguration) => {
@@ -73,18 +73,18 @@ export async function carryOut(
         meter.step();
       };
       const apply = (kind: string) =>
-        inJudgedOrder(
+        applyInDependencyOrder(
           wanted.filter((item) => item.change.kind === kind),
           applyItem,
         );
       const creates = wanted.some(({ change }) => change.kind === 'stream' && change.action === 'create');
       // If the run is canceled while it waits for the lock, still do the work, so that each stream is reported as not
       // sent.
-      const inTurn = (work: () => Promise<void>) =>
-        new ServerTurns(api, emit, signal)
-          .take('Creating streams', () => undefined, work)
+      const withServerLock = (work: () => Promise<void>) =>
+        new ServerLock(api, emit, signal)
+          .runExclusive('Creating streams', () => undefined, work)
           .catch((error: unknown) => (isCancelled(error) ? work() : Promise.reject(toBackupError(error))));
-      if (creates) await inTurn(() => apply('stream'));
+      if (creates) await withServerLock(() => apply('stream'));
       else await apply('stream');
       await apply('consumer');
     } finally {
@@ -100,23 +100,23 @@ export async function carryOut(
  * Applies items concurrently, except that an item that needs subjects or capacity released by an earlier item waits for
  * it.
  */
-async function inJudgedOrder(
+async function applyInDependencyOrder(
   items: readonly PlannedConfiguration[],
   applyItem: (item: PlannedConfiguration) => Promise<void>,
 ): Promise<void> {
-  const sent = items.map(({ change: { stream, consumer }, ...configs }): Sent => {
+  const sent = items.map(({ change: { stream, consumer }, ...configs }): OutgoingConfiguration => {
     return { ...configs, stream, ...(consumer === undefined ? {} : { consumer }) };
   });
-  const awaited = await awaitedOf(sent);
-  const ends: Promise<void>[] = [];
-  let roomMade: Promise<unknown> = Promise.resolve();
+  const awaited = await findPrerequisites(sent);
+  const completions: Promise<void>[] = [];
+  let capacityReleased: Promise<unknown> = Promise.resolve();
   // An item waits only for earlier items, which have already been started.
-  await inParallel(items, requestsAtOnce, (item, place) => {
-    const more = sent[place] === undefined ? 0n : reservesMore(sent[place]);
-    const before: Promise<unknown>[] = (awaited[place] ?? []).flatMap((other) => ends[other] ?? []);
-    const end = Promise.all(more > 0n ? [...before, roomMade] : before).then(() => applyItem(item));
-    if (more < 0n) roomMade = Promise.all([roomMade, end]);
-    return (ends[place] = end);
+  await inParallel(items, maxConcurrentApiRequests, (item, index) => {
+    const more = sent[index] === undefined ? 0n : reservationDelta(sent[index]);
+    const before: Promise<unknown>[] = (awaited[index] ?? []).flatMap((other) => completions[other] ?? []);
+    const end = Promise.all(more > 0n ? [...before, capacityReleased] : before).then(() => applyItem(item));
+    if (more < 0n) capacityReleased = Promise.all([capacityReleased, end]);
+    return (completions[index] = end);
   });
 }
 
@@ -140,7 +140,7 @@ async function applyOne(api: JetStreamApi, item: PlannedConfiguration, request: 
     stream,
     ...(consumer === undefined ? {} : { consumer }),
     action: action === 'create' ? 'create' : 'update',
-    differences: droppedOf(item, returned),
+    differences: responseDifferences(item, returned),
   };
 }
 
@@ -148,7 +148,7 @@ async function applyOne(api: JetStreamApi, item: PlannedConfiguration, request: 
  * Returns the fields in which the server's response differs from the request. Defaults that the server fills in are not
  * reported.
  */
-function droppedOf(
+function responseDifferences(
   { change, wanted, server }: PlannedConfiguration,
   returned: JsonObject,
 ): AppliedChange['differences'] {
@@ -159,7 +159,7 @@ function droppedOf(
   }));
 }
 
-function refusal(item: PlannedConfiguration): BackupError {
+function rejectionError(item: PlannedConfiguration): BackupError {
   const { error, changes } = item.change;
   if (error !== undefined) return new BackupError(error.code, error.message, error);
   const refused = changes.filter(({ verdict }) => verdict === 'refused');
@@ -171,7 +171,7 @@ function refusal(item: PlannedConfiguration): BackupError {
  * Collects the configurations to save for undo. A consumer is saved with its stream, because the stream's file
  * identifies the consumer's stream.
  */
-function savedOf(items: PlannedConfiguration[]): { streams: StreamConfig[]; consumers: Map<string, ConsumerConfig[]> } {
+function collectUndoConfigurations(items: PlannedConfiguration[]): { streams: StreamConfig[]; consumers: Map<string, ConsumerConfig[]> } {
   const streams = new Map<string, StreamConfig>();
   const consumers = new Map<string, ConsumerConfig[]>();
   for (const { change, live, liveStream } of items) {

@@ -1,7 +1,7 @@
 import { dirname, join } from 'node:path';
-import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/folder';
+import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
 import { renameFiles } from '../../backupSet/configuration/renameFiles';
-import { goneConfigurations, removeConfirmed, type LiveNames } from '../../backupSet/configuration/gone';
+import { findOrphanedConfigurations, removeConfirmedOrphans, type LiveNames } from '../../backupSet/configuration/orphanedConfigurations';
 import { ReplacedFiles } from '../../backupSet/configuration/replacedFiles';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { undoFolderName } from '../../backupSet/layout/layout';
@@ -12,7 +12,7 @@ import type { ConnectionSettings } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
 import type { StreamBackupResult } from '../../results';
-import { checkStreamNames } from '../../util/heldName';
+import { checkStreamNames } from '../../util/existingName';
 import { inParallel } from '../../util/inParallel';
 import { throwIfAborted } from '../../util/abort';
 import { selectStreams } from '../backup/backupStreams';
@@ -21,7 +21,7 @@ import { CountMeter } from '../run/countMeter';
 import { confirmGone } from './confirmGone';
 import { readConsumers, type LiveStream } from './read/readConsumers';
 import { runEvents } from '../run/runEvents';
-import { unansweredConsumer } from '../run/unanswered';
+import { unavailableConsumerError } from '../run/streamAvailability';
 
 export interface BackupConfigurationRequest {
   settings: ConnectionSettings;
@@ -36,7 +36,7 @@ export interface BackupConfigurationRequest {
   removeGone?: boolean | readonly GoneFile[];
 }
 
-const filesAtOnce = 8;
+const maxConcurrentWrites = 8;
 
 /**
  * Writes the configuration of streams and durable consumers to a folder. Only changed files are written.
@@ -74,7 +74,7 @@ async function run(
     for (const { name, error } of unreachable) if (error !== undefined) result.failed.push({ stream: name, error });
     const listed = [
       ...streams.map(({ config }) => config.name),
-      ...unreachable.filter(isThere).map(({ name }) => name),
+      ...unreachable.filter(mayExist).map(({ name }) => name),
     ];
     const names = new Set([...(await api.streamNames()), ...listed]);
     const meter = new CountMeter('read', streams.length, (progress) => emit({ kind: 'progress', progress }));
@@ -83,14 +83,14 @@ async function run(
     const replaced = new ReplacedFiles(directory, join(dirname(directory), undoFolderName));
     const consumers = consumersOf(live);
     const renamed = await renameFiles(directory, files.names, consumers);
-    await inParallel(live, filesAtOnce, async (stream) => {
+    await inParallel(live, maxConcurrentWrites, async (stream) => {
       throwIfAborted(signal, 'The configuration backup');
       await writeStream(directory, files, replaced, stream, result);
     });
     const moved = result.unchanged.filter((name) => renamed.has(name));
     result.written.push(...moved);
     result.unchanged = result.unchanged.filter((name) => !renamed.has(name));
-    await tellGone(request, api, { streams: names, consumers }, replaced, result, signal);
+    await handleOrphanedFiles(request, api, { streams: names, consumers }, replaced, result, signal);
     if (replaced.path !== undefined) {
       result.replaced = replaced.path;
       const text = `Previous versions of the overwritten or removed files are saved in ${replaced.path}`;
@@ -107,7 +107,7 @@ async function run(
  * Returns whether a stream may exist. An unresponsive stream counts as existing unless the server reports that it was
  * not found.
  */
-function isThere({ error }: StreamBackupResult): boolean {
+function mayExist({ error }: StreamBackupResult): boolean {
   return error?.code !== 'streamNotFound';
 }
 
@@ -126,7 +126,7 @@ function consumersOf(live: readonly LiveStream[]): Map<string, ReadonlySet<strin
  * Reports orphaned files and removes them if requested. An unresponsive stream or consumer is not treated as deleted,
  * because its name is still in `live`.
  */
-async function tellGone(
+async function handleOrphanedFiles(
   { directory, streams, removeGone }: BackupConfigurationRequest,
   api: JetStreamApi,
   live: LiveNames,
@@ -135,7 +135,7 @@ async function tellGone(
   signal: AbortSignal,
 ): Promise<void> {
   const only = streams === undefined ? undefined : new Set(streams);
-  let gone = await goneConfigurations(directory, live, only);
+  let gone = await findOrphanedConfigurations(directory, live, only);
   let toRemove = typeof removeGone === 'object' ? removeGone : [];
   if (removeGone === true) {
     const { confirmed, existing, failed } = await confirmGone(api, gone);
@@ -145,7 +145,7 @@ async function tellGone(
     result.failed = result.failed.concat(failed);
   }
   const keep = (name: string, text: string) => replaced.keep(name, text);
-  result.removed = await removeConfirmed(directory, gone, toRemove, keep);
+  result.removed = await removeConfirmedOrphans(directory, gone, toRemove, keep);
   const removed = new Set(result.removed);
   result.gone = gone.filter(({ name }) => !removed.has(name)).map(({ name, sha256 }) => ({ name, sha256 }));
 }
@@ -164,7 +164,7 @@ async function writeStream(
   }
   if (error !== undefined) result.failed.push({ stream, error: toPlainError(error) });
   for (const consumer of missing)
-    result.failed.push({ stream, consumer, error: toPlainError(unansweredConsumer(stream, consumer)) });
+    result.failed.push({ stream, consumer, error: toPlainError(unavailableConsumerError(stream, consumer)) });
   const configs = consumers.map((consumer) => consumer.config);
   for (const file of files.of(info.config, configs)) {
     try {

@@ -1,14 +1,14 @@
-import type { GoneConfiguration } from '../../backupSet/configuration/gone';
+import type { OrphanedConfiguration } from '../../backupSet/configuration/orphanedConfigurations';
 import type { BackupConfigurationResult } from '../../configurationResults';
 import { toBackupError, toPlainError } from '../../errors';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/inParallel';
 
 export interface GoneConfirmation {
   /** Files whose stream or consumer does not exist, according to the server. */
-  confirmed: GoneConfiguration[];
+  confirmed: OrphanedConfiguration[];
   /** Files whose stream or consumer exists, although a listing omitted it. */
-  existing: Set<GoneConfiguration>;
+  existing: Set<OrphanedConfiguration>;
   /** Requests that failed. Their files are in neither list. */
   failed: BackupConfigurationResult['failed'];
 }
@@ -18,8 +18,8 @@ export interface GoneConfirmation {
  * entries while others are deleted, and a cluster can report an outdated consumer count, so absence from a listing is
  * not enough to remove a file that the caller has not reviewed.
  */
-export async function confirmGone(api: JetStreamApi, files: readonly GoneConfiguration[]): Promise<GoneConfirmation> {
-  const outcomes = await inParallel(files, requestsAtOnce, (file) => isMissing(api, file).catch(toBackupError));
+export async function confirmGone(api: JetStreamApi, files: readonly OrphanedConfiguration[]): Promise<GoneConfirmation> {
+  const outcomes = await inParallel(files, maxConcurrentApiRequests, (file) => isMissing(api, file).catch(toBackupError));
   const confirmation: GoneConfirmation = { confirmed: [], existing: new Set(), failed: [] };
   for (const [index, file] of files.entries()) {
     const { stream, consumer } = file;
@@ -32,7 +32,7 @@ export async function confirmGone(api: JetStreamApi, files: readonly GoneConfigu
   return confirmation;
 }
 
-async function isMissing(api: JetStreamApi, { stream, consumer }: GoneConfiguration): Promise<boolean> {
+async function isMissing(api: JetStreamApi, { stream, consumer }: OrphanedConfiguration): Promise<boolean> {
   if ((await api.findStream(stream)) === undefined) return true;
   return consumer !== undefined && (await api.findConsumer(stream, consumer)) === undefined;
 }

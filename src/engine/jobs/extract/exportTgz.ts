@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { archiveFileName } from '../../backupSet/layout/names';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
-import { makePrivateFolder } from '../../disk/privateFile';
+import { createPrivateFolder } from '../../disk/privateFile';
 import type { RunEvent } from '../../progress';
 import type { ExportTgzResult } from '../../results';
 import { runEvents } from '../run/runEvents';
@@ -23,7 +23,7 @@ export function exportTgz(
   return runEvents(async (emit) => {
     const begin = performance.now();
     await assertOutsideSets(request.target, 'target');
-    await makePrivateFolder(request.target);
+    await createPrivateFolder(request.target);
     const pathOf = ({ name }: { name: string }) => join(request.target, archiveFileName(name));
     const streams = await extractStreams(request, { as: 'tgz', pathOf }, emit, signal);
     const files = streams.flatMap(({ path }) => path ?? []);

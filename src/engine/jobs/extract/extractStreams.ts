@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { lstat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { whileRead } from '../../backupSet/manifest/readSigns';
+import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { removeUpTo } from '../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../disk/fileError';
 import { flush } from '../../disk/privateFile';
@@ -20,14 +20,14 @@ import { chooseStreams } from '../restore/restorePlan';
 import { verifySources, type Verified } from '../restore/verifySources';
 import { RunMeter } from '../run/runMeter';
 import type { ExtractRequest } from './extractRequest';
-import { storedForm } from './storedForm';
+import { buildStoredForm } from './storedForm';
 
 /** An event that an extraction emits before its result. */
 export type ExtractEvent =
   { kind: 'message'; level: 'info' | 'warning' | 'error'; text: string } | { kind: 'progress'; progress: RunProgress };
 
 /** The destination of the extracted streams. */
-export interface ExtractionPlace {
+export interface ExtractionTarget {
   as: ExtractTask['as'];
   owner?: StoreOwner;
   /** The topmost folder to remove if an extraction fails and leaves it empty. */
@@ -60,46 +60,46 @@ interface Extraction {
  */
 export async function extractStreams(
   request: ExtractRequest,
-  place: ExtractionPlace,
+  destination: ExtractionTarget,
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractedStream[]> {
-  return await whileRead(request.source, () => verifyAndExtract(request, place, emit, signal), signal);
+  return await withReadLock(request.source, () => verifyAndExtract(request, destination, emit, signal), signal);
 }
 
 async function verifyAndExtract(
   request: ExtractRequest,
-  place: ExtractionPlace,
+  destination: ExtractionTarget,
   emit: (event: ExtractEvent) => void,
   signal: AbortSignal,
 ): Promise<ExtractedStream[]> {
   assertSpelling('config', request.config);
   const { chosen, absent, warnings } = await chooseStreams(request);
-  const results = absent.map(({ name, error }) => failed(name, error));
-  const told = (event: { kind: string; progress?: RunProgress }) => {
+  const results = absent.map(({ name, error }) => toFailedResult(name, error));
+  const forwardProgress = (event: { kind: string; progress?: RunProgress }) => {
     if (event.progress !== undefined) emit({ kind: 'progress', progress: event.progress });
   };
   const overrides = request.config === undefined ? {} : { config: request.config };
   let verified: Verified[];
   try {
     verified = await withWorkers(request.workerFile, 'verify', (pool) =>
-      verifySources(chosen, { ...request, overrides }, pool, told, signal),
+      verifySources(chosen, { ...request, overrides }, pool, forwardProgress, signal),
     );
   } catch (error) {
     if (!isCancelled(error)) throw error;
-    return [...chosen.map(({ name }) => failed(name, toPlainError(error))), ...results];
+    return [...chosen.map(({ name }) => toFailedResult(name, toPlainError(error))), ...results];
   }
   const extractions: Extraction[] = [];
   for (const each of verified) {
     const name = 'error' in each ? each.name : each.source.name;
     try {
       if ('error' in each) throw each.error;
-      extractions.push(await prepare(each, request, place, warnings));
+      extractions.push(await prepare(each, request, destination, warnings));
     } catch (error) {
-      results.push(failed(name, toPlainError(error)));
+      results.push(toFailedResult(name, toPlainError(error)));
     }
   }
-  results.push(...(await new Extractor(extractions, request, place, emit, signal).run()));
+  results.push(...(await new Extractor(extractions, request, destination, emit, signal).run()));
   for (const { name, path, warnings: notes, error } of results) {
     if (error === undefined) emit({ kind: 'message', level: 'info', text: `Stream ${name} was extracted to ${path}` });
     else emit({ kind: 'message', level: 'error', text: error.message });
@@ -112,14 +112,14 @@ async function verifyAndExtract(
 async function prepare(
   { source, found }: Extract<Verified, { found: unknown }>,
   request: ExtractRequest,
-  place: ExtractionPlace,
-  general: string[],
+  destination: ExtractionTarget,
+  sourceWarnings: string[],
 ): Promise<Extraction> {
   const { summary, sha256, identity } = found;
-  const { form, warnings, indexVersion } = storedForm(source, summary, request);
+  const { form, warnings, indexVersion } = buildStoredForm(source, summary, request);
   const { index, ahead } = summary;
   const { config } = form;
-  const path = await place.pathOf(config, summary);
+  const path = await destination.pathOf(config, summary);
   await assertAbsent(path);
   const task: ExtractTask = {
     ...{
@@ -132,11 +132,11 @@ async function prepare(
       indexVersion,
     },
     changes: { ...(index === undefined ? {} : { index }), ...(ahead === undefined ? {} : { ahead }) },
-    as: place.as,
+    as: destination.as,
     path,
-    ...(place.owner === undefined ? {} : { owner: place.owner }),
+    ...(destination.owner === undefined ? {} : { owner: destination.owner }),
   };
-  return { name: config.name, warnings: [...general, ...warnings], task };
+  return { name: config.name, warnings: [...sourceWarnings, ...warnings], task };
 }
 
 class Extractor {
@@ -146,7 +146,7 @@ class Extractor {
   constructor(
     private readonly extractions: readonly Extraction[],
     private readonly request: ExtractRequest,
-    private readonly place: ExtractionPlace,
+    private readonly destination: ExtractionTarget,
     private readonly emit: (event: ExtractEvent) => void,
     private readonly signal: AbortSignal,
   ) {
@@ -168,19 +168,19 @@ class Extractor {
   private async extract({ name, warnings, task }: Extraction): Promise<ExtractedStream> {
     const { path } = task;
     // The server removes or ignores entries whose names start with a dot.
-    const unfinished = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
+    const tempPath = join(dirname(path), `.${randomBytes(6).toString('hex')}.tmp`);
     const report = (progress: RunProgress) => this.emit({ kind: 'progress', progress });
     try {
-      const telling = (progress: Parameters<RunMeter['report']>[0]) => report(this.meter.report(progress));
-      await this.pool.run({ ...task, path: unfinished }, telling, this.signal);
-      await this.place.assertStillFree?.();
+      const onProgress = (progress: Parameters<RunMeter['report']>[0]) => report(this.meter.report(progress));
+      await this.pool.run({ ...task, path: tempPath }, onProgress, this.signal);
+      await this.destination.assertStillFree?.();
       await assertAbsent(path);
-      await withFileErrors('move the extracted stream into place', path, () => renameWhenFree(unfinished, path));
+      await withFileErrors('move the extracted stream into place', path, () => renameWhenFree(tempPath, path));
       await flush(dirname(path), 'folder').catch(() => undefined);
       return { name, outcome: 'extracted', path, warnings };
     } catch (error) {
-      await removeUpTo(unfinished, this.place.topmost ?? unfinished);
-      return failed(name, toPlainError(toBackupError(error)));
+      await removeUpTo(tempPath, this.destination.topmost ?? tempPath);
+      return toFailedResult(name, toPlainError(toBackupError(error)));
     } finally {
       report(this.meter.end(name));
     }
@@ -195,7 +195,7 @@ async function assertAbsent(path: string): Promise<void> {
   );
 }
 
-function failed(name: string, error: PlainError | undefined): ExtractedStream {
+function toFailedResult(name: string, error: PlainError | undefined): ExtractedStream {
   const outcome = error?.code === 'cancelled' ? 'cancelled' : 'failed';
   return { name, outcome, warnings: [], ...(error === undefined ? {} : { error }) };
 }

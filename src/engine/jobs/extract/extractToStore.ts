@@ -3,7 +3,7 @@ import { AccountStreams } from '../../config/verdict/server/accountStreams';
 import { freeBytes } from '../../disk/freeSpace';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
-import { serverOfIndex } from '../../nats/api/serverRules';
+import { minServerVersionForIndex } from '../../nats/api/serverRules';
 import type { RunEvent } from '../../progress';
 import type { ExtractToStoreResult } from '../../results';
 import { assertStopped } from '../../serverStore/assertStopped';
@@ -37,17 +37,17 @@ async function extract(
 ): Promise<ExtractToStoreResult> {
   const begin = performance.now();
   const store = await findStore(request.storeDirectory);
-  const owner = otherOwner(store.path, store.owner);
+  const owner = findRequiredOwner(store.path, store.owner);
   const account = await readAccount(store, request.account);
   const assertStillFree = () => assertStopped(store.path, request.confirm);
   await assertStillFree();
   const { indexVersion, encrypted } = account;
-  const shown = indexVersion === undefined ? undefined : serverOfIndex(indexVersion);
-  const serverVersion = request.serverVersion ?? shown;
+  const detectedVersion = indexVersion === undefined ? undefined : minServerVersionForIndex(indexVersion);
+  const serverVersion = request.serverVersion ?? detectedVersion;
   for (const text of [
-    ...(request.serverVersion === undefined && shown !== undefined
+    ...(request.serverVersion === undefined && detectedVersion !== undefined
       ? [
-          `The data directory indicates nats-server ${shown} or later. Use the option "serverVersion" to specify the exact version.`,
+          `The data directory indicates nats-server ${detectedVersion} or later. Use the option "serverVersion" to specify the exact version.`,
         ]
       : []),
     ...(encrypted
@@ -61,19 +61,19 @@ async function extract(
   const pathOf = (config: StreamConfig, { uncompressedBytes, messages, lastTime = '' }: ArchiveSummary) => {
     checkSubjects(config, streams);
     if (messages > 0) checkAge(config, { lastTime }, new Date());
-    if (uncompressedBytes > free) throw noRoom(config.name, uncompressedBytes, free, store.path);
+    if (uncompressedBytes > free) throw createDiskFullError(config.name, uncompressedBytes, free, store.path);
     free -= uncompressedBytes;
     streams.set(config);
     return join(account.folder, config.name);
   };
   const isNew = !store.accounts.includes(request.account);
-  const place = {
+  const destination = {
     ...{ as: 'folder' as const, pathOf, assertStillFree },
     ...(owner === undefined ? {} : { owner }),
     ...(isNew ? { topmost: join(store.path, request.account) } : {}),
   };
-  const asked = { ...request, ...(serverVersion === undefined ? {} : { serverVersion }) };
-  const extracted = await extractStreams(asked, place, emit, signal);
+  const versionedRequest = { ...request, ...(serverVersion === undefined ? {} : { serverVersion }) };
+  const extracted = await extractStreams(versionedRequest, destination, emit, signal);
   const directories = extracted.flatMap(({ path }) => path ?? []);
   return { directories, streams: extracted, seconds: (performance.now() - begin) / 1000 };
 }
@@ -85,19 +85,19 @@ async function extract(
  * @returns The owner of the data directory, or undefined if ownership does not need to change.
  * @throws BackupError `fileAccess` if the directory belongs to another user and this process is not root
  */
-function otherOwner(store: string, owner: StoreOwner): StoreOwner | undefined {
-  const own = process.getuid?.();
-  if (own === undefined || own === owner.uid) return undefined;
-  if (own === 0) return owner;
+function findRequiredOwner(store: string, owner: StoreOwner): StoreOwner | undefined {
+  const currentUid = process.getuid?.();
+  if (currentUid === undefined || currentUid === owner.uid) return undefined;
+  if (currentUid === 0) return owner;
   const text =
-    `${store} belongs to user ${owner.uid}, but this process runs as user ${own}, so the server could not read the ` +
+    `${store} belongs to user ${owner.uid}, but this process runs as user ${currentUid}, so the server could not read the ` +
     `extracted files. Extract as that user or as root, or export the streams as files and unpack them there.`;
   throw new BackupError('fileAccess', text, { option: 'storeDirectory' });
 }
 
-function noRoom(stream: string, wanted: number, free: number, store: string): BackupError {
+function createDiskFullError(stream: string, required: number, free: number, store: string): BackupError {
   const text =
-    `Not enough disk space: stream ${stream} needs ${formatBytes(wanted)}, but ${store} has only ` +
+    `Not enough disk space: stream ${stream} needs ${formatBytes(required)}, but ${store} has only ` +
     `${formatBytes(free)} free. Free some space.`;
   return new BackupError('diskFull', text);
 }

@@ -1,21 +1,21 @@
-import { knownToServer, without } from '../../config/fields/serverFields';
+import { dropUnsupportedFields, omitPaths } from '../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
-import { newestServer } from '../../config/verdict/inFormOf';
+import { newestServer } from '../../config/verdict/formatToMatch';
 import { BackupError } from '../../errors';
 import type { AddedConsumer, StreamChanges } from '../../archive/v1/renamedTar';
 import type { ArchiveSummary, ConsumerSnapshot, StreamConfig } from '../../model';
-import { serverOfIndex, serverRules } from '../../nats/api/serverRules';
+import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRules';
 import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, checkIndex } from '../restore/checks/archiveChecks';
 import { removalWarnings } from '../restore/checks/limitRemovals';
-import { goesOnAfter } from '../restore/recreateConsumers';
+import { resumeAfterSequence } from '../restore/recreateConsumers';
 import type { ReadableSource } from '../restore/restorePlan';
 import { describeOddMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';
 
 /** Explanation of why a V2 archive cannot be extracted into a server's data directory. */
-export const onNoDisk =
+export const v2NotExtractableReason =
   'its archive was created by nats-server 2.15 or later, in a format that servers cannot load from a data directory. ' +
   'Start nats-server 2.15 or later and restore the backup to it.';
 
@@ -34,36 +34,36 @@ export interface StoredForm {
  *
  * @throws BackupError `notSupported`
  */
-export function storedForm(
+export function buildStoredForm(
   source: ReadableSource,
   summary: ArchiveSummary,
   { config: changes, serverVersion }: Pick<ExtractRequest, 'config' | 'serverVersion'>,
 ): StoredForm {
   const saved = summary.config ?? source.config;
-  const refuse = (text: string) => new BackupError('notSupported', `Stream ${saved.name}: ${text}`);
-  if (summary.format === 'v2') throw refuse(onNoDisk);
+  const notSupported = (text: string) => new BackupError('notSupported', `Stream ${saved.name}: ${text}`);
+  if (summary.format === 'v2') throw notSupported(v2NotExtractableReason);
   if (/[/\\]/.test(saved.name))
-    throw refuse('a server cannot load a stream from disk if its name contains a slash. Restore it instead.');
+    throw notSupported('a server cannot load a stream from disk if its name contains a slash. Restore it instead.');
   const rules = serverRules(serverVersion ?? newestServer.version);
-  const wanted = withOverrides(saved, changes === undefined ? {} : { config: changes });
-  checkArchive(wanted, summary, rules);
+  const requested = withOverrides(saved, changes === undefined ? {} : { config: changes });
+  checkArchive(requested, summary, rules);
   const warnings: string[] = [];
-  const { replicas, config: alone } = withOneReplica(wanted);
+  const { replicas, config: singleReplica } = withOneReplica(requested);
   if (replicas > 1)
     warnings.push(`it had ${countOf(replicas, 'replica')} and now has one, as a standalone server requires.`);
-  const { config: known, dropped } = knownToServer(withoutServerMetadata(alone), rules.version);
+  const { config: known, dropped } = dropUnsupportedFields(withoutServerMetadata(singleReplica), rules.version);
   if (dropped.length > 0)
     warnings.push(`settings that nats-server ${rules.version} does not support were removed: ${dropped.join(', ')}.`);
   // The server's own metadata records the version that the dropped fields require, which would make an older server
   // skip the stream.
-  const config = dropped.length > 0 ? known : alone;
+  const config = dropped.length > 0 ? known : singleReplica;
   const oldest = serverVersion === undefined ? oldestServerFor(summary) : undefined;
   if (oldest !== undefined) {
     warnings.push(
       `load it with nats-server ${oldest} or later. Older versions cannot determine which messages were removed.`,
     );
   }
-  const added = source.missingConsumers.map((consumer) => addedConsumer(consumer, summary.lastSeq));
+  const added = source.missingConsumers.map((consumer) => toAddedConsumer(consumer, summary.lastSeq));
   if (added.length > 0) {
     const names = added.map(({ name, after }) => `${name} from sequence ${after.stream + 1n}`).join(', ');
     warnings.push(`consumers that are missing from the archive are recreated with file storage: ${names}.`);
@@ -79,10 +79,10 @@ export function storedForm(
  * restore, but no later than the end of the stream. It always uses file storage, because a server loads only the
  * configuration of a memory consumer and resets its position.
  */
-function addedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsumer {
+function toAddedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsumer {
   const { name, position } = consumer;
-  const config = without(consumer.config, ['mem_storage']);
-  const after = goesOnAfter(consumer);
+  const config = omitPaths(consumer.config, ['mem_storage']);
+  const after = resumeAfterSequence(consumer);
   return { name, config, after: { ...position.ackFloor, stream: after < lastSeq ? after : lastSeq } };
 }
 
@@ -91,9 +91,9 @@ function addedConsumer(consumer: ConsumerSnapshot, lastSeq: bigint): AddedConsum
  * removed by limits are recorded only in the index, and deleted messages in tombstones, which were introduced in 2.10.
  */
 function oldestServerFor({ index, hasTombstones }: ArchiveSummary): string | undefined {
-  const hides = index !== undefined && index.hides > 0;
-  if (!hides && !hasTombstones) return undefined;
-  return `2.${serverRules(serverOfIndex(hides ? index.version : 1)).minor}`;
+  const hidesMessages = index !== undefined && index.hides > 0;
+  if (!hidesMessages && !hasTombstones) return undefined;
+  return `2.${serverRules(minServerVersionForIndex(hidesMessages ? index.version : 1)).minor}`;
 }
 
 function withOneReplica(config: StreamConfig): { replicas: number; config: StreamConfig } {

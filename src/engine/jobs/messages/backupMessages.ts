@@ -10,7 +10,7 @@ import { RunMeter } from '../run/runMeter';
 import { verifyTaskOf } from '../verify/archiveFigures';
 
 /** Idle time after the last page read before the worker is stopped and its indexes are discarded. */
-const idleMs = 15 * 60_000;
+const idleTimeoutMs = 15 * 60_000;
 
 /** A stream in a backup. */
 export interface BackedUpStream {
@@ -22,8 +22,8 @@ export interface BackedUpStream {
 /** Reads pages of messages from backups, using a single worker that keeps the archive indexes in memory. */
 export class BackupMessages {
   private pool: WorkerPool | undefined;
-  private reading = 0;
-  private idle: NodeJS.Timeout | undefined;
+  private activeReads = 0;
+  private idleTimer: NodeJS.Timeout | undefined;
   /**
    * The most recently used archive. It is cached because finding a stream among thousands takes longer than reading a
    * page.
@@ -45,19 +45,19 @@ export class BackupMessages {
   ): AsyncGenerator<RunEvent<MessagesTaskResult>, void> {
     return runEvents(async (emit) => {
       const { stream } = of;
-      const task: MessagesTask = { kind: 'messages', stream, archive: await this.archiveOf(of), query };
+      const task: MessagesTask = { kind: 'messages', stream, archive: await this.findArchive(of), query };
       const meter = new RunMeter('verify', [[stream, 0]]);
       const report = (progress: TransferProgress) => emit({ kind: 'progress', progress: meter.report(progress) });
-      clearTimeout(this.idle);
-      this.reading += 1;
+      clearTimeout(this.idleTimer);
+      this.activeReads += 1;
       try {
         return await (this.pool ??= new WorkerPool(this.workerFile)).run(task, report, signal);
       } catch (error) {
         this.last = undefined;
         throw error;
       } finally {
-        this.reading -= 1;
-        if (this.reading === 0) this.idle = setTimeout(() => void this.dispose(), idleMs).unref();
+        this.activeReads -= 1;
+        if (this.activeReads === 0) this.idleTimer = setTimeout(() => void this.dispose(), idleTimeoutMs).unref();
       }
     });
   }
@@ -66,11 +66,11 @@ export class BackupMessages {
   async dispose(): Promise<void> {
     const { pool } = this;
     this.pool = undefined;
-    clearTimeout(this.idle);
+    clearTimeout(this.idleTimer);
     await pool?.dispose();
   }
 
-  private async archiveOf({ source, stream }: BackedUpStream): Promise<VerifyTask> {
+  private async findArchive({ source, stream }: BackedUpStream): Promise<VerifyTask> {
     const { last } = this;
     const isLast = last?.source === source && last.stream === stream;
     if (isLast && last.stamp === (await fileStamp(last.archive.archivePath))) return last.archive;

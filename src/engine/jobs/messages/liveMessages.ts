@@ -6,7 +6,7 @@ import { inParallel } from '../../util/inParallel';
 import { nanosecondsOf } from '../../util/serverTime';
 
 /** Maximum number of concurrent requests, and maximum total size of the messages in their replies. */
-const [mostAtOnce, mostBytes] = [32, 8 * 1024 * 1024];
+const [maxConcurrentRequests, maxInFlightBytes] = [32, 8 * 1024 * 1024];
 
 /**
  * Reads one page of messages from a live stream without creating anything on the server. Messages are requested
@@ -27,7 +27,7 @@ interface Range {
 }
 
 class LiveMessages {
-  private readonly atOnce: number;
+  private readonly concurrency: number;
   private readonly all: Range;
 
   constructor(
@@ -37,7 +37,7 @@ class LiveMessages {
     private readonly query: MessageQuery,
   ) {
     const size = messages === 0 ? 0 : bytes / messages;
-    this.atOnce = Math.max(2, Math.min(mostAtOnce, Math.floor(mostBytes / Math.max(1, size))));
+    this.concurrency = Math.max(2, Math.min(maxConcurrentRequests, Math.floor(maxInFlightBytes / Math.max(1, size))));
     this.all = { begin: firstSeq, end: lastSeq + 1n };
   }
 
@@ -46,11 +46,11 @@ class LiveMessages {
     const { begin, end } = this.all;
     if (from !== undefined || since !== undefined) {
       const first = from ?? (await this.firstSince(since ?? ''));
-      const found = await this.firstOf({ begin: max(first, begin), end }, limit + 1);
-      const hasOlder = (await this.lastOf({ begin, end: min(found[0]?.seq ?? first, end) }, 1)).length > 0;
+      const found = await this.findFirst({ begin: max(first, begin), end }, limit + 1);
+      const hasOlder = (await this.findLast({ begin, end: min(found[0]?.seq ?? first, end) }, 1)).length > 0;
       return { messages: found.slice(0, limit), hasOlder, hasNewer: found.length > limit };
     }
-    const found = await this.lastOf({ begin, end: min(before ?? end, end) }, limit + 1);
+    const found = await this.findLast({ begin, end: min(before ?? end, end) }, limit + 1);
     const messages = found.slice(-limit);
     const after = (messages.at(-1)?.seq ?? (before ?? end) - 1n) + 1n;
     const hasNewer = before !== undefined && (await this.next(after)) !== undefined;
@@ -61,7 +61,7 @@ class LiveMessages {
    * Returns up to `count` of the last matching messages in a range. Searches backward in growing steps, because matches
    * are usually near the end.
    */
-  private async lastOf({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
+  private async findLast({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
     let found: StoredMessage[] = [];
     let width = BigInt(count);
     for (let to = end; to > begin && found.length < count; width *= 16n) {
@@ -77,7 +77,7 @@ class LiveMessages {
    * been requested.
    */
   private async lastWithin(range: Range, count: number): Promise<StoredMessage[]> {
-    const parts = divide(range, this.atOnce);
+    const parts = divide(range, this.concurrency);
     const firsts = await inParallel(parts, parts.length, ({ begin }) => this.next(begin));
     const hits = parts.flatMap((part, index) => {
       const first = firsts[index];
@@ -94,10 +94,10 @@ class LiveMessages {
   }
 
   /** Returns up to `count` of the first matching messages in a range. */
-  private async firstOf({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
+  private async findFirst({ begin, end }: Range, count: number): Promise<StoredMessage[]> {
     const near = divide({ begin, end: min(begin + BigInt(count), end) }, count);
-    const answers = await inParallel(near, this.atOnce, (part) => this.next(part.begin));
-    const bySequence = new Map(answers.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
+    const replies = await inParallel(near, this.concurrency, (part) => this.next(part.begin));
+    const bySequence = new Map(replies.flatMap((message) => (message === undefined ? [] : [[message.seq, message]])));
     const found = [...bySequence.values()].slice(0, count);
     // The messages found so far have no gaps between them, but more may follow the last one.
     for (let last = found.at(-1); last !== undefined && found.length < count;) {
@@ -115,7 +115,7 @@ class LiveMessages {
     const time = nanosecondsOf(since);
     let { begin, end } = this.all;
     while (begin < end) {
-      const parts = divide({ begin, end }, this.atOnce);
+      const parts = divide({ begin, end }, this.concurrency);
       const firsts = await inParallel(parts, parts.length, (part) => nextMessage(this.api, this.stream, part.begin));
       const late = firsts.findIndex((first) => first === undefined || nanosecondsOf(first.time) >= time);
       if (late === 0) return begin;

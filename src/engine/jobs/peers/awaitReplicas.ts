@@ -5,7 +5,7 @@ import type { ScaleReplicasResult } from '../../peerResults';
 import type { RunEvent } from '../../progress';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { followReplicas, notSeen } from './followReplicas';
+import { pollReplicas, uncheckedReplicaOutcome } from './pollReplicas';
 
 /**
  * Waits until the streams have all their configured replicas and each replica is current. The streams have already been
@@ -22,10 +22,10 @@ export function awaitReplicas(
     try {
       watch = await ServerWatch.connect({ settings }, signal);
       const api = await JetStreamApi.open(watch.connection);
-      const outcomes = await followReplicas(api, watch, { names: streams }, emit, signal);
+      const outcomes = await pollReplicas(api, watch, { names: streams }, emit, signal);
       return { streams: outcomes, seconds: seconds() };
     } catch (error) {
-      return { streams: streams.map((name) => notSeen(name, toBackupError(error))), seconds: seconds() };
+      return { streams: streams.map((name) => uncheckedReplicaOutcome(name, toBackupError(error))), seconds: seconds() };
     } finally {
       await watch?.close();
     }

@@ -31,7 +31,7 @@ export function buildRemovalPlan(
   others: readonly RecoveryReport[],
   { peer, force = false, accounts, mayOmitAccounts = false, serverIds }: ServerRemoval,
 ): ServerRemovalPlan {
-  const { size, peers } = groupOf(report);
+  const { size, peers } = requireMetaGroup(report);
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
     const names = peers.map(({ server }) => server).join(', ');
@@ -44,8 +44,8 @@ export function buildRemovalPlan(
     const text = `${peer} is online, and would lose all its data if it were removed. Stop it first, or use the option "force".`;
     throw new BackupError('notSupported', text, { option: 'force' });
   }
-  const answering = peers.filter((each) => !isOffline(each)).length;
-  const left = answering - (online ? 1 : 0);
+  const onlineCount = peers.filter((each) => !isOffline(each)).length;
+  const left = onlineCount - (online ? 1 : 0);
   const needed = quorumOf(size - 1);
   // Removing an offline server does not reduce the number of online servers, so it needs no quorum check, even in a
   // rescued group.
@@ -61,9 +61,9 @@ export function buildRemovalPlan(
     peer,
     serverIds: [...serverIds],
     online,
-    before: { size, online: answering, needed: quorumOf(size) },
+    before: { size, online: onlineCount, needed: quorumOf(size) },
     after: { size: size - 1, online: left, needed },
-    atStake: streamsAtRisk([report, ...others], peer),
+    atStake: findStreamsAtRisk([report, ...others], peer),
     moved: changed.filter((stream) => !isStuck(stream)).map(({ name }) => name),
     shrunk: changed.filter(isStuck).map(({ name }) => name),
     notSeen: notSeen([report, ...others], accounts),
@@ -76,16 +76,16 @@ export function buildRemovalPlan(
  *
  * @throws BackupError `notSupported` if no server can be removed; `invalidOption` without a system account.
  */
-function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
-  const refuse = (text: string) => new BackupError('notSupported', `Cannot remove a server: ${text}`);
-  if (!clustered || meta === undefined) throw refuse('the context is connected to a standalone server.');
+function requireMetaGroup({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: RecoveryReport) {
+  const createRejection = (text: string) => new BackupError('notSupported', `Cannot remove a server: ${text}`);
+  if (!clustered || meta === undefined) throw createRejection('the context is connected to a standalone server.');
   const { size, peers, others = [], held } = meta;
   if (size === undefined || peers === undefined) {
     const text = `Only a user of the system account can remove a server from a cluster. ${notKnown[0] ?? ''}`;
     throw new BackupError('invalidOption', text.trim(), { option: 'systemContext' });
   }
   if (others.length > 0) {
-    throw refuse(
+    throw createRejection(
       `the system account also reaches ${others.join(', ')}, which could handle the request instead of this cluster. ` +
         'Use a system account that only this cluster has, or stop the other servers.',
     );
@@ -94,13 +94,13 @@ function groupOf({ quorumOfMeta: meta, clustered, notKnown, serverVersion }: Rec
     const rescue = serverRules(serverVersion).rescuesMeta
       ? ' Alternatively, rescue the meta group first, as described in the runbook.'
       : '';
-    throw refuse(`the meta group has lost its quorum. Restart enough of its servers to regain it.${rescue}`);
+    throw createRejection(`the meta group has lost its quorum. Restart enough of its servers to regain it.${rescue}`);
   }
   return { size, peers };
 }
 
 /** Lists each stream once, with its newest backup, even if several contexts belong to its account. */
-function streamsAtRisk(reports: readonly RecoveryReport[], peer: string): StreamAtStake[] {
+function findStreamsAtRisk(reports: readonly RecoveryReport[], peer: string): StreamAtStake[] {
   const found = new Map<string, StreamAtStake>();
   const backupTime = (stream?: StreamAtStake) => Date.parse(stream?.lastVerifiedBackup?.takenAt ?? '') || 0;
   for (const { context, account, streams } of reports) {

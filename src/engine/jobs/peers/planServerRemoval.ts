@@ -4,9 +4,9 @@ import type { ServerRemovalPlan } from '../../peerResults';
 import type { RecoveryReport } from '../../recoveryResults';
 import { assessRecovery } from '../recovery/assessRecovery';
 import type { RecoveryRequest } from '../recovery/recoveryRequest';
-import { follow } from '../run/follow';
+import { forwardRunEvents } from '../run/forwardRunEvents';
 import { buildRemovalPlan } from './buildRemovalPlan';
-import { serverAccounts, type ServerAccounts } from './serverAccounts';
+import { readServerAccounts, type ServerAccounts } from './readServerAccounts';
 
 type AccountRequest = Omit<RecoveryRequest, 'systemSettings'>;
 
@@ -33,9 +33,9 @@ export async function planServerRemoval(
   signal: AbortSignal,
 ): Promise<ServerRemovalPlan> {
   const { systemSettings, others = [], peer, force = false, confirmed } = request;
-  const cluster = await serverAccounts(request, signal);
+  const cluster = await readServerAccounts(request, signal);
   const assess = async (each: AccountRequest, { account }: ServerAccounts): Promise<RecoveryReport> => {
-    const report = await follow(assessRecovery({ ...each, systemSettings }, signal), () => undefined);
+    const report = await forwardRunEvents(assessRecovery({ ...each, systemSettings }, signal), () => undefined);
     // The recovery assessment may have guessed the account from stream names. A guess must not suppress the warning
     // about an unchecked account.
     delete report.account;
@@ -60,7 +60,7 @@ async function verifySameCluster(
   { settings }: AccountRequest,
   signal: AbortSignal,
 ): Promise<ServerAccounts> {
-  const found = await serverAccounts({ settings, systemSettings: request.systemSettings }, signal).catch(
+  const found = await readServerAccounts({ settings, systemSettings: request.systemSettings }, signal).catch(
     (error: unknown) => {
       if (!isBackupError(error) || error.option !== 'systemContext') throw error;
     },

@@ -31,7 +31,7 @@ export function planStreamRemoval(
     const error =
       stream === undefined
         ? new BackupError('streamNotFound', `Stream ${name} does not exist in context "${report.context}".`)
-        : whyNot(stream, peer, report, force);
+        : findRemovalError(stream, peer, report, force);
     if (error !== undefined || stream === undefined) return { name, cautions: [], ...(error && { error }) };
     const answers = stream.peers.some((each) => each.server === peer && !isOffline(each));
     const { created } = stream;
@@ -39,42 +39,42 @@ export function planStreamRemoval(
   });
 }
 
-function whyNot(
+function findRemovalError(
   { name, peers, conditions }: StreamRecovery,
   peer: string,
   { serverVersion }: RecoveryReport,
   force: boolean,
 ): BackupError | undefined {
-  const refuse = (text: string, option = 'peer') =>
+  const createRejection = (text: string, option = 'peer') =>
     new BackupError('notSupported', `Cannot remove ${peer} from stream ${name}: ${text}`, { option });
   const removed = peers.find(({ server }) => server === peer);
   if (removed === undefined) {
     const on =
       peers.length === 0 ? 'no server reports where its replicas are.' : `its replicas are on ${namesOf(peers)}.`;
-    return refuse(on);
+    return createRejection(on);
   }
   const left = peers.filter((each) => each !== removed && !isOffline(each));
   if (left.length === 0) {
     const restore = isOffline(removed) ? ' Start that server, or restore the stream from a backup.' : '';
-    return refuse(
+    return createRejection(
       `no other online server has the stream's messages, so a replacement replica would start empty.${restore}`,
     );
   }
   if (!isOffline(removed) && !force)
-    return refuse('the peer is online. Use the option "force" to remove it anyway.', 'force');
+    return createRejection('the peer is online. Use the option "force" to remove it anyway.', 'force');
   if (!isOffline(removed) && left.every(({ state }) => state !== 'current')) {
     const have = `${namesOf(left)} ${left.length === 1 ? 'does' : 'do'} not have all of the stream's messages yet.`;
-    return refuse(`the peer is online, and ${have} Wait until another replica is current.`);
+    return createRejection(`the peer is online, and ${have} Wait until another replica is current.`);
   }
   const { freeServer } = conditions;
   if (freeServer.state === 'met') return undefined;
   const instead = `Add a server to the cluster, or reduce the stream's replica count.`;
-  if (freeServer.state === 'notMet') return refuse(`no other server can replace it. ${freeServer.seen} ${instead}`);
+  if (freeServer.state === 'notMet') return createRejection(`no other server can replace it. ${freeServer.seen} ${instead}`);
   // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
   const loses = 'If none is available, the stream loses this replica permanently.';
   const next = 'Specify a system account context, or use the option "force".';
-  return refuse(`it is unknown whether another server can replace it. ${loses} ${next}`, 'systemContext');
+  return createRejection(`it is unknown whether another server can replace it. ${loses} ${next}`, 'systemContext');
 }
 
 function cautionsOf({ name, peers, conditions }: StreamRecovery, peer: string): string[] {

@@ -3,15 +3,15 @@ import type { ConnectionSettings } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
 import { removeStreamPeer } from '../../nats/api/clusterRequests';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { isHeardReplica } from '../../nats/api/silentReplica';
+import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RemovePeerResult, ReplicaOutcome } from '../../peerResults';
 import type { RunEvent } from '../../progress';
-import { askReplica } from '../recovery/allStreams';
+import { queryReplica } from '../recovery/allStreams';
 import { serverNameOf } from '../recovery/seenServers';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { followReplicas } from './followReplicas';
+import { pollReplicas } from './pollReplicas';
 import type { StreamRemoval } from './planStreamRemoval';
 
 export interface RemovePeerRequest {
@@ -42,30 +42,30 @@ export function removePeer(
       const api = await JetStreamApi.open(watch.connection);
       const failures = new Map<string, ReplicaOutcome>();
       // Removals that timed out. They may still have taken effect, in which case the replica state shows it.
-      const unanswered = new Map<string, ReplicaOutcome>();
+      const timedOut = new Map<string, ReplicaOutcome>();
       // Remove sequentially, because each removal makes the cluster copy data.
       for (const planned of streams) {
         const { name, error, cautions } = planned;
         for (const text of cautions) emit({ kind: 'message', level: 'warning', text });
         try {
           if (error !== undefined) throw error;
-          await watch.reachable(`Removing ${peer} from stream ${name}`);
+          await watch.waitUntilReachable(`Removing ${peer} from stream ${name}`);
           await assertAsPlanned(api, planned, peer);
           await removeStreamPeer(watch.connection, name, peer);
           emit({ kind: 'message', level: 'info', text: `${peer} was removed from stream ${name}.` });
         } catch (thrown) {
           const plain = toPlainError(thrown);
           emit({ kind: 'message', level: 'error', text: plain.message });
-          if (isShrunk(plain, api)) continue;
+          if (hasLostReplica(plain, api)) continue;
           const failure = { name, outcome: 'failed', replicas: 0, current: 0, error: plain } as const;
-          (plain.code === 'timeout' ? unanswered : failures).set(name, failure);
+          (plain.code === 'timeout' ? timedOut : failures).set(name, failure);
         }
       }
       const names = streams.map(({ name }) => name);
       const changed = names.filter((name) => !failures.has(name));
-      const followed = await followReplicas(api, watch, { names: changed, removed: peer }, emit, signal);
+      const followed = await pollReplicas(api, watch, { names: changed, removed: peer }, emit, signal);
       const outcomes = new Map(
-        followed.map((seen) => [seen.name, seen.outcome === 'current' ? seen : (unanswered.get(seen.name) ?? seen)]),
+        followed.map((seen) => [seen.name, seen.outcome === 'current' ? seen : (timedOut.get(seen.name) ?? seen)]),
       );
       return {
         peer,
@@ -81,7 +81,7 @@ export function removePeer(
 /** Checks that the stream is the planned one, and that a peer that was offline has not come back. */
 async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: string): Promise<void> {
   const { name: stream, created, answers } = planned;
-  const info = await askReplica(api, stream);
+  const info = await queryReplica(api, stream);
   if (typeof info !== 'object') return;
   if (created !== undefined && info.created !== created) {
     const text = `${peer} was not removed from stream ${stream} because the stream's creation time differs from the plan. The stream was recreated, or the context now reaches another cluster. Plan the removal again.`;
@@ -91,12 +91,12 @@ async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: 
   const { leader, replicas = [] } = info.cluster ?? {};
   // Only a leader knows whether the other replicas are online.
   if (leader === undefined) return;
-  if (leader !== peer && !replicas.some((replica) => serverNameOf(replica) === peer && isHeardReplica(replica))) return;
+  if (leader !== peer && !replicas.some((replica) => serverNameOf(replica) === peer && isRecentlyActiveReplica(replica))) return;
   const text = `${peer} is back online and was not removed from stream ${stream}. Run the recovery assessment again.`;
   throw new BackupError('changedMeanwhile', text);
 }
 
 /** Returns whether the stream lost the replica even though the removal failed. */
-function isShrunk({ serverCode }: PlainError, { rules }: JetStreamApi): boolean {
+function hasLostReplica({ serverCode }: PlainError, { rules }: JetStreamApi): boolean {
   return serverCode === serverCodes.peerRemapFailed && !rules.refusedRemovalKeepsPeer;
 }

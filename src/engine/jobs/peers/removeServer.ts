@@ -1,8 +1,8 @@
 import { BackupError, isBackupError } from '../../errors';
 import { removeServer as askToRemove } from '../../nats/api/clusterRequests';
-import { JetStreamApi, requestsAtOnce } from '../../nats/api/jetstreamApi';
+import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { readServers, type ServerReport } from '../../nats/api/serverReports';
-import { isHeardReplica } from '../../nats/api/silentReplica';
+import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import type { RemovePeerResult, ReplicaOutcome, ServerRemovalPlan } from '../../peerResults';
@@ -12,11 +12,11 @@ import { inParallel } from '../../util/inParallel';
 import { serverNameOf } from '../recovery/seenServers';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { followReplicas } from './followReplicas';
+import { pollReplicas } from './pollReplicas';
 import { withSystemConnection, type PairedSettings } from './withSystemConnection';
 
 /** Tolerated difference between the clocks of a server and this machine. */
-const clocksDifferMs = 2000;
+const maxClockSkewMs = 2000;
 
 export interface RemoveServerRequest extends PairedSettings {
   /** The plan that the user confirmed. */
@@ -40,19 +40,19 @@ export function removeServer(
     const watch = await ServerWatch.connect({ settings }, signal, { changes: true });
     try {
       const api = await JetStreamApi.open(watch.connection);
-      await watch.reachable(`Removing ${plan.peer}`);
+      await watch.waitUntilReachable(`Removing ${plan.peer}`);
       const removedAt = await removeAsPlanned(request, signal);
       emit({ kind: 'message', level: 'info', text: `${plan.peer} was removed from the cluster.` });
       const own = plan.atStake.filter(({ context }) => context === settings.context);
       const atStake = new Map(own.map(({ name, loses }) => [name, loses]));
       const names = [...new Set([...plan.moved, ...plan.shrunk, ...atStake.keys()])];
       const goal = { names, removed: plan.peer, stuck: plan.shrunk };
-      const followed = await followReplicas(api, watch, goal, emit, signal);
-      const streams = await inParallel(followed, requestsAtOnce, async (outcome) => {
+      const followed = await pollReplicas(api, watch, goal, emit, signal);
+      const streams = await inParallel(followed, maxConcurrentApiRequests, async (outcome) => {
         const loses = atStake.get(outcome.name);
         const isLost =
-          loses === 'everything' || (loses !== undefined && (await beginsAnew(api, outcome.name, removedAt)));
-        return isLost ? emptied(outcome) : outcome;
+          loses === 'everything' || (loses !== undefined && (await hasLostAllMessages(api, outcome.name, removedAt)));
+        return isLost ? toEmptyOutcome(outcome) : outcome;
       });
       return { peer: plan.peer, streams, seconds: (performance.now() - begin) / 1000 };
     } finally {
@@ -65,13 +65,13 @@ export function removeServer(
  * Returns whether a stream has no messages from before the removal. Checking for an empty stream is not enough, because
  * publishers can refill it immediately.
  */
-async function beginsAnew(api: JetStreamApi, stream: string, since: number): Promise<boolean> {
+async function hasLostAllMessages(api: JetStreamApi, stream: string, since: number): Promise<boolean> {
   const { state } = (await api.findStream(stream).catch(() => undefined)) ?? {};
   if (state === undefined) return false;
-  return state.messages === 0 || Date.parse(state.firstTime) > since - clocksDifferMs;
+  return state.messages === 0 || Date.parse(state.firstTime) > since - maxClockSkewMs;
 }
 
-function emptied({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
+function toEmptyOutcome({ name, replicas, current }: ReplicaOutcome): ReplicaOutcome {
   const why = 'Its messages existed only on the removed server and are lost. The stream starts again empty.';
   return { name, outcome: 'empty', replicas, current, why };
 }
@@ -91,7 +91,7 @@ async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal
       const text = `${peer} was not removed because system context "${request.systemSettings.context}" now also reaches servers outside the cluster, which could handle the request. Plan the removal again.`;
       throw new BackupError('changedMeanwhile', text);
     }
-    if (!online && isThere(servers, peer)) {
+    if (!online && isPeerOnline(servers, peer)) {
       const text = `${peer} was not removed because it is back online with its streams. Run the recovery assessment again.`;
       throw new BackupError('changedMeanwhile', text);
     }
@@ -111,10 +111,10 @@ async function removeAsPlanned(request: RemoveServerRequest, signal: AbortSignal
  * Returns whether a server is online. A server that is too busy to reply in time still has all its streams, so it
  * counts as online if the meta leader is in contact with it.
  */
-export function isThere(servers: readonly ServerReport[], peer: string): boolean {
-  const isHeard = ({ name, meta }: ServerReport) =>
-    meta?.leader === name && meta.replicas.some((each) => serverNameOf(each) === peer && isHeardReplica(each));
-  return servers.some((server) => server.name === peer || server.id === peer || isHeard(server));
+export function isPeerOnline(servers: readonly ServerReport[], peer: string): boolean {
+  const isSeenByLeader = ({ name, meta }: ServerReport) =>
+    meta?.leader === name && meta.replicas.some((each) => serverNameOf(each) === peer && isRecentlyActiveReplica(each));
+  return servers.some((server) => server.name === peer || server.id === peer || isSeenByLeader(server));
 }
 
 /** Returns whether the meta group has a leader that no longer lists the server as a peer. */

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import type { ClusterInfo, ConnectionSettings } from '../../model';
-import { stepDown as askToStepDown, type LedGroup } from '../../nats/api/clusterRequests';
+import { stepDown as askToStepDown, type RaftGroupTarget } from '../../nats/api/clusterRequests';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { serverRules } from '../../nats/api/serverRules';
 import { readServers, type ServerReport } from '../../nats/api/serverReports';
@@ -13,10 +13,10 @@ import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';
 
 /** Time to wait for a new leader. An election that is not expedited can take up to 10 seconds. */
-const electedWithinMs = 15_000;
-const pauseMs = 250;
+const electionTimeoutMs = 15_000;
+const pollIntervalMs = 250;
 
-export interface StepDownRequest extends LedGroup {
+export interface StepDownRequest extends RaftGroupTarget {
   settings: ConnectionSettings;
   /** System context that sends the request for the meta group. Default: `settings`. */
   systemSettings?: ConnectionSettings;
@@ -42,7 +42,7 @@ export async function stepDown(request: StepDownRequest, signal: AbortSignal): P
   assertWritable(settings);
   const connection = await connectForRun(settings, signal);
   try {
-    const read = await groupReader(connection, request);
+    const read = await createGroupReader(connection, request);
     return await moveLeader(connection, request, await read(), read, signal);
   } finally {
     await connection.close();
@@ -56,25 +56,25 @@ async function moveLeader(
   read: () => Promise<ClusterInfo | undefined>,
   signal: AbortSignal,
 ): Promise<StepDownResult> {
-  const from = assertMovable(before, request);
+  const from = assertCanStepDown(before, request);
   await askToStepDown(connection, request, request.preferred);
-  const deadline = performance.now() + electedWithinMs;
+  const deadline = performance.now() + electionTimeoutMs;
   let leader: string | undefined;
   // The previous leader is still reported for a moment, and it can be elected again.
   while (performance.now() < deadline && !signal.aborted) {
     leader = (await read().catch(() => undefined))?.leader ?? leader;
     if (leader !== undefined && leader !== from) break;
-    await delay(pauseMs);
+    await delay(pollIntervalMs);
   }
   return { from, ...(leader === undefined ? {} : { to: leader }) };
 }
 
-async function groupReader(
+async function createGroupReader(
   connection: ServerConnection,
   { stream = '', consumer, preferred }: StepDownRequest,
 ): Promise<() => Promise<ClusterInfo | undefined>> {
   const api = await JetStreamApi.open(connection);
-  assertChooses(api.rules.version, preferred);
+  assertSupportsPreferredLeader(api.rules.version, preferred);
   if (consumer === undefined) return async () => (await api.streamInfo(stream)).cluster;
   return async () => {
     const found = await api.findConsumer(stream, consumer);
@@ -93,7 +93,7 @@ function metaGroup(reports: readonly ServerReport[], preferred?: string): Cluste
     throw new BackupError('notSupported', text, { option: 'systemContext' });
   }
   const leading = reports.find(({ name, meta }) => meta?.leader === name) ?? reports[0];
-  if (leading !== undefined) assertChooses(leading.version, preferred);
+  if (leading !== undefined) assertSupportsPreferredLeader(leading.version, preferred);
   return leading?.meta;
 }
 
@@ -102,7 +102,7 @@ function metaGroup(reports: readonly ServerReport[], preferred?: string): Cluste
  *
  * @returns The name of the current leader.
  */
-function assertMovable(group: ClusterInfo | undefined, { stream, consumer, preferred }: StepDownRequest): string {
+function assertCanStepDown(group: ClusterInfo | undefined, { stream, consumer, preferred }: StepDownRequest): string {
   const what =
     consumer !== undefined ? `Consumer ${consumer}` : stream !== undefined ? `Stream ${stream}` : 'The meta group';
   const { leader, replicas = [] } = group ?? {};
@@ -118,8 +118,8 @@ function assertMovable(group: ClusterInfo | undefined, { stream, consumer, prefe
   return leader;
 }
 
-function assertChooses(version: string, preferred: string | undefined): void {
-  if (preferred === undefined || serverRules(version).choosesLeader) return;
+function assertSupportsPreferredLeader(version: string, preferred: string | undefined): void {
+  if (preferred === undefined || serverRules(version).supportsPreferredLeader) return;
   const text = `Choosing the next leader requires nats-server 2.11 or later, but the server runs ${version}. Omit the option "peer".`;
   throw new BackupError('notSupported', text, { option: 'peer' });
 }

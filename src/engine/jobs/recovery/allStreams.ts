@@ -1,23 +1,23 @@
 import { isBackupError, isCancelled } from '../../errors';
 import type { StreamInfo, StreamListing } from '../../model';
 import { apiRequest } from '../../nats/api/apiRequest';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../nats/api/replies';
 import type { ServerReport } from '../../nats/api/serverReports';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { assigned, isMetaLeaderMissing } from '../run/unanswered';
+import { assignedStreamsOf, isMetaLeaderMissing } from '../run/streamAvailability';
 
 /** Maximum number of unlisted streams that are queried individually. More would take minutes. */
-const mostAsked = 64;
-const answerWithinMs = 2000;
+const maxIndividualQueries = 64;
+const replyTimeoutMs = 2000;
 
 export interface ListedStreams {
   /** Listed streams, plus those that the listing omits but that individual replicas or servers reported. */
   streams: StreamInfo[];
   silent: Set<string>;
   /** Names of streams that were not queried because there are too many. */
-  notAsked: string[];
+  notQueried: string[];
 }
 
 /**
@@ -28,8 +28,8 @@ export interface ListedStreams {
 export async function listingOf(api: JetStreamApi): Promise<StreamListing | undefined> {
   const listing = api.listStreams();
   // A listing can be slow and never completes without a meta leader, so check for a leader concurrently.
-  const unlessLed = hasMetaLeader(api).then((isLed) => (isLed ? listing : undefined));
-  return await Promise.race([listing, unlessLed]).catch((error: unknown) => {
+  const listingIfLed = hasMetaLeader(api).then((isLed) => (isLed ? listing : undefined));
+  return await Promise.race([listing, listingIfLed]).catch((error: unknown) => {
     if (!isMetaLeaderMissing(error)) throw error;
     return undefined;
   });
@@ -40,12 +40,12 @@ export async function listingOf(api: JetStreamApi): Promise<StreamListing | unde
  * because the leader may just be busy.
  */
 async function hasMetaLeader(api: JetStreamApi): Promise<boolean> {
-  const answers = () =>
+  const leaderResponds = () =>
     api.accountInfo().then(
       () => true,
       (error: unknown) => !isMetaLeaderMissing(error),
     );
-  return (await answers()) || (await answers());
+  return (await leaderResponds()) || (await leaderResponds());
 }
 
 /**
@@ -62,12 +62,12 @@ export async function allStreams(
   backedUp: Iterable<string>,
   signal: AbortSignal,
 ): Promise<ListedStreams> {
-  const told = toldByServers(reports);
-  const streams = new Map((listing && assigned(listing))?.map((info) => [info.config.name, info]));
+  const reported = streamsFromReports(reports);
+  const streams = new Map((listing && assignedStreamsOf(listing))?.map((info) => [info.config.name, info]));
   const silent = new Set(listing?.missing);
-  if (listing === undefined) for (const [name, info] of told) streams.set(name, info);
+  if (listing === undefined) for (const [name, info] of reported) streams.set(name, info);
   for (const name of silent) {
-    const info = told.get(name);
+    const info = reported.get(name);
     if (info === undefined) continue;
     streams.set(name, info);
     silent.delete(name);
@@ -76,28 +76,28 @@ export async function allStreams(
   const candidates = listing === undefined ? [...backedUp] : [...silent].filter((name) => !streams.has(name));
   const unknown = reports.length > 0 ? [] : candidates.filter((name) => listing?.keptOffline?.[name] === undefined);
   if (reports.length > 0) for (const name of candidates) if (!streams.has(name)) silent.add(name);
-  await inParallel(unknown.slice(0, mostAsked), requestsAtOnce, async (name) => {
+  await inParallel(unknown.slice(0, maxIndividualQueries), maxConcurrentApiRequests, async (name) => {
     throwIfAborted(signal, 'The assessment');
-    const info = await askReplica(api, name);
+    const info = await queryReplica(api, name);
     if (info === 'notThere') return;
     if (info === undefined) return void silent.add(name);
     streams.set(name, info);
     silent.delete(name);
   });
-  const notAsked = unknown.slice(mostAsked);
+  const notAsked = unknown.slice(maxIndividualQueries);
   for (const name of notAsked) silent.add(name);
-  return { streams: [...streams.values()], silent, notAsked };
+  return { streams: [...streams.values()], silent, notQueried: notAsked };
 }
 
 /** Returns each stream as reported by its leader, or else by its first replica. */
-function toldByServers(reports: readonly ServerReport[]): Map<string, StreamInfo> {
-  const told = new Map<string, StreamInfo>();
+function streamsFromReports(reports: readonly ServerReport[]): Map<string, StreamInfo> {
+  const reported = new Map<string, StreamInfo>();
   for (const { name: server, accounts } of reports) {
     for (const info of accounts.flatMap(({ streams }) => streams)) {
-      if (info.cluster?.leader === server || !told.has(info.config.name)) told.set(info.config.name, info);
+      if (info.cluster?.leader === server || !reported.has(info.config.name)) reported.set(info.config.name, info);
     }
   }
-  return told;
+  return reported;
 }
 
 /**
@@ -105,13 +105,13 @@ function toldByServers(reports: readonly ServerReport[]): Map<string, StreamInfo
  *
  * @returns Undefined if no server responds.
  */
-export async function askReplica(api: JetStreamApi, name: string): Promise<StreamInfo | 'notThere' | undefined> {
+export async function queryReplica(api: JetStreamApi, name: string): Promise<StreamInfo | 'notThere' | undefined> {
   const asked = apiRequest(
     api.connection,
     ['STREAM', 'INFO', name],
     `Reading stream ${name}`,
     undefined,
-    answerWithinMs,
+    replyTimeoutMs,
   );
   return await asked.then(toStreamInfo).catch((error: unknown) => {
     if (isCancelled(error)) throw error;

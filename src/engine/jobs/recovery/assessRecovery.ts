@@ -11,20 +11,20 @@ import type {
   VerifiedBackup,
 } from '../../recoveryResults';
 import { throwIfAborted } from '../../util/abort';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
 import { differingReplicas } from './differingReplicas';
 import { allStreams, listingOf } from './allStreams';
 import { awaitElections } from './awaitElections';
-import { findLeftByRestores, type Look } from './leftByRestores';
+import { findLeftByRestores, type AccountObservation } from './leftByRestores';
 import { metaQuorumOf, ownGroup } from './metaGroup';
 import type { RecoveryRequest } from './recoveryRequest';
 import { SeenServers } from './seenServers';
 import { seenStreams } from './seenStreams';
-import { askSystem, type SystemAccount } from './systemAccount';
-import { judgeStreams } from './verdict';
-import { assigned } from '../run/unanswered';
+import { querySystemAccount, type SystemAccount } from './systemAccount';
+import { assessStreams } from './verdict';
+import { assignedStreamsOf } from '../run/streamAvailability';
 import { countOf } from '../../util/countOf';
 
 /**
@@ -45,14 +45,14 @@ export function assessRecovery(
 async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<RecoveryReport> {
   const { settings, backups } = request;
   const watch = await ServerWatch.connect(request, signal);
-  let asking: Promise<SystemAccount> | undefined;
+  let systemRequest: Promise<SystemAccount> | undefined;
   try {
     const at = new Date();
     const api = await JetStreamApi.open(watch.connection);
-    asking = askSystem(api, request.systemSettings, signal);
-    const [listing, system] = await Promise.all([listingOf(api), asking]);
+    systemRequest = querySystemAccount(api, request.systemSettings, signal);
+    const [listing, system] = await Promise.all([listingOf(api), systemRequest]);
     throwIfAborted(signal, 'The assessment');
-    const names = new Set(listing === undefined ? backups.keys() : assigned(listing).map(({ config }) => config.name));
+    const names = new Set(listing === undefined ? backups.keys() : assignedStreamsOf(listing).map(({ config }) => config.name));
     const { account } = system;
     const ownOf = (reports: readonly ServerReport[]) => ownGroup(reports, system, names);
     const groups = ownOf(system.reports);
@@ -66,15 +66,15 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     const elected = own.length > 0 ? undefined : await awaitElections(api, listed.streams, signal);
     const streams = listed.streams.map((info) => elected?.get(info.config.name) ?? info);
     // If a server other than the connected one handles the API, only its API prefix is known.
-    const home = own[0]?.name ?? (api.answersItself ? api.server.serverName : settings.apiPrefix);
+    const home = own[0]?.name ?? (api.isHandledLocally ? api.server.serverName : settings.apiPrefix);
     const serversAt = async (time: Date, heard: readonly StreamInfo[]) => {
       const servers = new SeenServers(own, time.getTime());
-      if (api.answersItself || !api.clustered) servers.answers(home);
-      await inTurns(heard, (info) => servers.hearStream(info, elected?.has(info.config.name)));
+      if (api.isHandledLocally || !api.clustered) servers.markResponding(home);
+      await mapYielding(heard, (info) => servers.recordStream(info, elected?.has(info.config.name)));
       return servers;
     };
     const servers = await serversAt(at, streams);
-    const leftByRestores = await leftIn(api, listing && { listing, servers }, serversAt, request, signal);
+    const leftByRestores = await findLeftovers(api, listing && { listing, servers }, serversAt, request, signal);
     const meta = metaQuorumOf(groups, servers);
     const clustered = api.clustered || meta !== undefined;
     const ownAccount = account ?? own.flatMap(({ accounts }) => accounts)[0]?.id;
@@ -89,7 +89,7 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined } } : {}),
       servers: servers.list(),
       allServers: own.length > 0,
-      notKnown: [...system.notKnown, ...leftOut(listing, listed.notAsked, isAnonymous), ...leftByRestores.notKnown],
+      notKnown: [...system.notKnown, ...describeOmissions(listing, listed.notQueried, isAnonymous), ...leftByRestores.notKnown],
       ...(gone.length === 0 ? {} : { onlyInBackups: gone }),
     };
     const keptOffline = listing?.keptOffline ?? {};
@@ -102,11 +102,11 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       differing,
       backups,
     };
-    const seen = await inTurns(seenStreams(found, servers, clustered ? undefined : home), (stream) => stream);
-    return { ...picture, streams: await judgeStreams(seen, picture) };
+    const seen = await mapYielding(seenStreams(found, servers, clustered ? undefined : home), (stream) => stream);
+    return { ...picture, streams: await assessStreams(seen, picture) };
   } finally {
     await watch.close();
-    await asking?.then(
+    await systemRequest?.then(
       (system) => system.close(),
       () => undefined,
     );
@@ -114,9 +114,9 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
 }
 
 /** Finds the leftovers of failed restores. Returns none if there is no listing or the server is standalone. */
-async function leftIn(
+async function findLeftovers(
   api: JetStreamApi,
-  first: Look | undefined,
+  first: AccountObservation | undefined,
   serversAt: (time: Date, streams: readonly StreamInfo[]) => Promise<SeenServers>,
   { failures = new Map() }: RecoveryRequest,
   signal: AbortSignal,
@@ -124,7 +124,7 @@ async function leftIn(
   if (first === undefined || !api.clustered) return { found: new Map(), notKnown: [] };
   const again = async () => {
     const listing = await api.listStreams();
-    return { listing, servers: await serversAt(new Date(), assigned(listing)) };
+    return { listing, servers: await serversAt(new Date(), assignedStreamsOf(listing)) };
   };
   try {
     return { found: await findLeftByRestores(api, first, again, { failures }, signal), notKnown: [] };
@@ -148,7 +148,7 @@ function onlyInBackups(
   return gone.map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
 }
 
-function leftOut(listing: StreamListing | undefined, notAsked: readonly string[], isAnonymous: boolean): string[] {
+function describeOmissions(listing: StreamListing | undefined, notAsked: readonly string[], isAnonymous: boolean): string[] {
   const unsure =
     'A stream may be missing from this report, because streams were created or deleted during the listing.';
   const many =

@@ -1,15 +1,15 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '../../model';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { askReplica } from './allStreams';
+import { queryReplica } from './allStreams';
 
 /** Timeout for an election. A group with a quorum elects a leader within nine seconds. */
-const electedWithinMs = 10_000;
-const pauseMs = 1000;
+const electionTimeoutMs = 10_000;
+const pollIntervalMs = 1000;
 /** Maximum number of streams that are polled individually. */
-const mostAsked = 16;
+const maxPolledStreams = 16;
 
 /**
  * Waits for leader elections in progress. A member of a leaderless group does not know which peers are online, so only
@@ -24,13 +24,13 @@ export async function awaitElections(
   signal: AbortSignal,
 ): Promise<Map<string, StreamInfo>> {
   const seen = new Map<string, StreamInfo>();
-  const end = performance.now() + electedWithinMs;
-  let waiting = streams.filter(isUndecided).slice(0, mostAsked);
+  const end = performance.now() + electionTimeoutMs;
+  let waiting = streams.filter(isUndecided).slice(0, maxPolledStreams);
   while (waiting.length > 0 && performance.now() < end) {
-    await delay(pauseMs);
-    await inParallel(waiting, requestsAtOnce, async ({ config: { name } }) => {
+    await delay(pollIntervalMs);
+    await inParallel(waiting, maxConcurrentApiRequests, async ({ config: { name } }) => {
       throwIfAborted(signal, 'The assessment');
-      const info = await askReplica(api, name);
+      const info = await queryReplica(api, name);
       if (info !== undefined && info !== 'notThere') seen.set(name, info);
     });
     waiting = waiting.filter(({ config: { name } }) => isUndecided(seen.get(name)));

@@ -7,8 +7,8 @@ import type { CleanedUpStream, CleanUpRestoreResult, FailedRestore, LeftByRestor
 import { throwIfAborted } from '../../util/abort';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
-import { describeLeftByRestore, findLeftByRestores, lookAtAccount } from './leftByRestores';
-import { askSystem, type SystemAccount } from './systemAccount';
+import { describeLeftByRestore, findLeftByRestores, observeAccount } from './leftByRestores';
+import { querySystemAccount, type SystemAccount } from './systemAccount';
 
 export interface CleanUpRestoreRequest {
   settings: ConnectionSettings;
@@ -47,12 +47,12 @@ async function cleanUp(
   let system: SystemAccount | undefined;
   try {
     const api = await JetStreamApi.open(watch.connection);
-    system = await askSystem(api, systemSettings, signal);
+    system = await querySystemAccount(api, systemSettings, signal);
     const { own } = system;
-    const wanted = { failures, ...(streams && { names: new Set(streams) }) };
-    const look = () => lookAtAccount(api, own);
+    const filter = { failures, ...(streams && { names: new Set(streams) }) };
+    const observe = () => observeAccount(api, own);
     const found = api.clustered
-      ? await findLeftByRestores(api, await look(), look, wanted, signal)
+      ? await findLeftByRestores(api, await observe(), observe, filter, signal)
       : new Map<string, LeftByRestore>();
     const result: CleanedUpStream[] = [];
     for (const name of streams ?? found.keys()) {
@@ -91,7 +91,7 @@ async function removeOne(
 /** Checks just before the deletion that no client has published to the stream, added a consumer or recreated it. */
 async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRestore): Promise<void> {
   const consumers = await api.consumerNames(stream);
-  if (consumers.length === 0 && isAsFound(left, await api.findStream(stream))) return;
+  if (consumers.length === 0 && matchesLeftover(left, await api.findStream(stream))) return;
   const text = `Stream ${stream} was not deleted because it has changed since it was checked. Inspect it before you try again.`;
   throw new BackupError('changedMeanwhile', text);
 }
@@ -100,7 +100,7 @@ async function assertUnchanged(api: JetStreamApi, stream: string, left: LeftByRe
  * Returns whether a stream still matches the leftover that was found. Uses the last sequence, which reveals a published
  * message even if it has been removed.
  */
-export function isAsFound(left: LeftByRestore, info: StreamInfo | undefined): boolean {
+export function matchesLeftover(left: LeftByRestore, info: StreamInfo | undefined): boolean {
   if (info === undefined || left.kind === 'name') return info === undefined && left.kind === 'name';
   if (info.created !== left.created) return false;
   return left.kind === 'partial' ? info.state.messages === left.messages : info.state.lastSeq === 0n;

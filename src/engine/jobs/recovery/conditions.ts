@@ -10,7 +10,7 @@ import { joinNames } from '../../util/joinNames';
 import { countOf } from '../../util/countOf';
 
 /** Minimum number of replicas that keeps a quorum after losing one. */
-const enoughReplicas = 3;
+const minResilientReplicas = 3;
 
 /** Returns the quorum, which is the smallest majority of the replicas. */
 export function quorumOf(replicas: number): number {
@@ -37,7 +37,7 @@ export function conditionsOf(stream: SeenStream, picture: RecoveryPicture): Reco
 }
 
 function replicasOf({ replicas }: SeenStream): RecoveryCondition {
-  if (replicas >= enoughReplicas) return { state: 'met', seen: `It has ${countOf(replicas, 'replica')}.` };
+  if (replicas >= minResilientReplicas) return { state: 'met', seen: `It has ${countOf(replicas, 'replica')}.` };
   return { state: 'notMet', seen: `It has ${countOf(replicas, 'replica')}, but 3 are needed.` };
 }
 
@@ -55,7 +55,7 @@ function freeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondi
   const { clustered, servers, allServers } = picture;
   if (!clustered) return { state: 'notMet', seen: 'The server is not in a cluster.' };
   const others = servers.filter(({ name, online }) => online && stream.peers.every(({ server }) => server !== name));
-  const reasons = others.map((server) => ({ server, reason: whyNot(stream, server, picture) }));
+  const reasons = others.map((server) => ({ server, reason: findPlacementObstacle(stream, server, picture) }));
   const free = reasons.find(({ reason }) => reason === undefined);
   if (free !== undefined)
     return { state: 'met', seen: `${free.server.name} has no replica of the stream and can host one.` };
@@ -73,7 +73,7 @@ function freeServer(stream: SeenStream, picture: RecoveryPicture): RecoveryCondi
 }
 
 /** Returns the reason why a server cannot host a replica, or undefined if none is known. */
-function whyNot(
+function findPlacementObstacle(
   { placement = {}, peers, holds }: SeenStream,
   { name, cluster, tags = [], storage }: RecoveryServer,
   { servers, quorumOfMeta }: RecoveryPicture,
@@ -85,8 +85,8 @@ function whyNot(
   if (cluster !== undefined && wanted !== undefined && cluster !== wanted) return `is in cluster ${cluster}`;
   const lacking = storage && (placement.tags ?? []).find((tag) => !hasTag(tags, tag));
   if (lacking !== undefined) return `does not match the placement tag ${lacking}`;
-  const room = storage && storage.limit - storage.used;
-  return room !== undefined && room < (holds?.bytes ?? 0) ? 'does not have enough free storage' : undefined;
+  const freeBytes = storage && storage.limit - storage.used;
+  return freeBytes !== undefined && freeBytes < (holds?.bytes ?? 0) ? 'does not have enough free storage' : undefined;
 }
 
 /**

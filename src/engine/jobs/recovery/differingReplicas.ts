@@ -22,10 +22,10 @@ export async function differingReplicas(
   const found = suspects.map(([name, earlier]): [string, string[]] => {
     const later = after.get(name) ?? new Map<string, StreamInfo>();
     const leader = leaderOf(earlier);
-    const hasRested = leader !== undefined && sameMessages(leader, leaderOf(later));
+    const isLeaderUnchanged = leader !== undefined && sameMessages(leader, leaderOf(later));
     const isBehind = (server: string) => {
       const replica = later.get(server);
-      return replica !== undefined && (hasRested || (leader && replica.state.lastSeq < leader.state.lastSeq));
+      return replica !== undefined && (isLeaderUnchanged || (leader && replica.state.lastSeq < leader.state.lastSeq));
     };
     return [name, differsFromLeader(later).filter(isBehind)];
   });

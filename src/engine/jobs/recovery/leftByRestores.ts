@@ -1,37 +1,37 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo, StreamListing } from '../../model';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import { mayBeLeftByRestore } from '../../nats/api/replicaTrouble';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { mayBeLeftByRestore } from '../../nats/api/replicaProblem';
 import type { ServerReport } from '../../nats/api/serverReports';
-import { isSilentReplica } from '../../nats/api/silentReplica';
-import { listenForRestores } from '../../nats/stream/restoresUnderWay';
+import { isUnresponsiveReplica } from '../../nats/api/replicaActivity';
+import { listenForRestores } from '../../nats/stream/restoreMonitor';
 import type { FailedRestore, LeftByRestore } from '../../recoveryResults';
 import { untilAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { askReplica } from './allStreams';
+import { queryReplica } from './allStreams';
 import { SeenServers, serverNameOf } from './seenServers';
 import { countOf } from '../../util/countOf';
 
 /** Maximum number of unresponsive streams that are queried individually. More would take minutes. */
-const mostAsked = 64;
+const maxIndividualQueries = 64;
 
 /** Delay before the second check. By then a new stream has all its replicas, and a new leader has contacted them. */
-const betweenLooksMs = 2000;
+const recheckDelayMs = 2000;
 
 /** Time to listen for restore traffic. Servers abort a restore that sends nothing for 5 s. */
-const listenForMs = 6000;
+const listenDurationMs = 6000;
 
 /** Tolerated clock skew between a server and this machine. */
-const clocksDifferMs = 2000;
+const maxClockSkewMs = 2000;
 
 /** Evidence of a leftover from one check. The last sequence must not have advanced by the second check. */
-interface Sign {
+interface LeftoverEvidence {
   left: LeftByRestore;
   lastSeq: bigint;
 }
 
 /** Options for the search for leftovers. */
-export interface Wanted {
+export interface LeftoverFilter {
   /** Streams to check. Default: all. */
   names?: ReadonlySet<string>;
   /** Restores that are known to have failed, by stream. */
@@ -39,7 +39,7 @@ export interface Wanted {
 }
 
 /** A stream listing, and the servers known to be online at that time. */
-export interface Look {
+export interface AccountObservation {
   listing: StreamListing;
   servers: SeenServers;
 }
@@ -48,11 +48,11 @@ export interface Look {
  * Lists the streams and determines which servers are online. Without system account reports, a server counts as online
  * if it responds or a stream's leader is in contact with it.
  */
-export async function lookAtAccount(api: JetStreamApi, reports: readonly ServerReport[]): Promise<Look> {
+export async function observeAccount(api: JetStreamApi, reports: readonly ServerReport[]): Promise<AccountObservation> {
   const listing = await api.listStreams();
   const servers = new SeenServers(reports, Date.now());
-  if (api.answersItself) servers.answers(api.server.serverName);
-  for (const info of listing.streams) servers.hearStream(info);
+  if (api.isHandledLocally) servers.markResponding(api.server.serverName);
+  for (const info of listing.streams) servers.recordStream(info);
   return { listing, servers };
 }
 
@@ -66,22 +66,22 @@ export async function lookAtAccount(api: JetStreamApi, reports: readonly ServerR
  */
 export async function findLeftByRestores(
   api: JetStreamApi,
-  first: Look,
-  again: () => Promise<Look>,
-  wanted: Wanted,
+  first: AccountObservation,
+  again: () => Promise<AccountObservation>,
+  filter: LeftoverFilter,
   signal: AbortSignal,
 ): Promise<Map<string, LeftByRestore>> {
-  const before = await signsIn(api, first, wanted);
+  const before = await collectEvidence(api, first, filter);
   if (before.size === 0) return new Map();
   const restores = listenForRestores(api.connection, [...before.keys()]);
   try {
-    const listened = delay(listenForMs);
-    await untilAborted(delay(betweenLooksMs), signal, 'Checking streams');
-    const after = await signsIn(api, await again(), { ...wanted, names: new Set(before.keys()) });
+    const listened = delay(listenDurationMs);
+    await untilAborted(delay(recheckDelayMs), signal, 'Checking streams');
+    const after = await collectEvidence(api, await again(), { ...filter, names: new Set(before.keys()) });
     await untilAborted(listened, signal, 'Checking streams');
-    restores.assertHeard();
+    restores.assertSubscribed();
     const still = [...after].filter(([name, { lastSeq }]) => {
-      return lastSeq <= (before.get(name)?.lastSeq ?? 0n) && !restores.isUnderWay(name);
+      return lastSeq <= (before.get(name)?.lastSeq ?? 0n) && !restores.isInProgress(name);
     });
     return new Map(still.map(([name, { left }]) => [name, left]));
   } finally {
@@ -89,35 +89,35 @@ export async function findLeftByRestores(
   }
 }
 
-async function signsIn(
+async function collectEvidence(
   api: JetStreamApi,
-  { listing, servers }: Look,
-  { names, failures }: Wanted,
-): Promise<Map<string, Sign>> {
+  { listing, servers }: AccountObservation,
+  { names, failures }: LeftoverFilter,
+): Promise<Map<string, LeftoverEvidence>> {
   const isWanted = (name: string) => names?.has(name) !== false;
-  const signs = new Map<string, Sign>();
+  const evidence = new Map<string, LeftoverEvidence>();
   for (const info of listing.streams) {
     const { name } = info.config;
-    const left = isWanted(name) ? emptyLeft(info, servers, failures?.get(name)) : undefined;
-    if (left !== undefined) signs.set(name, { left, lastSeq: 0n });
+    const left = isWanted(name) ? classifyEmptyStream(info, servers, failures?.get(name)) : undefined;
+    if (left !== undefined) evidence.set(name, { left, lastSeq: 0n });
   }
   const unlisted = listing.missing.filter((name) => isWanted(name) && listing.keptOffline?.[name] === undefined);
-  await inParallel(unlisted.slice(0, mostAsked), requestsAtOnce, async (name) => {
-    const info = await askReplica(api, name);
+  await inParallel(unlisted.slice(0, maxIndividualQueries), maxConcurrentApiRequests, async (name) => {
+    const info = await queryReplica(api, name);
     // Consumers are assigned only after a restore completes, so a stream with consumers is not a leftover.
     if (info === undefined || (await api.consumerNames(name)).length > 0) return;
     const restore = failures?.get(name);
     if (info === 'notThere') {
-      signs.set(name, { left: { kind: 'name', ...(restore && { restore }) }, lastSeq: 0n });
-    } else if (api.rules.restoresLeaveParts && isAlone(info)) {
+      evidence.set(name, { left: { kind: 'name', ...(restore && { restore }) }, lastSeq: 0n });
+    } else if (api.rules.failedRestoreLeavesPartialStream && isAlone(info)) {
       // A healthy leader responds to both the listing and the info request, or to neither, unless its server is busy.
       const { created, state } = info;
-      const isOf = restore !== undefined && isMadeBy(restore, created);
-      const left = { kind: 'partial' as const, messages: state.messages, created, ...(isOf && { restore }) };
-      signs.set(name, { left, lastSeq: state.lastSeq });
+      const isFromRestore = restore !== undefined && isCreatedBy(restore, created);
+      const left = { kind: 'partial' as const, messages: state.messages, created, ...(isFromRestore && { restore }) };
+      evidence.set(name, { left, lastSeq: state.lastSeq });
     }
   });
-  return signs;
+  return evidence;
 }
 
 /**
@@ -132,12 +132,12 @@ function isAlone({ cluster }: StreamInfo): boolean {
  * Classifies a stream that never held a message as a leftover if a known failed restore created it, or if it lacks a
  * replica on an online server.
  */
-function emptyLeft(info: StreamInfo, servers: SeenServers, restore?: FailedRestore): LeftByRestore | undefined {
+function classifyEmptyStream(info: StreamInfo, servers: SeenServers, restore?: FailedRestore): LeftByRestore | undefined {
   const { created, state, cluster } = info;
   if (state.lastSeq > 0n || state.consumerCount > 0) return undefined;
-  if (restore !== undefined && isMadeBy(restore, created)) return { kind: 'empty', created, restore };
+  if (restore !== undefined && isCreatedBy(restore, created)) return { kind: 'empty', created, restore };
   if (!mayBeLeftByRestore(info)) return undefined;
-  const silent = cluster?.replicas.filter((replica) => isSilentReplica(replica)).map(serverNameOf);
+  const silent = cluster?.replicas.filter((replica) => isUnresponsiveReplica(replica)).map(serverNameOf);
   const lacking = silent?.find((server) => servers.isOnline(server));
   return lacking === undefined ? undefined : { kind: 'empty', lacking, created };
 }
@@ -146,9 +146,9 @@ function emptyLeft(info: StreamInfo, servers: SeenServers, restore?: FailedResto
  * Returns whether the stream was created during the restore. A cluster creates the stream when it accepts the restore
  * request, so a later stream with the same name is unrelated.
  */
-function isMadeBy({ began, ended }: FailedRestore, created: string): boolean {
+function isCreatedBy({ began, ended }: FailedRestore, created: string): boolean {
   const time = Date.parse(created);
-  return time >= Date.parse(began) - clocksDifferMs && time <= Date.parse(ended) + clocksDifferMs;
+  return time >= Date.parse(began) - maxClockSkewMs && time <= Date.parse(ended) + maxClockSkewMs;
 }
 
 /** Describes a leftover in one or two sentences. */

@@ -26,7 +26,7 @@ export function ownGroup(
   const all = groupsOf(reports);
   const serverIds = new Set(pairing.own.map(({ id }) => id));
   const own = all.find((group) => group.some(({ id }) => serverIds.has(id))) ?? [];
-  const [best] = [...inCommon(own, streams)].sort(([, a], [, b]) => b - a);
+  const [best] = [...countReplicasByAccount(own, streams)].sort(([, a], [, b]) => b - a);
   const account = pairing.account ?? best?.[0];
   const ofAccount = own.map((report) => ({
     ...report,
@@ -55,7 +55,7 @@ function isOneGroup(a: ServerReport, b: ServerReport): boolean {
 }
 
 /** Counts the replicas of the given streams in each account. */
-function inCommon(group: readonly ServerReport[], streams: ReadonlySet<string>): Map<string, number> {
+function countReplicasByAccount(group: readonly ServerReport[], streams: ReadonlySet<string>): Map<string, number> {
   const counts = new Map<string, number>();
   for (const { id, streams: held } of group.flatMap(({ accounts }) => accounts)) {
     const count = held.filter(({ config }) => streams.has(config.name)).length;

@@ -1,7 +1,7 @@
 import { serverRules } from '../../nats/api/serverRules';
 import type { GuidedStep, RecoveryReport, SeenMirror, StreamRecovery } from '../../recoveryResults';
 import { isOffline } from './conditions';
-import { isWhole } from './seenStreams';
+import { isFullMirror } from './seenStreams';
 import { countOf } from '../../util/countOf';
 
 /**
@@ -41,10 +41,10 @@ export function promotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   if (originIs === 'there')
     return [{ text: `Keep using ${origin}. It is not lost, and ${name} continues to mirror it.` }];
   return [
-    ...beforehand(mirror),
-    as === name ? itself(mirror) : copied(mirror, as),
-    configured(mirror, as),
-    ...(as === name ? otherReaders(mirror) : []),
+    ...preparationSteps(mirror),
+    as === name ? promoteInPlaceStep(mirror) : copyStep(mirror, as),
+    configurationStep(mirror, as),
+    ...(as === name ? otherReaderSteps(mirror) : []),
     {
       text: `Resume publishing, and back up ${as}.`,
       why: 'A mirror is not a backup, and there is now one fewer copy of the data.',
@@ -53,9 +53,9 @@ export function promotionSteps(mirror: SeenMirror, as: string): GuidedStep[] {
   ];
 }
 
-function beforehand({ name, origin, originIs, lag, mirror }: SeenMirror): GuidedStep[] {
+function preparationSteps({ name, origin, originIs, lag, mirror }: SeenMirror): GuidedStep[] {
   const unread = lag === 0 ? 'any messages that it had not yet mirrored' : `at least ${countOf(lag, 'message')}`;
-  const lacks = isWhole(mirror) ? unread : `the messages that its configuration excludes, and ${unread}`;
+  const lacks = isFullMirror(mirror) ? unread : `the messages that its configuration excludes, and ${unread}`;
   if (originIs === 'elsewhere') {
     return [
       {
@@ -77,9 +77,9 @@ function beforehand({ name, origin, originIs, lag, mirror }: SeenMirror): Guided
   ];
 }
 
-function copied({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
+function copyStep({ name, origin, originIs, serverVersion }: SeenMirror, as: string): GuidedStep {
   const others = originIs === 'elsewhere' ? '' : ', and so do its mirrors';
-  const copiesAgain = originIs !== 'elsewhere' && serverRules(serverVersion).sourcesAreKnownByAge;
+  const copiesAgain = originIs !== 'elsewhere' && serverRules(serverVersion).identifiesSourcesByCreationTime;
   const again = copiesAgain
     ? ' Streams that source from it will copy all its messages again, unless you first follow the instructions in the plan.'
     : '';
@@ -90,9 +90,9 @@ function copied({ name, origin, originIs, serverVersion }: SeenMirror, as: strin
   };
 }
 
-function itself({ name, origin, serverVersion }: SeenMirror): GuidedStep {
+function promoteInPlaceStep({ name, origin, serverVersion }: SeenMirror): GuidedStep {
   const names = name === origin ? '' : ` Clients that use ${origin} must switch to ${name}.`;
-  const why = serverRules(serverVersion).mirrorsBecomeStreams
+  const why = serverRules(serverVersion).supportsMirrorPromotion
     ? `This is immediate, regardless of the stream's size.${names} ` +
       'A message that is resent now is stored again, even if it has the same message ID.'
     : `nats-server ${serverVersion} cannot promote a mirror in place, so the mirror is backed up, verified, deleted, ` +
@@ -108,7 +108,7 @@ function itself({ name, origin, serverVersion }: SeenMirror): GuidedStep {
  * Returns the step that restores consumers and limits. The origin's configuration files apply only to a copy with the
  * origin's name.
  */
-function configured({ origin, originIs }: SeenMirror, as: string): GuidedStep {
+function configurationStep({ origin, originIs }: SeenMirror, as: string): GuidedStep {
   const why =
     `It has the mirror's consumers and limits. The positions of the consumers of ${origin} are lost, ` +
     'so check where each consumer starts.';
@@ -123,7 +123,7 @@ function configured({ origin, originIs }: SeenMirror, as: string): GuidedStep {
   };
 }
 
-function otherReaders({ name, origin, originIs, lastSeq }: SeenMirror): GuidedStep[] {
+function otherReaderSteps({ name, origin, originIs, lastSeq }: SeenMirror): GuidedStep[] {
   if (originIs === 'elsewhere' || name === origin) return [];
   const next = BigInt(lastSeq) + 1n;
   return [
@@ -154,7 +154,7 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
       },
     ];
   }
-  const back = originIs === 'elsewhere' ? fromElsewhere(mirror, as) : inAccount(mirror);
+  const back = originIs === 'elsewhere' ? remoteFailbackSteps(mirror, as) : localFailbackSteps(mirror);
   const mirrorAgain: GuidedStep = {
     text: `Make ${name} a mirror of ${origin} again.`,
     ...(originIs === 'elsewhere' ? { between: 'fromOrigin' as const } : {}),
@@ -176,7 +176,7 @@ export function failBackSteps(mirror: SeenMirror, as: string): GuidedStep[] {
 }
 
 /** Returns the failback steps within one account. The promoted mirror must release the subjects first. */
-function inAccount({ name, origin, subjects }: SeenMirror): GuidedStep[] {
+function localFailbackSteps({ name, origin, subjects }: SeenMirror): GuidedStep[] {
   return [
     {
       text: `Remove the subjects from ${name}.`,
@@ -194,7 +194,7 @@ function inAccount({ name, origin, subjects }: SeenMirror): GuidedStep[] {
   ];
 }
 
-function fromElsewhere({ origin }: SeenMirror, as: string): GuidedStep[] {
+function remoteFailbackSteps({ origin }: SeenMirror, as: string): GuidedStep[] {
   return [
     {
       text: `Stop all clients that publish to ${origin}, in both locations.`,

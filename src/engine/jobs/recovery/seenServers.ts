@@ -1,6 +1,6 @@
 import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../model';
 import type { ServerReport } from '../../nats/api/serverReports';
-import { isSilentReplica } from '../../nats/api/silentReplica';
+import { isUnresponsiveReplica } from '../../nats/api/replicaActivity';
 import type { RecoveryPeer, RecoveryServer } from '../../recoveryResults';
 
 const unknownName = /^Server name unknown at this time \(peerID: (\w+)\)$/;
@@ -34,14 +34,14 @@ export class SeenServers {
   ) {
     this.reports = new Map(reports.map((report) => [report.name, report]));
     for (const { name, meta } of reports) {
-      this.see(name, { online: true });
-      if (meta !== undefined) this.hear(meta, meta.leader === name);
+      this.recordSighting(name, { online: true });
+      if (meta !== undefined) this.recordGroup(meta, meta.leader === name);
     }
   }
 
   /** Records that a server responded directly. */
-  answers(name: string): void {
-    this.see(name, { online: true });
+  markResponding(name: string): void {
+    this.recordSighting(name, { online: true });
   }
 
   /**
@@ -51,11 +51,11 @@ export class SeenServers {
    * @param waited Whether the caller waited longer than an election takes. If there is still no leader, replicas that
    * are not current count as offline.
    */
-  hearStream({ cluster }: StreamInfo, waited = false): void {
+  recordStream({ cluster }: StreamInfo, waited = false): void {
     if (cluster === undefined) return;
-    this.hear(cluster, cluster.leader !== undefined);
+    this.recordGroup(cluster, cluster.leader !== undefined);
     if (!waited || cluster.leader !== undefined) return;
-    for (const replica of cluster.replicas) if (!replica.current) this.see(serverNameOf(replica), { offline: true });
+    for (const replica of cluster.replicas) if (!replica.current) this.recordSighting(serverNameOf(replica), { offline: true });
   }
 
   isOnline(name: string): boolean {
@@ -72,7 +72,7 @@ export class SeenServers {
       const server = serverNameOf(replica);
       if (!this.isOnline(server)) return { server, state: 'offline', ...this.offlineSince(server) };
       if (replica.current) return { server, state: 'current' };
-      const silent = leader !== undefined && isSilentReplica(replica) ? { silent: true as const } : {};
+      const silent = leader !== undefined && isUnresponsiveReplica(replica) ? { silent: true as const } : {};
       return { server, state: 'lagging', ...(replica.lag > 0 ? { lag: replica.lag } : {}), ...silent };
     });
     if (leader === undefined) return peers;
@@ -91,21 +91,21 @@ export class SeenServers {
     });
   }
 
-  private hear({ leader, replicas }: ClusterInfo, byLeader: boolean): void {
-    if (leader !== undefined) this.see(leader, {});
-    if (leader !== undefined && byLeader) this.see(leader, { online: true });
+  private recordGroup({ leader, replicas }: ClusterInfo, byLeader: boolean): void {
+    if (leader !== undefined) this.recordSighting(leader, {});
+    if (leader !== undefined && byLeader) this.recordSighting(leader, { online: true });
     for (const replica of replicas) {
       const silentFor = Number(replica.active);
-      const isAway = byLeader && isSilentReplica(replica);
+      const isAway = byLeader && isUnresponsiveReplica(replica);
       const isHeard = byLeader && replica.current && !isAway;
-      this.see(serverNameOf(replica), {
+      this.recordSighting(serverNameOf(replica), {
         ...(replica.offline || isAway ? { offline: true } : isHeard ? { online: true } : {}),
         ...(byLeader && silentFor > 0 ? { lastHeard: this.at - silentFor / 1e6 } : {}),
       });
     }
   }
 
-  private see(name: string, { online, offline, lastHeard }: Sighting): void {
+  private recordSighting(name: string, { online, offline, lastHeard }: Sighting): void {
     const known = this.sightings.get(name) ?? {};
     const last = Math.max(known.lastHeard ?? 0, lastHeard ?? 0);
     this.sightings.set(name, {

@@ -115,14 +115,14 @@ function readersOf(streams: readonly StreamInfo[]): Map<string, { mirrors: strin
   };
   for (const { config } of streams) {
     const { mirror, sources = [] } = config;
-    if (mirror !== undefined) add(mirror, config.name, isWhole(mirror) ? 'mirrors' : 'sourcedBy');
+    if (mirror !== undefined) add(mirror, config.name, isFullMirror(mirror) ? 'mirrors' : 'sourcedBy');
     for (const source of sources) add(source, config.name, 'sourcedBy');
   }
   return readers;
 }
 
 /** Returns whether a mirror copies all messages of its origin. */
-export function isWhole(mirror: JsonObject): boolean {
+export function isFullMirror(mirror: JsonObject): boolean {
   const isFiltered = textOf(mirror['filter_subject']) !== '' || listOf(mirror['subject_transforms']).length > 0;
   return !isFiltered && !mirror['opt_start_seq'] && mirror['opt_start_time'] === undefined;
 }

@@ -21,7 +21,7 @@ export interface SystemAccount extends SystemPairing {
  *
  * @throws BackupError `cancelled`
  */
-export async function askSystem(
+export async function querySystemAccount(
   api: JetStreamApi,
   settings: ConnectionSettings | undefined,
   signal: AbortSignal,

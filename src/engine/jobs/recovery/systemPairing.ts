@@ -34,7 +34,7 @@ export async function verifyPairing(
   system: ServerConnection,
   read: (account: string | undefined) => Promise<ServerReport[]>,
 ): Promise<SystemPairing> {
-  const { account, isOwnServer } = await (api.answersItself ? identifyConnected : identifyRemote)(api, system);
+  const { account, isOwnServer } = await (api.isHandledLocally ? identifyConnected : identifyRemote)(api, system);
   const reports = await read(account);
   if (reports.length === 0) {
     const text =
@@ -81,7 +81,7 @@ async function unlessImported(
   return !isDomainPrefix && (await isImported(connection)) ? undefined : account;
 }
 
-function unverifiedPairing({ connection, answersItself }: JetStreamApi, system: ServerConnection): BackupError {
+function unverifiedPairing({ connection, isHandledLocally: answersItself }: JetStreamApi, system: ServerConnection): BackupError {
   const { context } = connection.settings;
   const problem = `System context "${system.settings.context}" does not reach the same servers as context "${context}"`;
   const text = answersItself

@@ -10,24 +10,24 @@ import type {
   StreamRecovery,
   VerifiedBackup,
 } from '../../recoveryResults';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { conditionsOf, isOffline, namesOf, quorumOf } from './conditions';
 import { describeLeftByRestore } from './leftByRestores';
 import { countOf } from '../../util/countOf';
 
-interface Judgement {
+interface Assessment {
   verdict: RecoveryVerdict;
   why: string;
   command?: RecoveryCommand;
 }
 
 /** Determines the recovery status of every stream of an account. The result depends only on the arguments. */
-export async function judgeStreams(
+export async function assessStreams(
   streams: readonly SeenStream[],
   picture: RecoveryPicture,
 ): Promise<StreamRecovery[]> {
   const all = new Map(streams.map((stream) => [stream.name, stream]));
-  return await inTurns(streams, (stream) => judgeStream(stream, picture, all));
+  return await mapYielding(streams, (stream) => assessStream(stream, picture, all));
 }
 
 /**
@@ -35,7 +35,7 @@ export async function judgeStreams(
  *
  * @param all All streams of the account by name, used to find mirrors and origins.
  */
-export function judgeStream(
+export function assessStream(
   seen: SeenStream,
   picture: RecoveryPicture,
   all: ReadonlyMap<string, SeenStream>,
@@ -46,7 +46,7 @@ export function judgeStream(
     ...stream,
     quorumNeeded: quorumOf(stream.replicas),
     current: stream.peers.filter(({ state }) => state === 'current').length,
-    ...judge(stream, conditions, picture, all),
+    ...classify(stream, conditions, picture, all),
     conditions,
   };
 }
@@ -59,29 +59,29 @@ function withLiveState(seen: SeenStream): SeenStream {
   return backup === undefined ? stream : { ...stream, lastVerifiedBackup: backup };
 }
 
-function judge(
+function classify(
   stream: SeenStream,
   conditions: RecoveryConditions,
   picture: RecoveryPicture,
   all: ReadonlyMap<string, SeenStream>,
-): Judgement {
+): Assessment {
   const { peers, holds, needsNewerServer } = stream;
   if (needsNewerServer !== undefined) {
     const why = `Its server keeps it offline (${needsNewerServer}). No data is lost. Update the server.`;
     return { verdict: 'needsNewerServer', why };
   }
   if (stream.leftByRestore !== undefined) return leftByRestore(stream, stream.leftByRestore);
-  if (holds === undefined || peers.every(isOffline)) return gone(stream, picture, all);
+  if (holds === undefined || peers.every(isOffline)) return assessUnreachable(stream, picture, all);
   if (conditions.quorum.state === 'notMet') return withoutQuorum(stream, picture);
-  const judgement = emptied(stream) ?? withQuorum(stream, conditions, picture);
-  if (judgement.verdict !== 'healsByItself' || stream.change === undefined) return judgement;
-  return { ...judgement, why: `${judgement.why} Its server reports: ${stream.change}.` };
+  const assessment = assessReset(stream) ?? withQuorum(stream, conditions, picture);
+  if (assessment.verdict !== 'healsByItself' || stream.change === undefined) return assessment;
+  return { ...assessment, why: `${assessment.why} Its server reports: ${stream.change}.` };
 }
 
 /**
  * Returns the status for the leftover of a failed restore: replace it from a backup, or clean it up if there is none.
  */
-function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Judgement {
+function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: LeftByRestore): Assessment {
   const cause = left.restore === undefined ? ' A failed restore can leave a stream in this state.' : '';
   const seen = describeLeftByRestore(name, left) + cause;
   if (backup === undefined) {
@@ -96,7 +96,7 @@ function leftByRestore({ name, lastVerifiedBackup: backup }: SeenStream, left: L
 }
 
 /** Detects a loss that servers do not report: every replica is healthy, but the stream was reset. */
-function emptied({ name, lastVerifiedBackup: backup }: SeenStream): Judgement | undefined {
+function assessReset({ name, lastVerifiedBackup: backup }: SeenStream): Assessment | undefined {
   if (backup?.reset === undefined) return undefined;
   const next = `Restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}, or accept the reset.`;
   return {
@@ -106,12 +106,12 @@ function emptied({ name, lastVerifiedBackup: backup }: SeenStream): Judgement | 
   };
 }
 
-function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, picture: RecoveryPicture): Judgement {
+function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, picture: RecoveryPicture): Assessment {
   const { name, peers, replicas } = stream;
   const offline = peers.filter(isOffline);
   const [lost] = offline;
   if (lost === undefined)
-    return peers.length < replicas ? tooFew(stream, freeServer.state, picture) : present(stream, picture);
+    return peers.length < replicas ? assessUnderReplicated(stream, freeServer.state, picture) : assessReachable(stream, picture);
   const start = `Start ${namesOf(offline)} to make the stream fully replicated again`;
   if (freeServer.state === 'notMet') {
     const why = `${start}. There is no spare server to host a replacement replica unless you add one to the cluster.`;
@@ -127,10 +127,10 @@ function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, pict
 }
 
 /** Returns the status of a stream whose replicas are all reachable. */
-function present(
+function assessReachable(
   { name, leader, peers, lastVerifiedBackup, differing = [] }: SeenStream,
   { clustered }: RecoveryPicture,
-): Judgement {
+): Assessment {
   const lagging = peers.filter(({ state }) => state === 'lagging');
   if (clustered && leader === undefined) {
     return { verdict: 'healsByItself', why: 'It currently has no leader, but it has enough replicas to elect one.' };
@@ -161,11 +161,11 @@ function present(
 }
 
 /** Returns the status of a stream whose replica has not been reassigned after its server was removed. */
-function tooFew(
+function assessUnderReplicated(
   { peers, replicas }: SeenStream,
   freeServer: 'met' | 'notMet' | 'notKnown',
   { serverVersion }: RecoveryPicture,
-): Judgement {
+): Assessment {
   const has = `It has ${peers.length} of ${countOf(replicas, 'replica')}`;
   if (freeServer === 'met')
     return { verdict: 'healsByItself', why: `${has}, and another will be assigned automatically.` };
@@ -175,7 +175,7 @@ function tooFew(
 }
 
 /** Returns the status of a stream that has some reachable replicas but no quorum. */
-function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersion }: RecoveryPicture): Judgement {
+function withoutQuorum({ name, peers }: SeenStream, { quorumOfMeta, serverVersion }: RecoveryPicture): Assessment {
   const offline = peers.filter(isOffline);
   const left = namesOf(peers.filter((peer) => !isOffline(peer)));
   const start = `The stream has lost its quorum. Start ${namesOf(offline)} to make it available again`;
@@ -200,7 +200,7 @@ function caveatOf({ safety, reset, withoutConsumers }: VerifiedBackup): string {
 }
 
 /** Returns the status of a stream that has no reachable replica. */
-function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: ReadonlyMap<string, SeenStream>): Judgement {
+function assessUnreachable(stream: SeenStream, { serverVersion }: RecoveryPicture, all: ReadonlyMap<string, SeenStream>): Assessment {
   const { name, peers, lastVerifiedBackup: backup, mirrors, mirrorOf, sourcedBy } = stream;
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : namesOf(offline);
@@ -210,13 +210,13 @@ function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: Reado
     const why = `${start}. Otherwise, restore the backup from ${backup.takenAt} with ${countOf(backup.messages, 'message')}.${caveatOf(backup)}`;
     return { verdict: 'restoreFromBackup', why, command: { id: 'restoreStream', options } };
   }
-  const isThere = (other: string) => {
+  const isReachable = (other: string) => {
     const copy = all.get(other);
     return copy?.holds !== undefined && !copy.peers.every(isOffline);
   };
-  const mirror = mirrors.find(isThere);
+  const mirror = mirrors.find(isReachable);
   if (mirror !== undefined) {
-    const atOnce = serverRules(serverVersion).mirrorsBecomeStreams
+    const atOnce = serverRules(serverVersion).supportsMirrorPromotion
       ? ', or promote the mirror in place, which is immediate'
       : '';
     const why = `${start}. Otherwise, copy its mirror ${mirror} as ${name}${atOnce}. There is no verified backup.`;
@@ -226,11 +226,11 @@ function gone(stream: SeenStream, { serverVersion }: RecoveryPicture, all: Reado
       command: { id: 'promoteMirror', options: { stream: mirror, as: name } },
     };
   }
-  if (mirrorOf !== undefined && isThere(mirrorOf)) {
+  if (mirrorOf !== undefined && isReachable(mirrorOf)) {
     const why = `${start}. Otherwise, recreate the stream. It mirrors ${mirrorOf} and will copy the messages that ${mirrorOf} still has.`;
     return { verdict: 'restoreFromMirror', why };
   }
-  const part = sourcedBy.filter(isThere);
+  const part = sourcedBy.filter(isReachable);
   const rest = part.length === 0 ? '' : ` Some of its messages are in ${part.join(', ')}.`;
   return { verdict: 'noWayBack', why: `${start}. There is no verified backup and no mirror.${rest}` };
 }

@@ -1,8 +1,8 @@
 import { BackupError } from '../../errors';
 import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../recoveryResults';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { isOffline } from './conditions';
-import { judgeStreams } from './verdict';
+import { assessStreams } from './verdict';
 
 /**
  * Simulates the loss of additional servers and returns the resulting assessment. Sends no requests.
@@ -28,12 +28,12 @@ export async function withoutServers(report: RecoveryReport, names: readonly str
     servers: report.servers.map((server) => (lost.has(server.name) ? { ...server, online: false } : server)),
     ...(meta && { quorumOfMeta: { ...meta, held, ...(peers && { peers }) } }),
   };
-  const streams = await inTurns(report.streams, (judged): SeenStream => {
+  const streams = await mapYielding(report.streams, (judged): SeenStream => {
     const stream: StreamRecovery = { ...judged, peers: judged.peers.map(peerWithout) };
     if (stream.leader !== undefined && lost.has(stream.leader)) delete stream.leader;
     // Remove the previous status's command, because the new status may have none.
     delete stream.command;
     return stream;
   });
-  return { ...picture, streams: await judgeStreams(streams, picture) };
+  return { ...picture, streams: await assessStreams(streams, picture) };
 }

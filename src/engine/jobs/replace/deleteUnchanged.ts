@@ -5,12 +5,12 @@ import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { findAssignedStream } from '../run/findAssignedStream';
 import { withoutStream } from '../run/knownServer';
-import { ServerTurns } from '../run/serverTurns';
-import { leaderless } from '../run/unanswered';
+import { ServerLock } from '../run/serverLock';
+import { leaderlessStreamError } from '../run/streamAvailability';
 import { DeletionPending, DeletionUnknown } from './deletionErrors';
 import type { IntakePause } from './intake/intakePause';
 import { isSameStream, readFingerprint, type StreamFingerprint } from './streamFingerprint';
-import { untilAnswered } from './untilAnswered';
+import { retryWhileUnavailable } from './retryWhileUnavailable';
 import { withApi, type Target } from './withApi';
 
 type Emit = (event: RunEvent<never>) => void;
@@ -45,7 +45,7 @@ export async function deleteUnchanged(
     if (pause.state === 'paused') await delay(settleDelayMs);
     const now = await readFingerprint(api, name);
     // A replica without a leader may report an old sequence.
-    const noLeader = leaderless(now.info);
+    const noLeader = leaderlessStreamError(now.info);
     if (noLeader !== undefined) throw noLeader;
     const expected = { ...before.info, config: pause.config };
     if (now.consumers !== before.consumers || !isSameStream(expected, now.info)) return false;
@@ -67,7 +67,7 @@ export async function withDeleteLock<T>(
   work: (api: JetStreamApi) => Promise<T>,
 ): Promise<T> {
   return await withApi(target, signal, (api) =>
-    new ServerTurns(api, emit, signal).take(
+    new ServerLock(api, emit, signal).runExclusive(
       `Deleting stream ${stream}`,
       () => undefined,
       () => work(api),
@@ -98,10 +98,10 @@ export function afterFirstWrite<T extends Target>(target: T, stream: string): T 
 }
 
 async function exists(target: Target, stream: string, emit: Emit): Promise<boolean> {
-  const never = new AbortController().signal;
-  const ask = () => withApi(target, never, async (api) => (await findAssignedStream(api, stream)) !== undefined);
+  const neverAborted = new AbortController().signal;
+  const checkExists = () => withApi(target, neverAborted, async (api) => (await findAssignedStream(api, stream)) !== undefined);
   try {
-    return await untilAnswered(target, `The deletion of stream ${stream} will be checked`, emit, ask);
+    return await retryWhileUnavailable(target, `The deletion of stream ${stream} will be checked`, emit, checkExists);
   } catch (thrown) {
     const { code, message } = toBackupError(thrown);
     const text = `Could not determine whether stream ${stream} was deleted. Check it when the server is back. ${message}`;

@@ -14,8 +14,8 @@ import { withApi } from './withApi';
 export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
   const { stream, original } = await readInterrupted(folder);
   if (settings !== undefined && original !== undefined) {
-    const never = new AbortController().signal;
-    const live = await withApi({ settings }, never, (api) => api.findStream(stream)).catch(() => undefined);
+    const neverAborted = new AbortController().signal;
+    const live = await withApi({ settings }, neverAborted, (api) => api.findStream(stream)).catch(() => undefined);
     if (live?.config.subjects?.includes(original.pausedSubject) === true) throw pausedStreamError(stream);
   }
   await removeRecord(folder);

@@ -1,4 +1,4 @@
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/inParallel';
 import { knownServer, type KnownServer } from '../run/knownServer';
 import { planIntakeWarnings } from './intake/intakeWarnings';
@@ -22,10 +22,10 @@ export async function planRemoval(
   const { streams, removal, backUpFirst, safetyFolder } = request;
   const unfinished = await findOperationWarnings(safetyFolder, api.connection.settings.context);
   // A stream that cannot be read fails separately when the plan runs, without stopping the others.
-  const found = await inParallel(streams, requestsAtOnce, (name) => api.streamInfo(name).catch(() => undefined));
+  const found = await inParallel(streams, maxConcurrentApiRequests, (name) => api.streamInfo(name).catch(() => undefined));
   const live = found.filter((info) => info !== undefined);
   const pausesIntake = removal.kind === 'stream' && backUpFirst;
-  const warnings = await inParallel(live, requestsAtOnce, async ({ config }): Promise<[string, string[]]> => {
+  const warnings = await inParallel(live, maxConcurrentApiRequests, async ({ config }): Promise<[string, string[]]> => {
     const intake = pausesIntake ? await planIntakeWarnings(api, config, 'delete') : [];
     return [config.name, [...(unfinished.get(config.name) ?? []), ...intake]];
   });

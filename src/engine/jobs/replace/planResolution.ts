@@ -5,20 +5,20 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
 import { planRestore } from '../restore/planRestore';
 import type { RestorePlan, RestoreRequest } from '../restore/restorePlan';
-import { follow } from '../run/follow';
+import { forwardRunEvents } from '../run/forwardRunEvents';
 import { assertSameServer, knownServer, withoutStream, type KnownServer } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { findLedStream } from './intake/intakePause';
+import { findStreamWithLeader } from './intake/intakePause';
 import { planIntakeWarnings } from './intake/intakeWarnings';
 import { readInterrupted, type UnfinishedOperation } from './record/findOperations';
-import type { SaveRequest } from './saveFirst';
+import type { SafetyBackupRequest } from './createSafetyBackup';
 import { describeLeftover } from './uploadLeftover';
-import { wayBack } from './wayBack';
+import { buildRollbackRequest } from './rollback';
 import { withApi } from './withApi';
 
 export type Resolution = 'finish' | 'rollBack';
 
-export interface ResolutionRequest extends Omit<SaveRequest, 'server'> {
+export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'> {
   /** Absolute path of the operation's folder. */
   folder: string;
   resolution: Resolution;
@@ -68,7 +68,7 @@ export function planResolution(
     const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, signal) : undefined;
     if (leftover !== undefined)
       return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
-    const plan = await follow(planRestore(restore, signal), emit);
+    const plan = await forwardRunEvents(planRestore(restore, signal), emit);
     const [planned] = plan.streams;
     if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
     return {
@@ -80,7 +80,7 @@ export function planResolution(
 
 /** Verifies the server's identity, and returns the original stream if the operation did not delete it. */
 async function findOriginal(api: JetStreamApi, { kind, stream, server, original, isDeleted }: UnfinishedOperation) {
-  const live = original === undefined || isDeleted ? undefined : await findLedStream(api, stream);
+  const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
   const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
   // The unique subject identifies the server, even if all its other streams have been recreated.
   if (!isPaused) await assertSameServer({ server: withoutStream(server, stream) }, api);
@@ -96,11 +96,11 @@ async function findOriginal(api: JetStreamApi, { kind, stream, server, original,
 function restoreRequestOf(request: ResolutionRequest, operation: UnfinishedOperation): RestoreRequest | undefined {
   const { stream, original, replacement } = operation;
   if (request.resolution === 'rollBack' && original !== undefined) {
-    return { ...wayBack(request, original.savedIn, stream), existing: 'replace' };
+    return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace' };
   }
   if (replacement === undefined) return undefined;
   return {
-    ...wayBack(request, replacement.source, replacement.stream),
+    ...buildRollbackRequest(request, replacement.source, replacement.stream),
     ...{
       existing: 'replace',
       overrides: replacement.overrides,

@@ -1,19 +1,19 @@
 import { withoutServerMetadata } from '../../config/text/canonicalJson';
 import { BackupError, toBackupError } from '../../errors';
 import type { StreamConfig, StreamInfo } from '../../model';
-import { askAboutStream } from '../../nats/api/dryRun';
+import { dryRunStream } from '../../nats/api/dryRun';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
 import type { RestoreResult, StreamRestoreResult } from '../../results';
 import { withOverrides } from '../configuration/plan/overrides';
 import { runEvents } from '../run/runEvents';
 import { figuresOfState } from '../verify/archiveFigures';
-import { giveUp, type LossBasis } from './giveUp';
-import { seeMirror, streamsBeside, type MirrorRequest } from './lookAtMirror';
-import { decidePromotion, ofItsOwn, type WantedPromotion } from './promotion';
+import { deleteLostStream, type LossBasis } from './deleteLostStream';
+import { readMirrorStatus, accountStreamsExcept, type MirrorRequest } from './inspectMirror';
+import { decidePromotion, buildPromotionOverrides, type MirrorPromotionOptions } from './promotion';
 import { withApi, type Target } from './withApi';
 
-type PromoteRequest = MirrorRequest & WantedPromotion & Target;
+type PromoteRequest = MirrorRequest & MirrorPromotionOptions & Target;
 
 /**
  * Promotes a mirror by updating it into a regular stream that listens on its origin's subjects (2.12+). Repeats all
@@ -32,17 +32,17 @@ async function promote(api: JetStreamApi, request: PromoteRequest, signal: Abort
   const begin = performance.now();
   const { stream } = request;
   const listing = await api.listStreams();
-  const seen = await seeMirror(api, stream, listing);
+  const seen = await readMirrorStatus(api, stream, listing);
   const promotion = decidePromotion(seen, request);
   if (promotion.way !== 'update')
     throw new BackupError('internal', `Mirror ${stream} must be promoted by copying, not by an update.`);
   const isLost = seen.originIs === 'lost';
   const before = await api.streamInfo(stream);
-  const config = withoutServerMetadata(withOverrides(before.config, { config: ofItsOwn(seen, promotion.subjects) }));
-  const others = await streamsBeside(listing, isLost ? [seen.origin] : []);
+  const config = withoutServerMetadata(withOverrides(before.config, { config: buildPromotionOverrides(seen, promotion.subjects) }));
+  const others = await accountStreamsExcept(listing, isLost ? [seen.origin] : []);
   const overlap = others.overlapWith(config);
   if (overlap !== undefined) throw taken(stream, overlap);
-  await assertTaken(api, config);
+  await assertServerAccepts(api, config);
   const basis = { isAssumedLost: request.assumeLost?.includes(seen.origin) === true };
   const after = isLost ? await replaceLost(api, seen.origin, config, basis, signal) : await api.updateStream(config);
   const result: StreamRestoreResult = {
@@ -71,7 +71,7 @@ async function replaceLost(
   basis: LossBasis,
   signal: AbortSignal,
 ): Promise<StreamInfo> {
-  await giveUp(api, origin, signal, basis);
+  await deleteLostStream(api, origin, signal, basis);
   try {
     return await api.updateStream(config);
   } catch (thrown) {
@@ -87,8 +87,8 @@ async function replaceLost(
  *
  * @throws BackupError `serverError`
  */
-async function assertTaken(api: JetStreamApi, config: StreamConfig): Promise<void> {
-  const answer = await askAboutStream(api, config);
+async function assertServerAccepts(api: JetStreamApi, config: StreamConfig): Promise<void> {
+  const answer = await dryRunStream(api, config);
   if (answer.valid) return;
   const text =
     `${config.name} was not promoted, because nats-server ${api.rules.version} rejects its new configuration: ` +

@@ -6,7 +6,7 @@ import type { PlannedStream, RestoreRequest } from '../restore/restorePlan';
 import { groupDigits } from '../../util/groupDigits';
 
 /** Options for promoting a mirror. */
-export interface WantedPromotion {
+export interface MirrorPromotionOptions {
   /** Name of the promoted stream: either the origin's name or the mirror's own. */
   as: string;
   /** Subjects of the promoted stream. Default: the origin's subjects, as far as they can be determined. */
@@ -22,16 +22,16 @@ export type Promotion =
   /** The mirror is updated in place and immediately becomes a regular stream. */
   | { way: 'update'; subjects: string[] }
   /** The mirror is backed up, then restored with these options. */
-  | { way: 'copy'; restore: RestoreOfCopy };
+  | { way: 'copy'; restore: CopyRestoreOptions };
 
-type RestoreOfCopy = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
+type CopyRestoreOptions = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
   existing: 'fail' | 'replace';
 };
 
 /** Returns the names that the promoted stream can have. The first is the least disruptive for clients. */
-export function namesToGoOn({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
-  const canBeItself = originIs !== 'lost' || serverRules(serverVersion).mirrorsBecomeStreams;
-  return [...new Set([origin, ...(canBeItself ? [name] : [])])];
+export function promotedNameChoices({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
+  const canKeepName = originIs !== 'lost' || serverRules(serverVersion).supportsMirrorPromotion;
+  return [...new Set([origin, ...(canKeepName ? [name] : [])])];
 }
 
 /**
@@ -40,36 +40,36 @@ export function namesToGoOn({ name, origin, originIs, serverVersion }: SeenMirro
  * @throws BackupError if the origin is not lost or the promotion would lose messages; `confirmationRequired` if a name
  * is not confirmed.
  */
-export function decidePromotion(seen: SeenMirror, wanted: WantedPromotion): Promotion {
+export function decidePromotion(seen: SeenMirror, options: MirrorPromotionOptions): Promotion {
   const { name, origin, originIs, serverVersion: version } = seen;
-  const { as, confirmed } = wanted;
-  const subjects = wanted.subjects ?? seen.subjects;
-  assertNeeded(seen);
+  const { as, confirmed } = options;
+  const subjects = options.subjects ?? seen.subjects;
+  assertPromotable(seen);
   if (subjects.length === 0) {
     const text = `Cannot infer the subjects of ${origin} because mirror ${name} is empty. Specify the subjects.`;
     throw new BackupError('invalidOption', text, { option: 'subjects' });
   }
-  const isItself = as === name;
-  if (!isItself && as !== origin) {
+  const keepsName = as === name;
+  if (!keepsName && as !== origin) {
     const text = `The option "as" must be ${origin} (to replace the origin with a copy) or ${name} (to promote the mirror itself).`;
     throw new BackupError('invalidOption', text, { option: 'as' });
   }
-  if (!namesToGoOn(seen).includes(as)) {
+  if (!promotedNameChoices(seen).includes(as)) {
     const text = `nats-server ${version} cannot convert mirror ${name} to a regular stream. Promote it under the name ${origin}.`;
     throw new BackupError('notSupported', text, { option: 'as' });
   }
-  const touched = [...(originIs === 'lost' ? [origin] : []), ...(isItself ? [name] : [])];
-  for (const each of touched) if (!confirmed.includes(each)) throw notConfirmed(seen, each);
-  if (isItself && serverRules(version).mirrorsBecomeStreams) return { way: 'update', subjects };
-  const isReplaced = isItself || originIs === 'lost';
+  const affected = [...(originIs === 'lost' ? [origin] : []), ...(keepsName ? [name] : [])];
+  for (const each of affected) if (!confirmed.includes(each)) throw notConfirmedError(seen, each);
+  if (keepsName && serverRules(version).supportsMirrorPromotion) return { way: 'update', subjects };
+  const isReplaced = keepsName || originIs === 'lost';
   return {
     way: 'copy',
     restore: {
-      ...(isItself ? {} : { renameTo: { [name]: as } }),
+      ...(keepsName ? {} : { renameTo: { [name]: as } }),
       existing: isReplaced ? 'replace' : 'fail',
-      overrides: { config: ofItsOwn(seen, subjects) },
+      overrides: { config: buildPromotionOverrides(seen, subjects) },
       cleanUp: [as],
-      ...(wanted.assumeLost && { assumeLost: wanted.assumeLost }),
+      ...(options.assumeLost && { assumeLost: options.assumeLost }),
     },
   };
 }
@@ -80,15 +80,15 @@ export function decidePromotion(seen: SeenMirror, wanted: WantedPromotion): Prom
  * @throws BackupError `changedMeanwhile` if the origin is available again and would be replaced like any other stream.
  */
 export function assertStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
-  const answers = planned.some(
+  const isOriginAvailable = planned.some(
     ({ name, action, unanswered }) => name === origin && action === 'replace' && !unanswered,
   );
-  if (originIs !== 'lost' || !answers) return;
+  if (originIs !== 'lost' || !isOriginAvailable) return;
   throw new BackupError('changedMeanwhile', `Stream ${origin} is available again and is unchanged. Check it first.`);
 }
 
 /** Returns the configuration overrides that turn a mirror into a regular stream. A null value removes the field. */
-export function ofItsOwn({ isDirect, origin }: SeenMirror, subjects: string[]): JsonObject {
+export function buildPromotionOverrides({ isDirect, origin }: SeenMirror, subjects: string[]): JsonObject {
   return {
     ...{ mirror: null, mirror_direct: null, subjects },
     ...(isDirect ? { allow_direct: true } : {}),
@@ -97,7 +97,7 @@ export function ofItsOwn({ isDirect, origin }: SeenMirror, subjects: string[]): 
   };
 }
 
-function assertNeeded({ name, origin, originIs, hearsOrigin, lag }: SeenMirror): void {
+function assertPromotable({ name, origin, originIs, hearsOrigin, lag }: SeenMirror): void {
   if (originIs === 'there') {
     const text = `Stream ${origin} is not lost, so its mirror ${name} does not need to be promoted.`;
     throw new BackupError('streamExists', text, { option: 'stream' });
@@ -107,7 +107,7 @@ function assertNeeded({ name, origin, originIs, hearsOrigin, lag }: SeenMirror):
   throw new BackupError('changedMeanwhile', text);
 }
 
-function notConfirmed({ name }: SeenMirror, stream: string): BackupError {
+function notConfirmedError({ name }: SeenMirror, stream: string): BackupError {
   const what = stream === name ? `permanently stops its mirroring` : `deletes stream ${stream} without a safety backup`;
   const text = `Promoting mirror ${name} ${what}. Specify ${stream} in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });

@@ -8,7 +8,7 @@ import { afterFirstWrite, deleteStream, withDeleteLock } from './deleteUnchanged
 import { DeletionUnknown } from './deletionErrors';
 import { removeWithin, type RemovalWithin } from './removeWithin';
 import { SafeDeletion } from './safeDeletion';
-import { recordChanges, type SaveRequest } from './saveFirst';
+import { recordChanges, type SafetyBackupRequest } from './createSafetyBackup';
 import { withApi } from './withApi';
 import { confirmedChange } from '../../catalog/recordObservations';
 import type { StreamInfo } from '../../model';
@@ -16,7 +16,7 @@ import type { StreamInfo } from '../../model';
 /** The data to delete: an entire stream, its messages, a single message, or a consumer. */
 export type Removal = { kind: 'stream' } | RemovalWithin;
 
-export interface RemoveRequest extends SaveRequest {
+export interface RemoveRequest extends SafetyBackupRequest {
   streams: string[];
   removal: Removal;
   /**
@@ -79,8 +79,8 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
     return { name, outcome: 'removed', ...deletion.report };
   } catch (thrown) {
     const isKnown = !(thrown instanceof DeletionUnknown);
-    const told = toPlainError(thrown);
-    const error = isKnown ? { ...told, message: `${told.message} ${asItWas(name, told.code)}` } : told;
+    const plainError = toPlainError(thrown);
+    const error = isKnown ? { ...plainError, message: `${plainError.message} ${describeNothingDeleted(name, plainError.code)}` } : plainError;
     emit({ kind: 'message', level: 'error', text: error.message });
     const outcome = !isKnown ? 'unknown' : error.code === 'cancelled' ? 'cancelled' : 'failed';
     return { name, outcome, error, ...saved, ...deletion?.report };
@@ -90,7 +90,7 @@ async function removeOne(request: RemoveRequest, name: string, emit: Emit, signa
 /**
  * Returns a note that nothing was deleted. If the stream cannot be backed up, suggests deleting it without a backup.
  */
-function asItWas(stream: string, code: ErrorCode): string {
+function describeNothingDeleted(stream: string, code: ErrorCode): string {
   if (code === 'streamNotFound') return 'Nothing was deleted.';
   const next = code === 'notSupported' ? ' If you do not need the data, delete it without a backup.' : '';
   return `Nothing was deleted from ${stream}.${next}`;

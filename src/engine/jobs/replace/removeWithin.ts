@@ -7,8 +7,8 @@ import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { DeletionUnknown } from './deletionErrors';
-import { recordChanges, save, type SaveRequest } from './saveFirst';
-import { assertWayBack } from './wayBack';
+import { recordChanges, createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
+import { assertRollbackPossible } from './rollback';
 import { withApi } from './withApi';
 
 /** The data to delete from a stream that is itself kept. */
@@ -23,14 +23,14 @@ export type RemovalWithin =
   | { kind: 'consumer'; consumer: string };
 
 /** State of the data to delete, read before the backup. */
-interface Found {
+interface RemovalState {
   info: StreamInfo;
   /** A value that changes if the removal would delete data that the backup may not contain. */
   stamp: string;
 }
 
 /** Error codes that mean a request was sent and may have taken effect. */
-const unanswered: readonly ErrorCode[] = ['timeout', 'connectionLost', 'cancelled'];
+const noReplyCodes: readonly ErrorCode[] = ['timeout', 'connectionLost', 'cancelled'];
 
 const safetyReasons = { messages: 'purge', message: 'deleteMessage', consumer: 'deleteConsumer' } as const;
 
@@ -38,25 +38,25 @@ const safetyReasons = { messages: 'purge', message: 'deleteMessage', consumer: '
  * Deletes messages or a consumer from a stream. If a backup is created first, deletes only data that existed before the
  * backup.
  *
- * @param saved Called with the backup's folder.
+ * @param onSaved Called with the backup's folder.
  * @throws BackupError if nothing was deleted, or {@link DeletionUnknown} if that is unknown.
  */
 export async function removeWithin(
-  request: SaveRequest & { removal: RemovalWithin; backUpFirst: boolean },
+  request: SafetyBackupRequest & { removal: RemovalWithin; backUpFirst: boolean },
   stream: string,
-  saved: (directory: string) => void,
+  onSaved: (directory: string) => void,
   emit: (event: RunEvent<never>) => void,
   signal: AbortSignal,
 ): Promise<{ messages?: number }> {
   const { removal, backUpFirst } = request;
-  const before = backUpFirst ? await withApi(request, signal, (api) => find(api, stream, removal)) : undefined;
+  const before = backUpFirst ? await withApi(request, signal, (api) => readRemovalState(api, stream, removal)) : undefined;
   if (backUpFirst) {
-    const directory = await save(request, stream, safetyReasons[removal.kind], emit, signal);
-    saved(directory);
-    await assertWayBack(request, directory, stream, emit, signal);
+    const directory = await createSafetyBackup(request, stream, safetyReasons[removal.kind], emit, signal);
+    onSaved(directory);
+    await assertRollbackPossible(request, directory, stream, emit, signal);
   }
   return await withApi(request, signal, async (api) => {
-    const { stamp, info } = await find(api, stream, removal);
+    const { stamp, info } = await readRemovalState(api, stream, removal);
     if (before !== undefined && stamp !== before.stamp) {
       const text =
         `Stream ${stream} changed during its safety backup, so the backup may not contain the data to be deleted. ` +
@@ -66,7 +66,7 @@ export async function removeWithin(
     throwIfAborted(signal, `Deleting from stream ${stream}`);
     const removed = await remove(api, stream, removal, before?.info.state.lastSeq).catch((thrown: unknown) => {
       const error = toBackupError(thrown);
-      throw unanswered.includes(error.code) ? new DeletionUnknown(error.code, error.message, { cause: error }) : error;
+      throw noReplyCodes.includes(error.code) ? new DeletionUnknown(error.code, error.message, { cause: error }) : error;
     });
     const after = removal.kind === 'consumer' ? undefined : await api.streamInfo(stream).catch(() => undefined);
     if (after !== undefined) await recordChanges(request, confirmedChange(stream, info, after));
@@ -79,7 +79,7 @@ export async function removeWithin(
  *
  * @throws BackupError if the stream, consumer or message does not exist.
  */
-async function find(api: JetStreamApi, stream: string, removal: RemovalWithin): Promise<Found> {
+async function readRemovalState(api: JetStreamApi, stream: string, removal: RemovalWithin): Promise<RemovalState> {
   const info = await api.streamInfo(stream);
   const { created, config, state } = info;
   const found = (...parts: unknown[]) => ({ info, stamp: stringifyJson([created, ...parts]) });

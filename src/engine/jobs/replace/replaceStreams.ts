@@ -1,26 +1,26 @@
 import { dirname } from 'node:path';
-import { whileRead } from '../../backupSet/manifest/readSigns';
+import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results';
 import { isInside } from '../../util/isInside';
 import { probePlacement } from '../restore/probePlacement';
 import { restore } from '../restore/restore';
-import { notRestored, type PlannedStream, type RestorePlan, type RestoreRequest } from '../restore/restorePlan';
-import { follow } from '../run/follow';
+import { notRestoredResult, type PlannedStream, type RestorePlan, type RestoreRequest } from '../restore/restorePlan';
+import { forwardRunEvents } from '../run/forwardRunEvents';
 import { ServerMismatch, withoutStream } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { afterFirstWrite } from './deleteUnchanged';
 import type { Replacement } from './record/operationRecord';
 import { SafeDeletion } from './safeDeletion';
-import { recordChanges, type SaveRequest } from './saveFirst';
-import { putBack } from './wayBack';
+import { recordChanges, type SafetyBackupRequest } from './createSafetyBackup';
+import { rollBackStream } from './rollback';
 import { withApi } from './withApi';
 import type { Observation } from '../../catalog/historyLog';
 import { confirmedChange } from '../../catalog/recordObservations';
 import { encodeArchiveSample } from '../../catalog/streamSample';
 
-export type ReplaceRequest = RestoreRequest & Omit<SaveRequest, 'server'>;
+export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
 
 type Emit = (event: RunEvent<RestoreResult>) => void;
 
@@ -39,7 +39,7 @@ export function replaceStreams(
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
   // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
-  return runEvents((emit) => whileRead(sourcesOf(plan), () => carryOut(request, plan, emit, signal), signal));
+  return runEvents((emit) => withReadLock(sourcesOf(plan), () => executePlan(request, plan, emit, signal), signal));
 }
 
 /** Returns the backups that a plan reads. A plan can combine streams of several sets. */
@@ -49,7 +49,7 @@ function sourcesOf({ source, streams }: RestorePlan): string[] {
   return [source, ...new Set(others)];
 }
 
-async function carryOut(
+async function executePlan(
   request: ReplaceRequest,
   plan: RestorePlan,
   emit: Emit,
@@ -59,13 +59,13 @@ async function carryOut(
   const streams: StreamRestoreResult[] = [];
   let { server } = plan;
   // Follow the plan's order, so that origins exist before the streams that mirror or source them.
-  for (const part of partsOf(plan.streams)) {
-    const [first] = part;
+  for (const batch of splitIntoBatches(plan.streams)) {
+    const [first] = batch;
     if (first?.action !== 'replace') {
       // These streams do not exist yet, so any later backup of them is later than this time.
       const time = Date.now();
-      const results = (await follow(restore(request, { ...plan, server, streams: part }, signal), emit)).streams;
-      await recordChanges(request, observeRestored(part, results, time));
+      const results = (await forwardRunEvents(restore(request, { ...plan, server, streams: batch }, signal), emit)).streams;
+      await recordChanges(request, observeRestored(batch, results, time));
       streams.push(...results);
       continue;
     }
@@ -80,14 +80,14 @@ async function carryOut(
  * Splits the streams into batches, in order. Each replacement is a separate batch, and consecutive other streams share
  * one.
  */
-function partsOf(streams: readonly PlannedStream[]): PlannedStream[][] {
-  const parts: PlannedStream[][] = [];
+function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] {
+  const batches: PlannedStream[][] = [];
   for (const planned of streams) {
-    const last = parts.at(-1);
-    if (planned.action === 'replace' || last === undefined || last[0]?.action === 'replace') parts.push([planned]);
+    const last = batches.at(-1);
+    if (planned.action === 'replace' || last === undefined || last[0]?.action === 'replace') batches.push([planned]);
     else last.push(planned);
   }
-  return parts;
+  return batches;
 }
 
 async function replaceOne(
@@ -102,7 +102,7 @@ async function replaceOne(
   const deletion = new SafeDeletion(target, name, replacementOf(plan, planned), emit, signal);
   const replaced = (now: ReplacedStream['now']) => ({ steps: deletion.steps, now, ...deletion.report });
   try {
-    if (!request.cleanUp.includes(name)) throw notConfirmed(name);
+    if (!request.cleanUp.includes(name)) throw notConfirmedError(name);
     if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
     if (planned.unanswered === true) await deletion.deleteLost(planned);
     else await deletion.backUpAndDelete();
@@ -112,13 +112,13 @@ async function replaceOne(
     const text = isUnchanged ? `${error.message} Stream ${name} is unchanged.` : error.message;
     emit({ kind: 'message', level: 'error', text });
     const outcome = outcomeOf(error);
-    return { ...notRestored(planned), outcome, error, replaced: replaced(isUnchanged ? 'asItWas' : 'unknown') };
+    return { ...notRestoredResult(planned), outcome, error, replaced: replaced(isUnchanged ? 'asItWas' : 'unknown') };
   }
   const deleted = confirmedChange(name, deletion.original);
   const time = Date.now();
   const emptied = afterFirstWrite(target, name);
-  const alone = { ...plan, server: emptied.server, streams: [{ ...planned, action: 'restore' as const }] };
-  const [result = notRestored(planned)] = await restored(request, alone, emit, signal);
+  const singleStreamPlan = { ...plan, server: emptied.server, streams: [{ ...planned, action: 'restore' as const }] };
+  const [result = notRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, emit, signal);
   deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
   // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
   if (result.outcome === 'restored' || result.actual !== undefined) {
@@ -129,7 +129,7 @@ async function replaceOne(
   const { savedIn } = deletion.report;
   if (savedIn !== undefined) {
     try {
-      await deletion.step('putBack', () => putBack(emptied, savedIn, name, emit));
+      await deletion.step('putBack', () => rollBackStream(emptied, savedIn, name, emit));
       await deletion.end();
       emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
       return { ...result, leftBehind: 'nothing', replaced: replaced('putBack') };
@@ -158,21 +158,21 @@ function replacementOf({ source }: RestorePlan, planned: PlannedStream): Replace
   };
 }
 
-async function restored(
+async function tryRestore(
   request: ReplaceRequest,
   plan: RestorePlan,
   emit: Emit,
   signal: AbortSignal,
 ): Promise<StreamRestoreResult[]> {
   try {
-    return (await follow(restore(request, plan, signal), emit)).streams;
+    return (await forwardRunEvents(restore(request, plan, signal), emit)).streams;
   } catch (thrown) {
-    const error = toPlainError(thrown instanceof ServerMismatch ? changedAfterDelete(thrown) : thrown);
-    return plan.streams.map((planned) => ({ ...notRestored(planned), outcome: outcomeOf(error), error }));
+    const error = toPlainError(thrown instanceof ServerMismatch ? changedAfterDeleteError(thrown) : thrown);
+    return plan.streams.map((planned) => ({ ...notRestoredResult(planned), outcome: outcomeOf(error), error }));
   }
 }
 
-function changedAfterDelete({ difference }: ServerMismatch): BackupError {
+function changedAfterDeleteError({ difference }: ServerMismatch): BackupError {
   const text = `The stream was deleted but not restored, because the context now connects to a different server: ${difference}.`;
   return new BackupError('changedMeanwhile', text);
 }
@@ -183,9 +183,9 @@ function observeRestored(
   results: readonly StreamRestoreResult[],
   time: number,
 ): Observation[] {
-  const restored = new Set(results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs));
+  const tryRestore = new Set(results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs));
   return streams.flatMap(({ name: stream, upload }) => {
-    if (upload === undefined || !restored.has(stream)) return [];
+    if (upload === undefined || !tryRestore.has(stream)) return [];
     return [
       {
         stream,
@@ -201,7 +201,7 @@ function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
   return code === 'cancelled' ? 'cancelled' : 'failed';
 }
 
-function notConfirmed(stream: string): BackupError {
+function notConfirmedError(stream: string): BackupError {
   const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option "confirm".`;
   return new BackupError('confirmationRequired', text, { option: 'confirm' });
 }

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { RemoveResult, RestoreResult } from '../../results';
 import { planRestore } from '../restore/planRestore';
-import { follow } from '../run/follow';
+import { forwardRunEvents } from '../run/forwardRunEvents';
 import { withoutStream } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
 import { resumeIntake } from './intake/intakePause';
@@ -51,13 +51,13 @@ export function resolveOperation(
       if (restorePlan === undefined) {
         await deleteLeftover({ ...request, server: withoutStream(server, stream) }, stream, signal);
         // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
-        restorePlan = await follow(planRestore({ ...plan.restore.request, existing: 'fail' }, signal), emit);
+        restorePlan = await forwardRunEvents(planRestore({ ...plan.restore.request, existing: 'fail' }, signal), emit);
       }
-      const restore = await follow(replaceStreams(replace, restorePlan, signal), emit);
+      const restore = await forwardRunEvents(replaceStreams(replace, restorePlan, signal), emit);
       result = { isResolved: restore.streams.every(({ outcome }) => outcome === 'restored'), restore };
     } else if (plan.deletesStream) {
       const remove = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
-      const removal = await follow(removeFromStreams(remove, signal), emit);
+      const removal = await forwardRunEvents(removeFromStreams(remove, signal), emit);
       result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
     }
     if (result.isResolved) await removeRecord(folder);

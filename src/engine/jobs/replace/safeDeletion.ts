@@ -8,14 +8,14 @@ import { throwIfAborted } from '../../util/abort';
 import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
 import { afterFirstWrite, deleteUnchanged, withDeleteLock } from './deleteUnchanged';
 import { DeletionPending, DeletionUnknown } from './deletionErrors';
-import { giveUp, type LossBasis } from './giveUp';
+import { deleteLostStream, type LossBasis } from './deleteLostStream';
 import { IntakePause, resumeIntake } from './intake/intakePause';
 import type { OriginalStream, Replacement } from './record/operationRecord';
 import { RecordedOperation } from './record/recordedOperation';
-import { save, type SaveRequest } from './saveFirst';
+import { createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
 import { readFingerprint, type StreamFingerprint } from './streamFingerprint';
-import { untilAnswered } from './untilAnswered';
-import { assertWayBack } from './wayBack';
+import { retryWhileUnavailable } from './retryWhileUnavailable';
+import { assertRollbackPossible } from './rollback';
 import { withApi } from './withApi';
 
 /** Maximum number of safety backups of a stream that keeps changing. */
@@ -35,7 +35,7 @@ export class SafeDeletion {
 
   /** @param replacement The backup that is restored afterward, if any. */
   constructor(
-    private readonly request: SaveRequest & { server: KnownServer },
+    private readonly request: SafetyBackupRequest & { server: KnownServer },
     private readonly stream: string,
     private readonly replacement: Replacement | undefined,
     private readonly emit: (event: RunEvent<never>) => void,
@@ -53,9 +53,9 @@ export class SafeDeletion {
       if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
       if (isPaused(before.info.config)) throw pausedStreamError(stream);
       const savedIn = await this.step('backUp', async () => {
-        const set = await save(request, stream, this.replacement === undefined ? 'delete' : 'replace', emit, signal);
+        const set = await createSafetyBackup(request, stream, this.replacement === undefined ? 'delete' : 'replace', emit, signal);
         this.report.savedIn = set;
-        await assertWayBack(request, set, stream, emit, signal);
+        await assertRollbackPossible(request, set, stream, emit, signal);
         return set;
       });
       this.original = before.info;
@@ -63,7 +63,7 @@ export class SafeDeletion {
       // Remove the outdated backup, because a busy stream would otherwise leave several behind.
       await removeSet(savedIn).catch(() => undefined);
       delete this.report.savedIn;
-      if (attempt === maxAttempts) throw keepsChanging(stream);
+      if (attempt === maxAttempts) throw keepsChangingError(stream);
       emit({ kind: 'message', level: 'info', text: `Stream ${stream} changed during its safety backup. Retrying.` });
     }
   }
@@ -75,7 +75,7 @@ export class SafeDeletion {
       withDeleteLock(request, stream, emit, signal, async (api) => {
         await this.begin();
         try {
-          await giveUp(api, stream, signal, basis);
+          await deleteLostStream(api, stream, signal, basis);
         } catch (thrown) {
           await (thrown instanceof DeletionUnknown ? this.interrupt() : this.end());
           throw thrown;
@@ -151,10 +151,10 @@ export class SafeDeletion {
     if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
     const { stream } = this;
     const target = afterFirstWrite(this.request, stream);
-    const never = new AbortController().signal;
+    const neverAborted = new AbortController().signal;
     const { server, ...anyServer } = target;
     const resume = () =>
-      withApi(anyServer, never, async (api) => {
+      withApi(anyServer, neverAborted, async (api) => {
         // If the unique subject is present, it identifies the server. Its absence is meaningful only on the planned
         // server, so verify the server in that case.
         if (await resumeIntake(api, pause.original, pause.subject)) return true;
@@ -162,7 +162,7 @@ export class SafeDeletion {
         return false;
       });
     try {
-      const wasPaused = await untilAnswered(
+      const wasPaused = await retryWhileUnavailable(
         target,
         `The subjects of stream ${stream} will be restored`,
         this.emit,
@@ -185,7 +185,7 @@ export class SafeDeletion {
   }
 }
 
-function keepsChanging(stream: string): BackupError {
+function keepsChangingError(stream: string): BackupError {
   const text =
     `The messages, configuration or consumers of stream ${stream} changed during each of ${maxAttempts} safety backups. ` +
     `Stop the clients that publish to it or change it, then try again.`;

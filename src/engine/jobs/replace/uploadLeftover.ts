@@ -5,7 +5,7 @@
 import { fromPlainError, toBackupError } from '../../errors';
 import { cleanUpRestore } from '../recovery/cleanUpRestore';
 import { describeLeftByRestore } from '../recovery/leftByRestores';
-import { follow } from '../run/follow';
+import { forwardRunEvents } from '../run/forwardRunEvents';
 import { withApi, type Target } from './withApi';
 
 /** Returns the plan's warning if a stream is the leftover of an interrupted upload. Changes nothing. */
@@ -33,5 +33,5 @@ export async function deleteLeftover(target: Target, stream: string, signal: Abo
 
 async function cleanUp({ settings }: Target, stream: string, confirmed: string[], signal: AbortSignal) {
   const run = cleanUpRestore({ settings, streams: [stream], confirmed }, signal);
-  return (await follow(run, () => undefined)).streams[0];
+  return (await forwardRunEvents(run, () => undefined)).streams[0];
 }

@@ -31,7 +31,7 @@ export function reportBackup(result: BackupResult): RunReport {
   if (complete.length < streams.length || mayLackStreams !== undefined) {
     return { status: 'incomplete', details, summary: `The backup is incomplete. ${kept}` };
   }
-  return { status: 'ok', details, summary: `${figuresOf(streams)} in ${seconds.toFixed(1)} s: ${directory}` };
+  return { status: 'ok', details, summary: `${summarizeTotals(streams)} in ${seconds.toFixed(1)} s: ${directory}` };
 }
 
 /** Returns whether a stream's backup is complete. A partially saved stream also has an `error`. */
@@ -51,7 +51,7 @@ function detailsOf(stream: StreamBackupResult): string[] {
   );
 }
 
-function figuresOf(streams: readonly StreamBackupResult[]): string {
+function summarizeTotals(streams: readonly StreamBackupResult[]): string {
   const count = countOf(streams.length, 'stream');
   if (streams.every(({ outcome }) => outcome === 'configurationOnly')) return `Saved the configuration of ${count}`;
   const sumOf = (figure: 'messages' | 'bytes') => streams.reduce((sum, stream) => sum + stream[figure], 0);

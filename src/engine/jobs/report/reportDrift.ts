@@ -5,7 +5,7 @@ import type {
   CompareWithLiveResult,
   LiveState,
 } from '../../configurationResults';
-import { namesSecret } from '../../redact';
+import { isSecretFieldName } from '../../redact';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
 
@@ -15,16 +15,16 @@ type Compared = ComparedConfiguration<LiveState>;
  * Builds the report for a comparison with the server. `incomplete` takes precedence over `drifted`, so `drifted` means
  * that all drift was found.
  *
- * @param asked Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
+ * @param requested Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
  */
-export function reportDrift({ compared, problems }: CompareWithLiveResult, asked: readonly string[] = []): RunReport {
+export function reportDrift({ compared, problems }: CompareWithLiveResult, requested: readonly string[] = []): RunReport {
   if (problems.some(({ code }) => code === 'cancelled')) {
     return { status: 'cancelled', details: [], summary: 'The drift check was canceled.' };
   }
   const seen = new Set([...compared, ...problems].map(({ stream }) => stream));
   const gaps = [
     ...problems.map(({ message }) => message),
-    ...asked.filter((name) => !seen.has(name)).map((name) => `${name}: found neither in the files nor on the server.`),
+    ...requested.filter((name) => !seen.has(name)).map((name) => `${name}: found neither in the files nor on the server.`),
   ];
   const drifted = compared.filter(({ state }) => state !== 'same');
   const details = [...drifted.flatMap(detailsOf), ...gaps];
@@ -43,7 +43,7 @@ function detailsOf({ kind, stream, consumer, state, changes }: Compared): string
 }
 
 function valuesOf(kind: Compared['kind'], change: ComparedField): string {
-  if (namesSecret(change.field)) return '…';
+  if (isSecretFieldName(change.field)) return '…';
   const values = [change.from, change.to].map((value) => (value === null ? 'not set' : JSON.stringify(value)));
   return describeChange(kind, change) ?? values.join(' → ');
 }

@@ -2,7 +2,7 @@
  * A restored stream (`origin`), a stream that mirrors or sources it (`reader`), and the origin's last sequence in the
  * backup (`end`).
  */
-export interface Reading {
+export interface OriginReaderPair {
   origin: string;
   reader: string;
   end: bigint;
@@ -11,72 +11,72 @@ export interface Reading {
 /**
  * Describes the new messages that a reader will miss because it has read past the end of the backup.
  *
- * @param exactly Whether the reader misses only the sequences that the text names.
+ * @param isExact Whether the reader misses only the sequences that the text names.
  */
-export function goesOnAfter(reading: Reading, position: bigint, exactly: boolean): string {
+export function describeSkippedMessages(reading: OriginReaderPair, position: bigint, isExact: boolean): string {
   const { origin, reader } = reading;
-  const more = exactly ? '' : ', and it may miss others too';
-  return `${hasRead(reading, position)}. ${reader} will never receive new messages that ${origin} stores at ${missed(reading, position)}${more}.`;
+  const more = isExact ? '' : ', and it may miss others too';
+  return `${describeReadPosition(reading, position)}. ${reader} will never receive new messages that ${origin} stores at ${describeMissedRange(reading, position)}${more}.`;
 }
 
 /**
  * Returns the warning for servers on which a reader resumes after the origin's last sequence at the time it reconnects.
  */
-export function waitForReader(reading: Reading, position: bigint): string {
+export function adviseWaitingForReader(reading: OriginReaderPair, position: bigint): string {
   const { origin, reader } = reading;
   const next = `Do not publish to ${origin} until then.`;
   return (
-    `${hasRead(reading, position)}. ${reader} will never receive messages that ${origin} stores at ` +
-    `${missed(reading, position)} before ${reader} resumes reading. ${next}`
+    `${describeReadPosition(reading, position)}. ${reader} will never receive messages that ${origin} stores at ` +
+    `${describeMissedRange(reading, position)} before ${reader} resumes reading. ${next}`
   );
 }
 
-function hasRead({ origin, reader, end }: Reading, position: bigint): string {
+function describeReadPosition({ origin, reader, end }: OriginReaderPair, position: bigint): string {
   return `${reader} has read ${origin} up to sequence ${position}, but the backup ends at ${end}`;
 }
 
-function missed({ end }: Reading, position: bigint): string {
+function describeMissedRange({ end }: OriginReaderPair, position: bigint): string {
   const first = end + 1n;
   return first === position ? `sequence ${first}` : `sequences ${first} to ${position}`;
 }
 
-export function unknownPosition({ origin, reader, end }: Reading): string {
+export function describeUnknownPosition({ origin, reader, end }: OriginReaderPair): string {
   return (
     `Could not determine how far ${reader} has read ${origin}. If it has read past sequence ${end}, where the backup ends, ` +
     `it will miss new messages of ${origin} up to the last sequence that it read.`
   );
 }
 
-export function copiesAgain({ origin, reader }: Reading, version: string): string {
+export function describeFullRecopy({ origin, reader }: OriginReaderPair, version: string): string {
   return `${reader} will copy all of ${origin} again, because nats-server ${version} treats a restored stream as a new stream.`;
 }
 
 /** Returns advice for a reader whose start position cannot be changed. */
-export function createAgain({ reader }: Reading): string {
+export function adviseRecreatingReader({ reader }: OriginReaderPair): string {
   return `Back up ${reader} if you need its messages, delete it, and recreate it after the restore.`;
 }
 
 /** Returns advice for servers that identify a source by its filter subject. */
-export function startAnew({ origin, reader, end }: Reading): string {
+export function adviseResettingSource({ origin, reader, end }: OriginReaderPair): string {
   return (
     `Before the restore, update source ${origin} of ${reader}: set opt_start_seq ${end + 1n} and a different ` +
     `filter_subject that matches the same messages.`
   );
 }
 
-export function startAt({ origin, reader }: Reading, sequence: bigint): string {
+export function adviseStartSequence({ origin, reader }: OriginReaderPair, sequence: bigint): string {
   return `To receive each message exactly once, set opt_start_seq ${sequence} on source ${origin} of ${reader} before the restore.`;
 }
 
 /** Returns advice on resetting the start of a source, for a reader that is restored together with its origin. */
-export function startAnewAfterwards({ origin, reader, end }: Reading): string {
+export function adviseResettingSourceAfterRestore({ origin, reader, end }: OriginReaderPair): string {
   return (
     `Do not publish to ${origin} until you have updated source ${origin} of ${reader}: set opt_start_seq ${end + 1n} ` +
     `and a different filter_subject that matches the same messages.`
   );
 }
 
-export function absentOrigin(origin: string, reader: string): string {
+export function describeMissingOrigin(origin: string, reader: string): string {
   return (
     `${reader} reads ${origin}, which does not exist yet. Restore ${origin} before or together with ${reader}. ` +
     `Otherwise, ${reader} will copy all of ${origin} again.`
@@ -88,7 +88,7 @@ export function absentOrigin(origin: string, reader: string): string {
  *
  * @param position The last sequence that the reader has read, if known.
  */
-export function farOrigin(origin: string, reader: string, position: bigint | undefined): string {
+export function describeExternalOrigin(origin: string, reader: string, position: bigint | undefined): string {
   const text =
     `${reader} reads ${origin} from another account or domain. If ${origin} is also restored from a backup, ` +
     `${reader} will copy all of it again.`;
@@ -99,6 +99,6 @@ export function farOrigin(origin: string, reader: string, position: bigint | und
   );
 }
 
-export function onlyConfiguration({ origin, reader }: Reading): string {
+export function adviseConfigurationOnly({ origin, reader }: OriginReaderPair): string {
   return `Restore only the configuration of ${reader}. It will then copy the messages from ${origin}.`;
 }

@@ -1,27 +1,27 @@
 import { originsOf } from '../../config/names/feeds';
 import { effectiveSubjects } from '../../config/names/subjects';
 import type { JsonObject, StreamInfo } from '../../model';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { bigintOf } from '../../nats/api/replies';
 import type { ServerRules } from '../../nats/api/serverRules';
-import { sourcePosition } from '../../nats/api/sourcePosition';
+import { readSourcePosition } from '../../nats/api/sourcePosition';
 import { inParallel } from '../../util/inParallel';
 import type { PlannedStream, PlannedUpload } from './restorePlan';
 import {
-  copiesAgain,
-  createAgain,
-  goesOnAfter,
-  startAnew,
-  startAt,
-  unknownPosition,
-  waitForReader,
+  describeFullRecopy,
+  adviseRecreatingReader,
+  describeSkippedMessages,
+  adviseResettingSource,
+  adviseStartSequence,
+  describeUnknownPosition,
+  adviseWaitingForReader,
 } from './dependentTexts';
-import { ofOtherOrigins, ofRestoredReader, reads, sourcesFrom } from './restoredReaders';
+import { unrestoredOriginWarnings, restoredReaderWarnings, readsFromOrigin, sourcesFrom } from './restoredReaders';
 import { countOf } from '../../util/countOf';
-import { Turns } from '../../util/turns';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
 
 /** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
-const mostTold = 5;
+const maxReportedReaders = 5;
 
 /**
  * Adds warnings about how a restore affects the streams that mirror or source the restored streams. These readers
@@ -41,17 +41,17 @@ export async function warnOfDependents(
   const [earlier, now] = [uploadsOf(before), uploadsOf(planned)];
   // Filter once, because few streams are readers and each reader is checked against every origin.
   const [restoredReaders, liveReaders] = [readersOf([...earlier, ...now]), readersOf(live)];
-  const there = new Set([...earlier, ...now, ...live].map(({ config }) => config.name));
-  const thread = new Turns();
-  return await inParallel(planned, requestsAtOnce, async (stream) => {
-    await thread.next();
+  const knownNames = new Set([...earlier, ...now, ...live].map(({ config }) => config.name));
+  const yielder = new EventLoopYielder();
+  return await inParallel(planned, maxConcurrentApiRequests, async (stream) => {
+    await yielder.yieldIfDue();
     const [upload] = uploadsOf([stream]);
     if (upload === undefined) return stream;
     const warnings = [
-      ...(await ofLiveReaders(api, upload, liveReaders)),
-      ...restoredReaders.flatMap((reader) => ofRestoredReader(api.rules, upload, reader)),
-      ...earlier.flatMap((origin) => ofRestoredReader(api.rules, origin, upload)),
-      ...ofOtherOrigins(api.rules, upload, there),
+      ...(await liveReaderWarnings(api, upload, liveReaders)),
+      ...restoredReaders.flatMap((reader) => restoredReaderWarnings(api.rules, upload, reader)),
+      ...earlier.flatMap((origin) => restoredReaderWarnings(api.rules, origin, upload)),
+      ...unrestoredOriginWarnings(api.rules, upload, knownNames),
     ];
     return { ...stream, warnings: [...stream.warnings, ...warnings] };
   });
@@ -65,36 +65,36 @@ function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
   return planned.flatMap(({ action, upload }) => (action === 'restore' && upload !== undefined ? [upload] : []));
 }
 
-async function ofLiveReaders(
+async function liveReaderWarnings(
   api: JetStreamApi,
   origin: PlannedUpload,
   liveReaders: readonly StreamInfo[],
 ): Promise<string[]> {
-  const readers = liveReaders.filter(({ config }) => reads(config, origin));
-  const told = await inParallel(readers.slice(0, mostTold), 1, async (reader) =>
+  const readers = liveReaders.filter(({ config }) => readsFromOrigin(config, origin));
+  const readerWarnings = await inParallel(readers.slice(0, maxReportedReaders), 1, async (reader) =>
     reader.config.mirror === undefined
-      ? await ofLiveSources(api, origin, reader)
-      : ofLiveMirror(api.rules, origin, reader),
+      ? await liveSourceWarnings(api, origin, reader)
+      : liveMirrorWarnings(api.rules, origin, reader),
   );
-  const more = readers.length - mostTold;
+  const more = readers.length - maxReportedReaders;
   return [
-    ...told.flat(),
+    ...readerWarnings.flat(),
     ...(more > 0
       ? [`${origin.config.name} is read by ${countOf(more, 'more stream')}, which you should also check.`]
       : []),
   ];
 }
 
-function ofLiveMirror(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {
+function liveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {
   const pair = { origin: config.name, reader: mirror.config.name, end: summary.lastSeq };
   const { lastSeq } = mirror.state;
-  return lastSeq <= pair.end ? [] : [`${goesOnAfter(pair, lastSeq, rules.mirrorsKeepTheirPlace)} ${createAgain(pair)}`];
+  return lastSeq <= pair.end ? [] : [`${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepTheirPlace)} ${adviseRecreatingReader(pair)}`];
 }
 
-async function ofLiveSources(api: JetStreamApi, origin: PlannedUpload, reader: StreamInfo): Promise<string[]> {
+async function liveSourceWarnings(api: JetStreamApi, origin: PlannedUpload, reader: StreamInfo): Promise<string[]> {
   const subjects = effectiveSubjects(origin.config);
   const warnings = await inParallel(sourcesFrom(reader.config, origin), 1, async (source) =>
-    ofSource(api.rules, origin, reader.config.name, source, await positionIn(api, reader, source, subjects)),
+    sourceWarnings(api.rules, origin, reader.config.name, source, await tryReadSourcePosition(api, reader, source, subjects)),
   );
   return [...new Set(warnings.flat())];
 }
@@ -103,9 +103,9 @@ async function ofLiveSources(api: JetStreamApi, origin: PlannedUpload, reader: S
  * Returns how far a reader has read a source, or undefined if that cannot be determined. A reader without a leader, or
  * a missing permission to read its messages, must not prevent planning.
  */
-async function positionIn(api: JetStreamApi, ...asked: [StreamInfo, JsonObject, readonly string[]]) {
+async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, JsonObject, readonly string[]]) {
   try {
-    return await sourcePosition(api, ...asked);
+    return await readSourcePosition(api, ...args);
   } catch (error) {
     if (api.connection.lost !== undefined) throw error;
     return undefined;
@@ -116,7 +116,7 @@ async function positionIn(api: JetStreamApi, ...asked: [StreamInfo, JsonObject, 
  * Returns the warnings for one source of an existing reader. On 2.15, readers treat an origin restored from a V1
  * archive as the same stream, unless it was recreated after the backup.
  */
-function ofSource(
+function sourceWarnings(
   rules: ServerRules,
   { config, summary }: PlannedUpload,
   reader: string,
@@ -124,22 +124,22 @@ function ofSource(
   position: bigint | undefined,
 ): string[] {
   const pair = { origin: config.name, reader, end: summary.lastSeq };
-  if (isAnotherOne(rules, summary)) {
+  if (getsNewIdentity(rules, summary)) {
     const next = (position === undefined || position > pair.end ? pair.end : position) + 1n;
     const given = bigintOf(source['opt_start_seq']);
     if (position === 0n || given === next) return [];
-    const what = given > next ? goesOnAfter(pair, given - 1n, true) : copiesAgain(pair, rules.version);
-    return [`${what} ${startAt(pair, next)}`];
+    const what = given > next ? describeSkippedMessages(pair, given - 1n, true) : describeFullRecopy(pair, rules.version);
+    return [`${what} ${adviseStartSequence(pair, next)}`];
   }
   if (position === undefined) {
-    return [`${unknownPosition(pair)} ${rules.sourcesAreKnownByFilter ? startAnew(pair) : createAgain(pair)}`];
+    return [`${describeUnknownPosition(pair)} ${rules.identifiesSourcesByFilter ? adviseResettingSource(pair) : adviseRecreatingReader(pair)}`];
   }
   if (position <= pair.end) return [];
-  if (!rules.sourcesSkipWhatWasRead) return [waitForReader(pair, position)];
-  return [`${goesOnAfter(pair, position, true)} ${startAnew(pair)}`];
+  if (!rules.sourcesSkipReadSequences) return [adviseWaitingForReader(pair, position)];
+  return [`${describeSkippedMessages(pair, position, true)} ${adviseResettingSource(pair)}`];
 }
 
 /** Returns whether readers treat the origin as a different stream after its restore. */
-function isAnotherOne({ sourcesAreKnownByAge }: ServerRules, { format }: PlannedUpload['summary']): boolean {
+function getsNewIdentity({ identifiesSourcesByCreationTime: sourcesAreKnownByAge }: ServerRules, { format }: PlannedUpload['summary']): boolean {
   return sourcesAreKnownByAge && format === 'v2';
 }

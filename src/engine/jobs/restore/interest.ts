@@ -10,16 +10,16 @@ import type { PlannedUpload } from './restorePlan';
  * In a cluster before 2.15, a snapshot may report fewer consumers than the stream had. Only the backup set's manifest
  * lists them then.
  */
-export function interestAtRisk({ config, summary, source }: PlannedUpload): string[] {
+export function interestRetentionWarnings({ config, summary, source }: PlannedUpload): string[] {
   if (config.retention !== 'interest') return [];
   const late = source.missingConsumers.map(({ name }) => name);
-  const held = summary.consumers.length + late.length;
-  const had = Math.max(held, toStreamState(source.state).consumerCount);
-  const begin = `${config.name} keeps only messages that its consumers still need, but`;
-  if (held === 0 && summary.messages > 0) return [`${begin} the backup contains no consumers. ${untilCreated}`];
-  if (had > held) return [`${begin} the backup contains only ${held} of ${had} consumers. ${untilCreated}`];
+  const backedUpCount = summary.consumers.length + late.length;
+  const originalCount = Math.max(backedUpCount, toStreamState(source.state).consumerCount);
+  const prefix = `${config.name} keeps only messages that its consumers still need, but`;
+  if (backedUpCount === 0 && summary.messages > 0) return [`${prefix} the backup contains no consumers. ${untilCreated}`];
+  if (originalCount > backedUpCount) return [`${prefix} the backup contains only ${backedUpCount} of ${originalCount} consumers. ${untilCreated}`];
   if (late.length === 0) return [];
-  return [`${begin} ${late.join(', ')} can be created only after the messages are restored. ${untilCreated}`];
+  return [`${prefix} ${late.join(', ')} can be created only after the messages are restored. ${untilCreated}`];
 }
 
 const untilCreated =

@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { AccountInfo, StreamListing } from '../../model';
-import { requestsAtOnce, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { untilAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
-import { isMetaLeaderMissing, leaderless } from '../run/unanswered';
+import { isMetaLeaderMissing, leaderlessStreamError } from '../run/streamAvailability';
 import { awaitStreamLeader, electionTimeoutMs, isUnreachable, type UnreachableStream } from './streamAvailability';
 
 const retryDelayMs = 500;
@@ -32,14 +32,14 @@ export async function listAfterElections(
   const keptOffline = { ...listing.keptOffline };
   // A replica that has been without a leader for a while lists the stream itself.
   const withoutLeader = listing.streams.filter(
-    (info) => toReplace.has(info.config.name) && leaderless(info) !== undefined,
+    (info) => toReplace.has(info.config.name) && leaderlessStreamError(info) !== undefined,
   );
   const streams = listing.streams.filter((info) => !withoutLeader.includes(info));
   const missing = new Set([...listing.missing, ...withoutLeader.map(({ config }) => config.name)]);
   const unreachable = new Map<string, UnreachableStream>();
   const waiting = [...missing].filter((name) => toReplace.has(name) && !Object.hasOwn(keptOffline, name));
   const deadline = performance.now() + electionTimeoutMs;
-  await inParallel(waiting, requestsAtOnce, async (name) => {
+  await inParallel(waiting, maxConcurrentApiRequests, async (name) => {
     const found = await awaitStreamLeader(api, name, signal, deadline);
     if (isUnreachable(found)) unreachable.set(name, found);
     else if (found.kind === 'keptOffline') keptOffline[name] = found.reason;

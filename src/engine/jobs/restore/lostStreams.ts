@@ -25,9 +25,9 @@ export function planOverMissingStream(
   if (found === undefined) return refuse(nameTakenError(name));
   if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
   if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return refuse(notKnownLostError(name, found));
-  const [unsure] = checkPlacement(upload.config, server);
-  if (unsure !== undefined) {
-    const text = `Stream ${name} will not be deleted for a restore that may fail. ${unsure}`;
+  const [placementWarning] = checkPlacement(upload.config, server);
+  if (placementWarning !== undefined) {
+    const text = `Stream ${name} will not be deleted for a restore that may fail. ${placementWarning}`;
     return refuse(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
   }
   const loss =

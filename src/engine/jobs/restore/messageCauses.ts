@@ -1,6 +1,6 @@
 import type { ArchiveSummary, ConsumerInfo, StreamState } from '../../model';
 import type { StreamFigures } from '../../results';
-import { removalsByLimits, type LimitedArchive, type Removal } from './checks/limitRemovals';
+import { removalsByLimits, type LimitedArchive, type LimitRemoval } from './checks/limitRemovals';
 
 /** The details of a restored stream that can explain why it has fewer messages than its archive. */
 export interface RestoredStream extends LimitedArchive {
@@ -12,7 +12,7 @@ export interface RestoredStream extends LimitedArchive {
  * Result of comparing a stream with its archive. `why` is undefined if the difference is unexplained, which means that
  * messages were lost or deleted messages reappeared.
  */
-export type Verdict = { same: true } | { same: false; why?: string };
+export type MessageComparison = { same: true } | { same: false; why?: string };
 
 /** A reason why messages are removed, and the maximum number that it can account for. */
 interface Cause {
@@ -21,14 +21,14 @@ interface Cause {
 }
 
 /** Compares a stream's state with its archive, and explains a difference if possible. */
-export function judgeMessages(stream: RestoredStream, expected: StreamFigures, state: StreamState): Verdict {
-  const came = Number(state.lastSeq - BigInt(expected.lastSeq));
-  const gone = expected.messages + Math.max(0, came) - state.messages;
-  if (came === 0 && gone === 0) return { same: true };
+export function explainMessageDifference(stream: RestoredStream, expected: StreamFigures, state: StreamState): MessageComparison {
+  const arrived = Number(state.lastSeq - BigInt(expected.lastSeq));
+  const removedCount = expected.messages + Math.max(0, arrived) - state.messages;
+  if (arrived === 0 && removedCount === 0) return { same: true };
   const why = [
-    ...(came > 0 ? ['new messages have arrived'] : []),
-    ...(came < 0 ? [whyEarlier(stream)] : []),
-    ...(gone === 0 ? [] : [gone > 0 ? whyFewer(causesOf(stream, state, came), gone) : whyMore(stream)]),
+    ...(arrived > 0 ? ['new messages have arrived'] : []),
+    ...(arrived < 0 ? [explainLowerSequence(stream)] : []),
+    ...(removedCount === 0 ? [] : [removedCount > 0 ? explainFewerMessages(causesOf(stream, state, arrived), removedCount) : explainExtraMessages(stream)]),
   ];
   return why.includes(undefined) ? { same: false } : { same: false, why: why.join('; ') };
 }
@@ -37,21 +37,21 @@ export function judgeMessages(stream: RestoredStream, expected: StreamFigures, s
  * Explains missing messages with the first cause that accounts for all of them, or otherwise with all causes combined.
  * Returns undefined if even those are not enough.
  */
-function whyFewer(causes: readonly Cause[], gone: number): string | undefined {
-  const alone = causes.find(({ most }) => gone <= most);
+function explainFewerMessages(causes: readonly Cause[], removedCount: number): string | undefined {
+  const alone = causes.find(({ most }) => removedCount <= most);
   if (alone !== undefined) return alone.cause;
   const together = causes.filter(({ most }) => most > 0);
   const most = together.reduce((sum, each) => sum + each.most, 0);
-  return gone <= most ? together.map(({ cause }) => cause).join('; ') : undefined;
+  return removedCount <= most ? together.map(({ cause }) => cause).join('; ') : undefined;
 }
 
 /** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
-function causesOf(stream: RestoredStream, state: StreamState, came: number): Cause[] {
+function causesOf(stream: RestoredStream, state: StreamState, arrived: number): Cause[] {
   const { summary, sent } = stream;
   const limits = removalsByLimits(stream).map((removal) => ({
     removal,
     cause: removal.cause,
-    most: removal.messages + pushedOut(removal, stream, state, came),
+    most: removal.messages + countEvicted(removal, stream, state, arrived),
   }));
   const oldest = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
   const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
@@ -60,9 +60,9 @@ function causesOf(stream: RestoredStream, state: StreamState, came: number): Cau
   return [
     ...oldest.sort((a, b) => b.most - a.most).slice(0, 1),
     ...perSubject,
-    taken(stream),
+    consumerRemovals(stream),
     // An overdue schedule fires during the restore, and the message that it stores replaces it.
-    { most: sent['allow_msg_schedules'] === true ? Math.max(0, came) : 0, cause: 'message schedules fired' },
+    { most: sent['allow_msg_schedules'] === true ? Math.max(0, arrived) : 0, cause: 'message schedules fired' },
     {
       most: expires ? (summary.expiring ?? 0) : 0,
       cause: 'per-message TTLs have expired',
@@ -71,21 +71,21 @@ function causesOf(stream: RestoredStream, state: StreamState, came: number): Cau
 }
 
 /** Returns the maximum number of additional messages that a limit removes because new messages have arrived. */
-function pushedOut({ field, messages }: Removal, { summary, sent }: RestoredStream, state: StreamState, came: number) {
-  if (came <= 0) return 0;
+function countEvicted({ field, messages }: LimitRemoval, { summary, sent }: RestoredStream, state: StreamState, arrived: number) {
+  if (arrived <= 0) return 0;
   const all = summary.messages;
   switch (field) {
     case 'max_msgs':
-      return Math.max(0, all + came - Number(sent.max_msgs)) - messages;
+      return Math.max(0, all + arrived - Number(sent.max_msgs)) - messages;
     case 'max_msgs_per_subject':
-      return came;
+      return arrived;
     case 'max_age':
       // New messages are younger than every archived message, so they can expire only if all archived messages have.
-      return messages === all ? came : 0;
+      return messages === all ? arrived : 0;
     case 'max_bytes': {
       // The size of the new messages is unknown, but they evict older ones only if the stream is full.
       const largest = Math.max(0, ...(summary.spread?.parts ?? []).map(({ bytes }) => bytes));
-      return state.bytes + largest > Number(sent.max_bytes) ? all + came - messages : 0;
+      return state.bytes + largest > Number(sent.max_bytes) ? all + arrived - messages : 0;
     }
   }
 }
@@ -95,11 +95,11 @@ function pushedOut({ field, messages }: Removal, { summary, sent }: RestoredStre
  * index of a stream that was backed up while in use can record later sequences than the saved messages. Servers from
  * 2.12 on discard those sequences if the stream is replicated or has `persist_mode: async`.
  */
-function whyEarlier({ summary }: RestoredStream): string | undefined {
+function explainLowerSequence({ summary }: RestoredStream): string | undefined {
   return summary.exact ? undefined : 'the archive lacks messages that arrived while it was created';
 }
 
-function whyMore({ summary }: RestoredStream): string | undefined {
+function explainExtraMessages({ summary }: RestoredStream): string | undefined {
   return summary.exact ? undefined : 'the archive does not record all deletions';
 }
 
@@ -109,7 +109,7 @@ function whyMore({ summary }: RestoredStream): string | undefined {
  * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
  * of every consumer.
  */
-function taken({ summary, sent, consumers }: RestoredStream): Cause {
+function consumerRemovals({ summary, sent, consumers }: RestoredStream): Cause {
   const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
   let [since, before] = [0, 0];
   if (sent.retention === 'workqueue' || sent.retention === 'interest') {

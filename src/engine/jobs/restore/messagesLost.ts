@@ -69,7 +69,7 @@ async function findFirstNewer(
 ): Promise<bigint | undefined> {
   if (timeOf(state.firstTime) > backupEnd) return state.firstSeq;
   // A reply above max_payload closes a leaf connection (2.11+), so messages are not read across one.
-  if (!api.answersItself) return undefined;
+  if (!api.isHandledLocally) return undefined;
   try {
     // Binary search. If the stream continues the backup, the first read is enough.
     let [low, high] = [state.firstSeq, estimate > state.firstSeq ? estimate : state.lastSeq];

@@ -14,35 +14,35 @@ export type NewNames = ReadonlyMap<string, string>;
  * @throws BackupError `invalidOption` if a new name is invalid or duplicated, or applies to a stream that is not
  * restored.
  */
-export function newNamesOf(
+export function resolveNewNames(
   { renameTo, existing }: Pick<RestoreRequest, 'renameTo' | 'existing'>,
   chosen: readonly SourceStream[],
 ): NewNames {
   if (renameTo === undefined) return new Map();
-  if (existing === 'update') throw refused('cannot be used together with "existing": "update"');
-  const names = new Map(typeof renameTo === 'string' ? ofOnly(renameTo, chosen) : Object.entries(renameTo));
+  if (existing === 'update') throw invalidRenameError('cannot be used together with "existing": "update"');
+  const names = new Map(typeof renameTo === 'string' ? renameSingleStream(renameTo, chosen) : Object.entries(renameTo));
   for (const [from, to] of names) {
     const problem = entityNameProblem(to);
     if (problem !== undefined)
-      throw refused(
+      throw invalidRenameError(
         `renames stream ${from} to ${JSON.stringify(to)}, which is not a valid stream name because it ${problem}`,
       );
     if (!chosen.some(({ name }) => name === from))
-      throw refused(`refers to stream ${from}, which is not being restored`);
+      throw invalidRenameError(`refers to stream ${from}, which is not being restored`);
   }
   const given = chosen.map(({ name }) => names.get(name) ?? name);
-  const twice = given.find((name, index) => given.indexOf(name) !== index);
-  if (twice !== undefined) throw refused(`results in two streams named ${twice}`);
+  const duplicate = given.find((name, index) => given.indexOf(name) !== index);
+  if (duplicate !== undefined) throw invalidRenameError(`results in two streams named ${duplicate}`);
   return names;
 }
 
-function ofOnly(to: string, chosen: readonly SourceStream[]): [string, string][] {
+function renameSingleStream(to: string, chosen: readonly SourceStream[]): [string, string][] {
   const [only, ...others] = chosen;
   if (only !== undefined && others.length === 0) return [[only.name, to]];
-  throw refused(`specifies one name for ${chosen.length} streams. Use an object that maps each stream to its new name`);
+  throw invalidRenameError(`specifies one name for ${chosen.length} streams. Use an object that maps each stream to its new name`);
 }
 
-function refused(what: string): BackupError {
+function invalidRenameError(what: string): BackupError {
   return new BackupError('invalidOption', `The option "renameTo" ${what}.`, { option: 'renameTo' });
 }
 
@@ -54,11 +54,11 @@ function refused(what: string): BackupError {
 export function renameWarnings(before: StreamConfig, config: StreamConfig, names: NewNames): string[] {
   // A mirror's messages have the subjects of its origin.
   const from = relatedStreamName({ kind: 'stream', config: before }) ?? before.name;
-  return [...(names.has(before.name) ? ofBuckets(from, config) : []), ...ofReaders(config, names)];
+  return [...(names.has(before.name) ? renamedBucketWarnings(from, config) : []), ...renamedOriginWarnings(config, names)];
 }
 
 /** Returns a warning for each renamed origin, because a mirror or sourcing stream keeps reading the old name. */
-function ofReaders(config: StreamConfig, names: NewNames): string[] {
+function renamedOriginWarnings(config: StreamConfig, names: NewNames): string[] {
   return [...new Set(originsOf(config))].flatMap((origin) => {
     const now = names.get(origin) ?? origin;
     // A copy that is configured to mirror the original stream is meant to read the old name.
@@ -71,7 +71,7 @@ function ofReaders(config: StreamConfig, names: NewNames): string[] {
   });
 }
 
-function ofBuckets(from: string, { name }: StreamConfig): string[] {
+function renamedBucketWarnings(from: string, { name }: StreamConfig): string[] {
   if (name === from) return [];
   const [, kind] = /^(KV|OBJ)_/.exec(from) ?? [];
   if (kind === undefined) return [];

@@ -1,15 +1,15 @@
 import { BackupError, toBackupError } from '../../errors';
-import { whileRead } from '../../backupSet/manifest/readSigns';
+import { withReadLock } from '../../backupSet/manifest/readLocks';
 import type { SourceStream } from '../../backupSet/read/source';
 import { AccountStreams } from '../../config/verdict/server/accountStreams';
-import { originsFirst } from '../../config/names/feeds';
+import { sortOriginsFirst } from '../../config/names/feeds';
 import { connectServer } from '../../nats/connection/connect';
 import { assertOwnAccount } from '../../nats/api/importedApi';
-import { JetStreamApi, requestsAtOnce } from '../../nats/api/jetstreamApi';
+import { JetStreamApi, maxConcurrentApiRequests } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/inParallel';
-import { inTurns, Turns } from '../../util/turns';
+import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
 import { toStreamState } from '../../nats/api/replies';
-import { askAll, isAnswered, type ServerAnswers } from '../configuration/plan/askAbout';
+import { validateAllOnServer, canValidateOnServer, type ServerValidations } from '../configuration/plan/validateOnServer';
 import { assertSpelling } from '../configuration/plan/overrides';
 import { findOperationWarnings } from '../replace/record/operationWarnings';
 import { checkAgainstServer } from './checks/checkAgainstServer';
@@ -18,9 +18,9 @@ import { configToSend } from './checks/configToSend';
 import { storedBytes, sumOfBytes } from './checks/storedBytes';
 import type { StoredBytes, TargetServer } from './checks/targetServer';
 import { warnOfDependents } from './dependents';
-import { interestAtRisk } from './interest';
-import { newNamesOf, renameWarnings, type NewNames } from './newNames';
-import { accountWithout, asReplacement, givingWay } from './replacement';
+import { interestRetentionWarnings } from './interest';
+import { resolveNewNames, renameWarnings, type NewNames } from './newNames';
+import { accountWithout, asReplacement, partitionReplacedStreams } from './replacement';
 import { listAfterElections } from './listAfterElections';
 import { planOverMissingStream } from './lostStreams';
 import { planOutputs } from './outputs';
@@ -40,7 +40,7 @@ import { runEvents } from '../run/runEvents';
 import { knownServer } from '../run/knownServer';
 import { planUpdates } from './updateExisting';
 import { figuresOf } from '../verify/archiveFigures';
-import { assigned } from '../run/unanswered';
+import { assignedStreamsOf } from '../run/streamAvailability';
 
 /**
  * Plans a restore: verifies each selected archive to its last record and checks whether the server would accept it.
@@ -50,18 +50,18 @@ import { assigned } from '../run/unanswered';
  * canceled.
  */
 export function planRestore(request: RestoreRequest, signal: AbortSignal): AsyncGenerator<PlanEvent, void> {
-  return runEvents((emit) => whileRead(request.source, () => makePlan(request, emit, signal), signal));
+  return runEvents((emit) => withReadLock(request.source, () => createPlan(request, emit, signal), signal));
 }
 
 /**
- * Warning for standalone servers. It concerns other clients, because `ServerTurns` already serializes the runs on this
+ * Warning for standalone servers. It concerns other clients, because `ServerLock` already serializes the runs on this
  * machine.
  */
 const restoresAlone = 'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
 
 type Emit = (event: PlanEvent) => void;
 
-async function makePlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
+async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
   assertSpelling('config', request.overrides.config);
   return await withWorkers(request.workerFile, 'verify', (pool) => planWith(pool, request, emit, signal));
 }
@@ -73,7 +73,7 @@ async function planWith(
   signal: AbortSignal,
 ): Promise<RestorePlan> {
   const { chosen, absent, warnings, context } = await chooseStreams(request);
-  const names = newNamesOf(request, chosen);
+  const names = resolveNewNames(request, chosen);
   const newName = ({ name }: SourceStream) => names.get(name) ?? name;
   const connection = await connectServer(request.settings, { purpose: 'shared', signal });
   try {
@@ -81,8 +81,8 @@ async function planWith(
     const toReplace = new Set(request.existing === 'replace' ? chosen.map(newName) : []);
     const found = await listAfterElections(api, toReplace, signal);
     const { account, listing } = found;
-    await api.hearLeaders(listing.streams);
-    const { going, staying } = givingWay(toReplace, listing.streams);
+    await api.detectLeaderVersions(listing.streams);
+    const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
     const listed = new Set(staying.map(({ config }) => config.name));
     const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
     const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
@@ -95,10 +95,10 @@ async function planWith(
       rules: api.rules,
       apiPrefix: request.settings.apiPrefix,
       clustered: api.clustered,
-      ...(api.answersItself ? { maxPayload: api.server.maxPayload } : {}),
+      ...(api.isHandledLocally ? { maxPayload: api.server.maxPayload } : {}),
       account: accountWithout(account, going),
       // Includes the streams to be replaced, because each one exists until its own replacement starts.
-      streams: new AccountStreams([...assigned(listing), ...before].map(({ config }) => config)),
+      streams: new AccountStreams([...assignedStreamsOf(listing), ...before].map(({ config }) => config)),
       present: new Set([...listed, ...listing.missing]),
       unanswered: new Set(listing.missing),
       placements: replicasByPlacement(listing.streams.map(({ config }) => config)),
@@ -107,12 +107,12 @@ async function planWith(
       now: new Date(),
     };
     const isOwnBackup = context === request.settings.context;
-    const toSend = await inTurns(verified, (each) => prepare(each, names, request, server, isOwnBackup));
+    const toSend = await mapYielding(verified, (each) => prepare(each, names, request, server, isOwnBackup));
     const answers = request.askServer === false ? server.answers : await askServer(api, toSend, server, signal);
-    const judged = await planStreams(toSend, request, { ...server, answers });
-    const warned = await warnOfDependents(api, judged, request.before ?? [], staying);
+    const checked = await planStreams(toSend, request, { ...server, answers });
+    const warned = await warnOfDependents(api, checked, request.before ?? [], staying);
     const replaced = new Map(going.map((live) => [live.config.name, live]));
-    const planned = await inParallel(warned, requestsAtOnce, async (stream) => {
+    const planned = await inParallel(warned, maxConcurrentApiRequests, async (stream) => {
       const live = replaced.get(stream.name);
       if (server.unanswered.has(stream.name)) return planOverMissingStream(stream, request, found, server);
       return live === undefined ? stream : await asReplacement(api, stream, live, listing.streams, request);
@@ -189,13 +189,13 @@ async function askServer(
   toSend: readonly Prepared[],
   { present }: TargetServer,
   signal: AbortSignal,
-): Promise<ServerAnswers> {
-  const wanted = toSend.flatMap((each) => ('upload' in each && !present.has(each.name) ? [each.upload.config] : []));
-  const questions = await inTurns(wanted, (config) => {
+): Promise<ServerValidations> {
+  const newConfigs = toSend.flatMap((each) => ('upload' in each && !present.has(each.name) ? [each.upload.config] : []));
+  const questions = await mapYielding(newConfigs, (config) => {
     const question = { kind: 'stream' as const, stream: config.name, wanted: config, changed: [] };
-    return isAnswered(api, 'stream', config) ? [question] : [];
+    return canValidateOnServer(api, 'stream', config) ? [question] : [];
   });
-  return (await askAll(api, questions.flat(), signal)).answers;
+  return (await validateAllOnServer(api, questions.flat(), signal)).answers;
 }
 
 /** Plans the streams in restore order, so that each is checked against those restored before it. */
@@ -205,11 +205,11 @@ async function planStreams(
   server: TargetServer,
 ): Promise<PlannedStream[]> {
   let { planned: bytes } = server;
-  const ordered = originsFirst(toSend, (each) => ('upload' in each ? each.upload.source.config : { name: each.name }));
+  const ordered = sortOriginsFirst(toSend, (each) => ('upload' in each ? each.upload.source.config : { name: each.name }));
   const streams: PlannedStream[] = [];
-  const turns = new Turns();
+  const yielder = new EventLoopYielder();
   for (const each of ordered) {
-    await turns.next();
+    await yielder.yieldIfDue();
     const planned =
       'error' in each
         ? { ...each, ...refusedStream(each.name, each.error) }
@@ -239,8 +239,8 @@ async function planStream(
     const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
     const check = await checkAgainstServer(toRestore, server);
     const gap = source.manifestEntry?.error?.message;
-    const lacking = gap === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${gap}`];
-    const atRisk = [lacking, interestAtRisk(upload)].flat();
+    const incompleteWarnings = gap === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${gap}`];
+    const atRisk = [incompleteWarnings, interestRetentionWarnings(upload)].flat();
     return { ...base, ...check, action: 'restore', warnings: [...warnings, ...atRisk, ...check.warnings] };
   } catch (error) {
     const refused = refusedStream(name, toBackupError(error));

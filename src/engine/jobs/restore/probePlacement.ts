@@ -27,13 +27,13 @@ export async function probePlacement(api: JetStreamApi, { name, upload }: Planne
     await api.createStream(probe);
   } catch (thrown) {
     const error = toBackupError(thrown);
-    if (error.serverCode === serverCodes.noPeers) throw notPlaceable(name, replicas, error, probeName);
+    if (error.serverCode === serverCodes.noPeers) throw placementError(name, replicas, error, probeName);
     if (error.serverCode !== undefined || error.code === 'permissionDenied') return;
   }
   await api.deleteStream(probeName).catch(() => undefined);
 }
 
-function notPlaceable(stream: string, replicas: number, cause: BackupError, probeName: string): BackupError {
+function placementError(stream: string, replicas: number, cause: BackupError, probeName: string): BackupError {
   const reason = cause.message.replace(`Creating stream ${probeName}: `, '');
   const text =
     `The cluster cannot place ${countOf(replicas, 'replica')} of stream ${stream}: ${reason} ` +

@@ -3,10 +3,10 @@ import type { ConsumerInfo, ConsumerPosition, ConsumerSnapshot, SequencePair, St
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
 import type { Difference, Explained, StreamFigures } from '../../results';
-import { judgeMessages, type RestoredStream } from './messageCauses';
-import { firstWanted, goesOnAfter, isWorkQueue } from './recreateConsumers';
+import { explainMessageDifference, type RestoredStream } from './messageCauses';
+import { configuredStartSequence, resumeAfterSequence, isWorkQueue } from './recreateConsumers';
 import type { PlannedUpload } from './restorePlan';
-import { forgetsSequences } from '../run/announced';
+import { hasLostLastSequence } from '../run/announcedState';
 import { hasNoConsumers } from '../run/hasNoConsumers';
 import { figuresOfState } from '../verify/archiveFigures';
 
@@ -17,7 +17,7 @@ import { figuresOfState } from '../verify/archiveFigures';
 const consumersSettleMs = 10_000;
 
 /** The server's reply to a successful restore. */
-export interface RestoreAnswer {
+export interface RestoreSuccessReply {
   state: StreamState;
   /** Milliseconds by which the server's clock is ahead of this machine's. */
   clockAhead: number;
@@ -38,17 +38,17 @@ export async function readBack(
   api: JetStreamApi,
   expected: StreamFigures,
   upload: PlannedUpload,
-  answer: RestoreAnswer,
+  answer: RestoreSuccessReply,
 ): Promise<ReadBack> {
-  let least = Infinity;
+  let minUnsettled = Infinity;
   let deadline = Infinity;
   for (;;) {
     // A listing waits 4 seconds for a consumer that has no leader yet, so the result is dated by its start time.
     const startedAt = performance.now();
     const { unsettled, ...found } = await readOnce(api, expected, upload, answer);
     if (unsettled === 0 || !api.clustered) return found;
-    if (unsettled < least) {
-      least = unsettled;
+    if (unsettled < minUnsettled) {
+      minUnsettled = unsettled;
       deadline = performance.now() + consumersSettleMs;
     }
     if (startedAt > deadline) return found;
@@ -61,7 +61,7 @@ async function readOnce(
   api: JetStreamApi,
   expected: StreamFigures,
   upload: PlannedUpload,
-  answer: RestoreAnswer,
+  answer: RestoreSuccessReply,
 ): Promise<ReadBack & { unsettled: number }> {
   const { source, summary, config: sent } = upload;
   const recreated = source.missingConsumers;
@@ -73,7 +73,7 @@ async function readOnce(
   const live = new Map(consumers.map((consumer) => [consumer.name, consumer]));
   const positions = summary.consumers.map((saved) => {
     const found = live.get(saved.name);
-    const because = found === undefined ? undefined : whyElsewhere(saved.position, found.position, state.firstSeq);
+    const because = found === undefined ? undefined : explainPositionChange(saved.position, found.position, state.firstSeq);
     return { because, differences: comparePosition(saved, found, state.firstSeq) };
   });
   const restored = [
@@ -85,8 +85,8 @@ async function readOnce(
   );
   const known = new Set([...summary.consumers, ...recreated].map(({ name }) => name));
   const others = consumers.filter(({ name }) => !known.has(name));
-  const judged = { summary, sent, consumers, now: Date.now() + answer.clockAhead, rules: api.rules };
-  const messages = compareMessages(judged, expected, answer.state, state);
+  const restoredStream = { summary, sent, consumers, now: Date.now() + answer.clockAhead, rules: api.rules };
+  const messages = compareMessages(restoredStream, expected, answer.state, state);
   const differences = [
     ...messages.differences,
     ...difference('consumers', expected.consumers, actual.consumers),
@@ -105,19 +105,19 @@ async function readOnce(
  * Compares both the state in the restore reply and the current state with the archive. Each is evaluated separately, so
  * that newer messages cannot hide a loss.
  */
-function compareMessages(stream: RestoredStream, expected: StreamFigures, answered: StreamState, state: StreamState) {
+function compareMessages(stream: RestoredStream, expected: StreamFigures, replyState: StreamState, state: StreamState) {
   const figures = compareFigures(expected, figuresOfState(state), comparableFigures(stream.sent.storage === 'memory'));
-  const first = judgeMessages(stream, expected, answered);
-  const now = judgeMessages(stream, expected, state);
+  const first = explainMessageDifference(stream, expected, replyState);
+  const now = explainMessageDifference(stream, expected, state);
   const lost = !first.same && first.why === undefined;
-  const atOnce = lost ? difference('messages immediately after the restore', expected.messages, answered.messages) : [];
+  const replyDifferences = lost ? difference('messages immediately after the restore', expected.messages, replyState.messages) : [];
   const because = now.same ? undefined : now.why;
   if (because !== undefined) {
-    return { lost, differences: atOnce, explained: figures.map((each) => ({ ...each, because })) };
+    return { lost, differences: replyDifferences, explained: figures.map((each) => ({ ...each, because })) };
   }
   // For an inexact archive, the byte count and first sequence are only approximate.
   const known = now.same && !stream.summary.exact ? [] : figures;
-  return { lost, differences: [...known, ...(known.length === 0 ? atOnce : [])], explained: [] };
+  return { lost, differences: [...known, ...(known.length === 0 ? replyDifferences : [])], explained: [] };
 }
 
 /** Returns the statistics that can be compared. Memory storage counts bytes differently from an archive. */
@@ -141,9 +141,9 @@ function comparePosition(saved: ConsumerSnapshot, live: ConsumerInfo | undefined
   if (isMovedToFirst(saved, live, firstSeq)) return [];
   // Treat all positions before the first message as equal, because a server may report any of them (seen for unused
   // consumers with three replicas).
-  const place = ({ consumer, stream }: SequencePair) => `${consumer} ${stream < firstSeq ? firstSeq - 1n : stream}`;
+  const normalize = ({ consumer, stream }: SequencePair) => `${consumer} ${stream < firstSeq ? firstSeq - 1n : stream}`;
   const compare = (what: string, expected: SequencePair, actual: SequencePair) =>
-    place(expected) === place(actual)
+    normalize(expected) === normalize(actual)
       ? []
       : difference(`consumer ${saved.name}: ${what}`, pair(expected), pair(actual));
   return [
@@ -154,23 +154,23 @@ function comparePosition(saved: ConsumerSnapshot, live: ConsumerInfo | undefined
 }
 
 /** Explains why a consumer's position differs from the backup. Returns undefined if there is no explanation. */
-function whyElsewhere(saved: ConsumerPosition, live: ConsumerPosition, firstSeq: bigint): string | undefined {
+function explainPositionChange(saved: ConsumerPosition, live: ConsumerPosition, firstSeq: bigint): string | undefined {
   if (live.delivered.consumer > saved.delivered.consumer) return 'the consumer has been used since the backup';
   // Measured on 2.15.2: the messages above the ack floor are redelivered.
-  const beginsAgain = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
-  if (beginsAgain && saved.ackFloor.stream < firstSeq - 1n) {
+  const isReset = live.delivered.consumer === 0n && live.delivered.stream < firstSeq;
+  if (isReset && saved.ackFloor.stream < firstSeq - 1n) {
     return 'its ack floor was before the first message, so the server restarted it from that message';
   }
-  const isThere = live.delivered.consumer === saved.delivered.consumer;
-  const waits = live.ackFloor.consumer < saved.ackFloor.consumer || live.ackPending > saved.ackPending;
-  if (!isThere || waits) return undefined;
+  const isSameDelivered = live.delivered.consumer === saved.delivered.consumer;
+  const hasMorePending = live.ackFloor.consumer < saved.ackFloor.consumer || live.ackPending > saved.ackPending;
+  if (!isSameDelivered || hasMorePending) return undefined;
   // Servers also save pending acknowledgments for messages that no longer exist.
   return live.ackPending < saved.ackPending ? 'its pending messages were acknowledged or no longer exist' : undefined;
 }
 
 function forgottenSequences({ source, summary }: PlannedUpload, state: StreamState): Explained[] {
   const announced = toStreamState(source.state);
-  if (!forgetsSequences(summary, announced) || state.lastSeq >= announced.lastSeq) return [];
+  if (!hasLostLastSequence(summary, announced) || state.lastSeq >= announced.lastSeq) return [];
   const [lost] = difference('lastSeq', String(announced.lastSeq), String(state.lastSeq));
   return lost === undefined ? [] : [{ ...lost, because: 'the original server had not saved this sequence' }];
 }
@@ -200,14 +200,14 @@ export function compareStart(
   const { delivered } = live.position;
   if (workQueue || delivered.consumer > 0n) return [];
   // All positions before the first message are equivalent.
-  const place = (seq: bigint) => String(seq < firstSeq ? firstSeq - 1n : seq);
+  const normalize = (seq: bigint) => String(seq < firstSeq ? firstSeq - 1n : seq);
   // A consumer that never received a message may have advanced past messages that its filter excludes. It misses
   // nothing if it resumes at its configured start.
-  const beforeStart = firstWanted(saved.config) - 1n;
+  const beforeStart = configuredStartSequence(saved.config) - 1n;
   const { consumer: given, stream: passed } = saved.position.delivered;
-  const onlyPassed = given === 0n && saved.config['deliver_policy'] === 'by_start_sequence' && passed >= beforeStart;
-  if (onlyPassed && place(delivered.stream) === place(beforeStart)) return [];
-  return difference(`consumer ${saved.name}: resumes after`, place(goesOnAfter(saved)), place(delivered.stream));
+  const hasOnlySkipped = given === 0n && saved.config['deliver_policy'] === 'by_start_sequence' && passed >= beforeStart;
+  if (hasOnlySkipped && normalize(delivered.stream) === normalize(beforeStart)) return [];
+  return difference(`consumer ${saved.name}: resumes after`, normalize(resumeAfterSequence(saved)), normalize(delivered.stream));
 }
 
 function difference(what: string, expected: string | number, actual: string | number): Difference[] {

@@ -6,7 +6,7 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 /**
  * Deliver policies that start at the same message in a restored stream, and that are compatible with a consumer reset.
  */
-const steady = new Set<JsonValue>(['all', 'by_start_sequence', 'by_start_time']);
+const stableDeliverPolicies = new Set<JsonValue>(['all', 'by_start_sequence', 'by_start_time']);
 
 /**
  * Creates the consumers that a snapshot omitted. Each resumes after its ack floor, so messages acknowledged above the
@@ -25,12 +25,12 @@ export async function recreateConsumers(
   const toMove: ConsumerSnapshot[] = [];
   for (const consumer of missing) {
     const which = `Consumer ${consumer.name} of ${stream.name} was not in the archive`;
-    const way = wayOf(api, stream, consumer);
-    const [config, words] = configFor(consumer, way);
+    const strategy = chooseStrategy(api, stream, consumer);
+    const [config, resumeText] = configFor(consumer, strategy);
     try {
       await api.createConsumer(stream.name, config);
-      if (way === 'move') toMove.push(consumer);
-      notes.push(`${which} and was recreated. It resumes ${words}.`);
+      if (strategy === 'move') toMove.push(consumer);
+      notes.push(`${which} and was recreated. It resumes ${resumeText}.`);
     } catch (error) {
       notes.push(`${which} and could not be created: ${messageOf(error)}`);
     }
@@ -56,37 +56,37 @@ export function isWorkQueue({ retention }: StreamConfig): boolean {
   return retention === 'workqueue';
 }
 
-type Way = 'workQueue' | 'asItWas' | 'move' | 'start';
+type RecreationStrategy = 'workQueue' | 'asItWas' | 'move' | 'start';
 
-function wayOf({ rules }: JetStreamApi, stream: StreamConfig, { config, position }: ConsumerSnapshot): Way {
+function chooseStrategy({ rules }: JetStreamApi, stream: StreamConfig, { config, position }: ConsumerSnapshot): RecreationStrategy {
   if (isWorkQueue(stream)) return 'workQueue';
-  if (!steady.has(config['deliver_policy'] ?? 'all')) return 'start';
+  if (!stableDeliverPolicies.has(config['deliver_policy'] ?? 'all')) return 'start';
   // The consumer was created after the stream was saved. It would skip messages published after the restore, up to its
   // configured start.
-  if (firstWanted(config) > position.delivered.stream + 1n) return 'start';
+  if (configuredStartSequence(config) > position.delivered.stream + 1n) return 'start';
   if (position.delivered.consumer === 0n) return 'asItWas';
   // A push consumer would deliver all its messages before it could be reset.
   return rules.consumerResets && config['deliver_subject'] === undefined ? 'move' : 'start';
 }
 
 /** Returns the configuration to create a consumer with, and a description of where it resumes. */
-function configFor(consumer: ConsumerSnapshot, way: Way): [ConsumerConfig, string] {
+function configFor(consumer: ConsumerSnapshot, strategy: RecreationStrategy): [ConsumerConfig, string] {
   const config = withoutServerMetadata(consumer.config);
   const start = startOf(consumer);
-  if (way === 'asItWas') return [config, 'at its original start position, because it had not been used'];
-  if (way === 'move') return [config, `at sequence ${start}`];
+  if (strategy === 'asItWas') return [config, 'at its original start position, because it had not been used'];
+  if (strategy === 'move') return [config, `at sequence ${start}`];
   const rest: JsonObject = { ...config };
   delete rest['opt_start_time'];
   delete rest['opt_start_seq'];
   // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
   // already removed.
-  if (way === 'workQueue')
+  if (strategy === 'workQueue')
     return [{ ...rest, deliver_policy: 'all' }, 'with the messages that remain in the work queue'];
   return [{ ...rest, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
 }
 
 function startOf(consumer: ConsumerSnapshot): bigint {
-  return goesOnAfter(consumer) + 1n;
+  return resumeAfterSequence(consumer) + 1n;
 }
 
 /**
@@ -94,18 +94,18 @@ function startOf(consumer: ConsumerSnapshot): bigint {
  * nats-server 2.9.10 reports an ack floor of 0 until the first acknowledgment, so the configured start is used then, if
  * it is known.
  */
-export function goesOnAfter({ config, position }: ConsumerSnapshot): bigint {
+export function resumeAfterSequence({ config, position }: ConsumerSnapshot): bigint {
   const { delivered, ackFloor } = position;
   const isUnused = delivered.consumer === 0n;
   // An unused consumer with deliver policy `all` starts at the stream's current first message.
   if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
-  const beforeStart = firstWanted(config) - 1n;
+  const beforeStart = configuredStartSequence(config) - 1n;
   const done = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
   return isUnused || done > delivered.stream ? delivered.stream : done;
 }
 
 /** Returns the start sequence of a consumer configuration, or 1 if it has none. */
-export function firstWanted({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
-  const named = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
-  return named ? BigInt(start) : 1n;
+export function configuredStartSequence({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
+  const hasStartSequence = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
+  return hasStartSequence ? BigInt(start) : 1n;
 }

@@ -3,13 +3,13 @@ import type { AccountInfo, StreamConfig, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { planIntakeWarnings } from '../replace/intake/intakeWarnings';
 import { checkClusterSize } from './checks/checkClusterSize';
-import { whereOf } from './checks/checkPlacement';
+import { describeStreamPlacement } from './checks/checkPlacement';
 import { describeConsumerChanges } from './consumerChanges';
 import { describeMessagesLost, findNewerMessages } from './messagesLost';
 import { refusePlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
 
 /** Splits the listed streams into those that a backup replaces and those that are kept. */
-export function givingWay(
+export function partitionReplacedStreams(
   names: ReadonlySet<string>,
   streams: readonly StreamInfo[],
 ): { going: StreamInfo[]; staying: StreamInfo[] } {
@@ -72,6 +72,6 @@ export async function asReplacement(
 function provesPlacement({ config, cluster }: StreamInfo, wanted: StreamConfig): boolean {
   const online = 1 + (cluster?.replicas.filter(({ offline }) => !offline).length ?? 0);
   const isSameStorage = (wanted.storage ?? 'file') === (config.storage ?? 'file');
-  const isSamePlace = whereOf(wanted) === '' || whereOf(wanted) === whereOf(config);
+  const isSamePlace = describeStreamPlacement(wanted) === '' || describeStreamPlacement(wanted) === describeStreamPlacement(config);
   return (wanted.num_replicas ?? 1) <= online && isSameStorage && isSamePlace;
 }

@@ -1,7 +1,7 @@
 import type { FileIdentity } from '../../disk/archiveFile';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import type { SourceStream } from '../../backupSet/read/source';
-import { originsFirst } from '../../config/names/feeds';
+import { sortOriginsFirst } from '../../config/names/feeds';
 import { BackupError, toPlainError, type PlainError } from '../../errors';
 import type { ArchiveSummary, ConnectionSettings, JsonObject, StreamConfig } from '../../model';
 import type { RunEvent } from '../../progress';
@@ -133,7 +133,7 @@ export interface RestorePlan {
  *
  * @throws BackupError `notABackup` if neither the archive nor a file next to it contains a configuration.
  */
-export function readable(source: SourceStream, summary: ArchiveSummary): ReadableSource {
+export function toReadableSource(source: SourceStream, summary: ArchiveSummary): ReadableSource {
   const { archivePath = '' } = source;
   const config = source.config ?? summary.config;
   if (config === undefined) {
@@ -175,8 +175,8 @@ export interface ChosenStreams {
 export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'streams'>): Promise<ChosenStreams> {
   const source = await inspectSource(request.source);
   const warnings = [
-    ...(source.problem === undefined ? [] : [withoutManifest(source.problem)]),
-    ...withoutData(source.configurationOnly ?? []),
+    ...(source.problem === undefined ? [] : [missingManifestWarning(source.problem)]),
+    ...missingDataWarnings(source.configurationOnly ?? []),
   ];
   const context = source.manifest?.context;
   if (request.streams === undefined && source.streams.length === 0) {
@@ -184,17 +184,17 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
     throw source.problem ?? new BackupError('notABackup', text);
   }
   if (request.streams === undefined) return { chosen: inOrder(source.streams), absent: [], warnings, context };
-  const asked = new Set(request.streams);
-  const found = source.streams.filter((stream) => asked.has(stream.name));
-  for (const stream of found) asked.delete(stream.name);
-  const absent = [...asked].map((name) => {
-    const held = source.streams.map((stream) => stream.name).join(', ') || 'none';
+  const requested = new Set(request.streams);
+  const found = source.streams.filter((stream) => requested.has(stream.name));
+  for (const stream of found) requested.delete(stream.name);
+  const absent = [...requested].map((name) => {
+    const availableNames = source.streams.map((stream) => stream.name).join(', ') || 'none';
     if (source.configurationOnly?.includes(name) === true) {
       const next = 'Restore its configuration instead.';
       const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${next}`;
       return refusedStream(name, new BackupError('notABackup', text));
     }
-    const text = `Stream ${name} is not in ${request.source}. Available streams: ${held}.`;
+    const text = `Stream ${name} is not in ${request.source}. Available streams: ${availableNames}.`;
     return refusedStream(name, new BackupError('streamNotFound', text));
   });
   return { chosen: inOrder(found), absent, warnings, context };
@@ -204,7 +204,7 @@ export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'st
  * Returns the warning for an unreadable manifest. Archives can still be verified on their own, but the information that
  * only the manifest holds is lost.
  */
-function withoutManifest(problem: BackupError): string {
+function missingManifestWarning(problem: BackupError): string {
   return (
     `The backup set's manifest cannot be read. Any consumers that the snapshot omitted will not be created, and the ` +
     `archive's expected SHA-256 is unknown: ${problem.message}`
@@ -215,7 +215,7 @@ function withoutManifest(problem: BackupError): string {
  * Returns the warning for streams that have no data. `nats backup` wrote the data of all streams to the same file, so
  * only the last stream's data remains.
  */
-function withoutData(streams: readonly string[]): string[] {
+function missingDataWarnings(streams: readonly string[]): string[] {
   if (streams.length === 0) return [];
   const named =
     streams.length > 10 ? `${streams.slice(0, 10).join(', ')} and ${streams.length - 10} more` : streams.join(', ');
@@ -242,7 +242,7 @@ export function refusePlanned(planned: PlannedStream, error: BackupError): Plann
 }
 
 /** Returns the initial result of a planned stream, before anything is restored. */
-export function notRestored(planned: PlannedStream): StreamRestoreResult {
+export function notRestoredResult(planned: PlannedStream): StreamRestoreResult {
   return {
     name: planned.renamedFrom ?? planned.name,
     restoredAs: planned.name,
@@ -258,5 +258,5 @@ export function notRestored(planned: PlannedStream): StreamRestoreResult {
 }
 
 function inOrder(streams: readonly SourceStream[]): SourceStream[] {
-  return originsFirst(streams, (stream) => stream.config ?? { name: stream.name });
+  return sortOriginsFirst(streams, (stream) => stream.config ?? { name: stream.name });
 }

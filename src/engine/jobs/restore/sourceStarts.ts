@@ -2,9 +2,9 @@ import type { ArchiveSummary, JsonObject, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { bigintOf, textOf } from '../../nats/api/replies';
 import { positionInArchive } from '../../nats/api/sourcePosition';
-import { firstSince, streamIdentity } from '../../nats/api/streamAge';
+import { findFirstSequenceSince, streamIdentity } from '../../nats/api/streamIdentity';
 import type { Explained, StreamRestoreResult } from '../../results';
-import { startsOver } from './restoredReaders';
+import { mayRecopySource } from './restoredReaders';
 import type { PlannedStream, PlannedUpload } from './restorePlan';
 
 /**
@@ -24,29 +24,29 @@ type SourceStarts = ReadonlyMap<number, bigint>;
  *
  * @throws BackupError if an origin exists but cannot be read. Nothing was sent in that case.
  */
-export async function goOnReading(
+export async function restoreWithSourceStarts(
   api: JetStreamApi,
   planned: PlannedStream,
-  restoreIt: (planned: PlannedStream) => Promise<StreamRestoreResult>,
+  restoreStream: (planned: PlannedStream) => Promise<StreamRestoreResult>,
 ): Promise<StreamRestoreResult> {
   const { upload } = planned;
-  const starts = upload === undefined ? new Map<number, bigint>() : await startsOf(api, upload);
-  if (upload === undefined || starts.size === 0) return await restoreIt(planned);
+  const starts = upload === undefined ? new Map<number, bigint>() : await findSourceStarts(api, upload);
+  if (upload === undefined || starts.size === 0) return await restoreStream(planned);
   const before = upload.config.sources ?? [];
   const sources = before.map((source, index) => withStart(source, starts.get(index)));
-  const result = await restoreIt({ ...planned, upload: { ...upload, config: { ...upload.config, sources } } });
+  const result = await restoreStream({ ...planned, upload: { ...upload, config: { ...upload.config, sources } } });
   if (result.outcome !== 'restored') return result;
   const explained = [...starts].map(([index, start]) => explain(before[index] ?? {}, start));
   return { ...result, explained: [...result.explained, ...explained] };
 }
 
-async function startsOf(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<SourceStarts> {
+async function findSourceStarts(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<SourceStarts> {
   const starts = new Map<number, bigint>();
   for (const [index, source] of (config.sources ?? []).entries()) {
     // Origins in another account or domain cannot be inspected.
-    if (source['external'] !== undefined || !startsOver(api.rules, summary, source)) continue;
+    if (source['external'] !== undefined || !mayRecopySource(api.rules, summary, source)) continue;
     const origin = await api.findStream(textOf(source['name']));
-    const start = origin === undefined ? undefined : await startIn(api, origin, source, summary);
+    const start = origin === undefined ? undefined : await findSourceStart(api, origin, source, summary);
     const given = source['opt_start_seq'] === undefined ? 1n : bigintOf(source['opt_start_seq']);
     if (start !== undefined && start !== given) starts.set(index, start);
   }
@@ -54,7 +54,7 @@ async function startsOf(api: JetStreamApi, { config, summary }: PlannedUpload): 
 }
 
 /** Returns the sequence at which to resume a source, or undefined if the server resumes correctly without one. */
-async function startIn(
+async function findSourceStart(
   api: JetStreamApi,
   origin: StreamInfo,
   source: JsonObject,
@@ -63,13 +63,13 @@ async function startIn(
   const position = positionInArchive(summary, source);
   const lastTime = textOf(summary.declared?.['last_ts']);
   // Start at the time of the stream's last message, as older servers do automatically.
-  if (position === undefined) return await firstSince(api, origin, lastTime);
+  if (position === undefined) return await findFirstSequenceSince(api, origin, lastTime);
   const { seq, identity } = position;
   if (identity === streamIdentity(origin.created)) return undefined;
   if (identity === undefined && Date.parse(origin.created) < Date.parse(lastTime)) return seq + 1n;
   // Messages stored after the origin was recreated are new, even if the origin's backup ends before the last sequence
   // that was read.
-  const firstNew = await firstSince(api, origin, origin.created);
+  const firstNew = await findFirstSequenceSince(api, origin, origin.created);
   return firstNew <= seq ? firstNew : seq + 1n;
 }
 

@@ -5,7 +5,7 @@ import { apiRequest, serverCodes } from '../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../nats/api/replies';
 import { untilAborted } from '../../util/abort';
-import { isMetaLeaderMissing, leaderless } from '../run/unanswered';
+import { isMetaLeaderMissing, leaderlessStreamError } from '../run/streamAvailability';
 
 /** Time to wait for a leader. An election takes up to 9 s, and a replica without a leader replies only after 10 s. */
 export const electionTimeoutMs = 12_000;
@@ -68,7 +68,7 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
     const tokens = ['STREAM', 'INFO', stream];
     const reply = await apiRequest(api.connection, tokens, `Reading stream ${stream}`, undefined, replyTimeoutMs);
     const info = toStreamInfo(reply);
-    return { kind: leaderless(info) === undefined ? 'available' : 'noQuorum', info };
+    return { kind: leaderlessStreamError(info) === undefined ? 'available' : 'noQuorum', info };
   } catch (thrown) {
     const { code, serverCode, message } = toBackupError(thrown);
     if (serverCode === serverCodes.allPeersOffline) return { kind: 'peersOffline' };
@@ -84,7 +84,7 @@ export async function readAvailability(api: JetStreamApi, stream: string): Promi
  * replicas, and is always listed under `missing`.
  */
 async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): Promise<boolean> {
-  if (!api.rules.restoresLeaveParts || cluster?.replicas.length !== 0) return false;
+  if (!api.rules.failedRestoreLeavesPartialStream || cluster?.replicas.length !== 0) return false;
   return (await api.listStreams()).missing.includes(config.name);
 }
 

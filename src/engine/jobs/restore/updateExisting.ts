@@ -4,7 +4,7 @@ import type { RestoreConfigurationResult } from '../../configurationResults';
 import type { RunProgress } from '../../progress';
 import type { StreamRestoreResult } from '../../results';
 import type { ConfigurationPlan } from '../configuration/plan/plan';
-import { makeConfigurationPlan } from '../configuration/plan/planSource';
+import { createConfigurationPlan } from '../configuration/plan/planSource';
 import { type PlannedStream, type RestoreRequest } from './restorePlan';
 import { figuresOfState, noFigures } from '../verify/archiveFigures';
 
@@ -20,8 +20,8 @@ export async function planUpdates(
 ): Promise<{ configuration: ConfigurationPlan; planned: PlannedStream[] }> {
   const { settings, source, overrides, workerFile, askServer = true } = request;
   const names = streams.map(({ name }) => name);
-  const wanted = { settings, source, streams: names, overrides, workerFile, askServer, updateStreams: true };
-  const configuration = await makeConfigurationPlan(wanted, report, signal);
+  const planRequest = { settings, source, streams: names, overrides, workerFile, askServer, updateStreams: true };
+  const configuration = await createConfigurationPlan(planRequest, report, signal);
   return { configuration, planned: streams.map((stream) => plannedUpdate(stream, configuration)) };
 }
 
@@ -30,14 +30,14 @@ function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPl
   const refused = own.find(({ action }) => action === 'refused');
   const changed = own.filter(({ action }) => action === 'create' || action === 'update');
   const warnings = own.flatMap(({ deletes }) => (deletes === undefined ? [] : [`deletes messages: ${deletes.reason}`]));
-  const nothing = changed.length === 0 && refused === undefined;
+  const isUnchanged = changed.length === 0 && refused === undefined;
   return {
     name,
-    action: nothing ? 'skip' : 'update',
+    action: isUnchanged ? 'skip' : 'update',
     exists: true,
     trimmed: false,
     expected: state === undefined ? noFigures : figuresOfState(toStreamState(state)),
-    warnings: nothing ? ['its configuration already matches the backup'] : warnings,
+    warnings: isUnchanged ? ['its configuration already matches the backup'] : warnings,
   };
 }
 

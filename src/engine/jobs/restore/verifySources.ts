@@ -7,8 +7,8 @@ import { withOverrides } from '../configuration/plan/overrides';
 import { RunMeter } from '../run/runMeter';
 import { verifyTaskOf } from '../verify/archiveFigures';
 import { checkAgainstDeclared, checkAgainstFileName } from '../verify/compareArchive';
-import { inVerifyLanes } from '../verify/verifyLanes';
-import { readable, type PlanEvent, type ReadableSource, type RestoreRequest } from './restorePlan';
+import { scheduleVerification } from '../verify/scheduleVerification';
+import { toReadableSource, type PlanEvent, type ReadableSource, type RestoreRequest } from './restorePlan';
 import { VerificationLog } from '../../catalog/verificationLog';
 import { recordDamage } from '../verify/recordVerification';
 
@@ -35,11 +35,11 @@ export async function verifySources(
   );
   const verifications = new VerificationLog();
   const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
-  return await inVerifyLanes(chosen, request.parallel, async (source, isSmall): Promise<Verified> => {
+  return await scheduleVerification(chosen, request.parallel, async (source, isSmall): Promise<Verified> => {
     const sent = withOverrides(source.config ?? { name: source.name }, request.overrides);
     try {
       const task = { ...verifyTaskOf(source), sent, isSmall };
-      return checked(source, await pool.run(task, (progress) => report(meter.report(progress)), signal));
+      return checkVerifiedSource(source, await pool.run(task, (progress) => report(meter.report(progress)), signal));
     } catch (error) {
       if (isCancelled(error)) throw error;
       const problem = toBackupError(error);
@@ -57,8 +57,8 @@ export async function verifySources(
  *
  * @throws BackupError `archiveMismatch`, `notABackup`
  */
-function checked(source: SourceStream, found: VerifyTaskResult): Verified {
+function checkVerifiedSource(source: SourceStream, found: VerifyTaskResult): Verified {
   checkAgainstFileName(source, found.summary);
   checkAgainstDeclared(source.name, source.state ?? {}, found.summary);
-  return { source: readable(source, found.summary), found };
+  return { source: toReadableSource(source, found.summary), found };
 }

@@ -16,10 +16,10 @@ export async function connectForRun(
   options: Pick<ConnectOptions, 'pingIntervalMs'> = {},
 ): Promise<ServerConnection> {
   const attempt = new AbortController();
-  const forget = onAbort(signal, () => attempt.abort());
+  const removeAbortListener = onAbort(signal, () => attempt.abort());
   try {
     return await connectServer(settings, { ...options, purpose: 'shared', signal: attempt.signal });
   } finally {
-    forget();
+    removeAbortListener();
   }
 }

@@ -1,7 +1,7 @@
 import { isBackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { unanswered } from './unanswered';
+import { unavailableStreamError } from './streamAvailability';
 
 /**
  * Reads a stream, and returns undefined only if it has been deleted. A cluster also replies "not found" for a stream that
@@ -16,6 +16,6 @@ export async function findAssignedStream(api: JetStreamApi, stream: string): Pro
     if (isBackupError(error) && error.code === 'permissionDenied') return [];
     throw error;
   });
-  if (names.includes(stream)) throw unanswered(stream);
+  if (names.includes(stream)) throw unavailableStreamError(stream);
   return undefined;
 }

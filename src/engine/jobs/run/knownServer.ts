@@ -3,7 +3,7 @@ import { BackupError } from '../../errors';
 import type { Credentials, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { accountOfJwt } from '../../nats/connection/userJwt';
-import { assigned } from './unanswered';
+import { assignedStreamsOf } from './streamAvailability';
 import { countOf } from '../../util/countOf';
 
 /**
@@ -72,8 +72,8 @@ export function knownServer({ connection }: JetStreamApi, streams: readonly Stre
 export function describeKnownServer(server: KnownServer): string {
   const count = server.created.size;
   const streams = count === 0 ? 'no streams' : countOf(count, 'stream');
-  const whose = server.account === undefined ? '' : ` as ${server.account}`;
-  return `${clusterOf(server)}${whose}, which has ${streams}`;
+  const accountSuffix = server.account === undefined ? '' : ` as ${server.account}`;
+  return `${clusterOf(server)}${accountSuffix}, which has ${streams}`;
 }
 
 /**
@@ -93,11 +93,11 @@ export function withoutStream(server: KnownServer, stream: string): KnownServer 
 export async function assertSameServer({ server }: { server: KnownServer }, api: JetStreamApi): Promise<void> {
   // A leaf node may have started forwarding requests to a different server, and only the streams can reveal that.
   const isSameProcess = server.serverId === api.connection.info.serverId;
-  const isProven = isSameProcess && (api.answersItself || server.created.size === 0);
+  const isVerified = isSameProcess && (api.isHandledLocally || server.created.size === 0);
   const { context } = api.connection.settings;
-  const difference = differenceOfNames(server, knownServer(api, []));
+  const difference = findNameDifference(server, knownServer(api, []));
   if (difference !== undefined) throw new ServerMismatch(context, server, difference);
-  if (!isProven) assertSameAsPlanned(context, server, knownServer(api, assigned(await api.listStreams())));
+  if (!isVerified) assertSameAsPlanned(context, server, knownServer(api, assignedStreamsOf(await api.listStreams())));
 }
 
 /**
@@ -117,11 +117,11 @@ export function assertSameStream(planned: KnownServer, { config, created }: Stre
  * @throws ServerMismatch
  */
 export function assertSameAsPlanned(context: string, planned: KnownServer, now: KnownServer): void {
-  const difference = differenceOfNames(planned, now) ?? differenceOfStreams(planned, now);
+  const difference = findNameDifference(planned, now) ?? findStreamDifference(planned, now);
   if (difference !== undefined) throw new ServerMismatch(context, planned, difference);
 }
 
-function differenceOfNames(planned: KnownServer, now: KnownServer): string | undefined {
+function findNameDifference(planned: KnownServer, now: KnownServer): string | undefined {
   if (planned.apiPrefix !== now.apiPrefix) return `its JetStream API is ${now.apiPrefix}, not ${planned.apiPrefix}`;
   if (planned.account !== now.account) return `${now.account ?? 'no user'} instead of ${planned.account ?? 'no user'}`;
   if (planned.clusterName === now.clusterName) return undefined;
@@ -132,7 +132,7 @@ function differenceOfNames(planned: KnownServer, now: KnownServer): string | und
  * Describes how the streams of two servers differ, if they do. All creation times are compared, because a server
  * restored from another has the same stream names and some of the same creation times.
  */
-function differenceOfStreams(planned: KnownServer, now: KnownServer): string | undefined {
+function findStreamDifference(planned: KnownServer, now: KnownServer): string | undefined {
   const common = [...planned.created].filter(([stream]) => now.created.has(stream));
   const other = common.find(([stream, created]) => now.created.get(stream) !== created);
   if (other !== undefined) return `stream ${other[0]} was created at ${now.created.get(other[0])}, not at ${other[1]}`;

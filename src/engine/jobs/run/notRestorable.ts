@@ -5,7 +5,7 @@ import type { ArchiveSummary } from '../../model';
  * restored. Servers before 2.11 accept any text as a `Nats-TTL` header. Later servers keep such messages, but parse the
  * header when they restore a V2 archive.
  */
-export function whyNotRestorable({
+export function findNotRestorableReason({
   format,
   unreadableTtl,
 }: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>): string | undefined {
@@ -21,10 +21,10 @@ export function whyNotRestorable({
  * Returns the `notRestorable` field for a stream's backup or verification result, or an empty object if the archive can
  * be restored.
  */
-export function tellNotRestorable(
+export function notRestorableField(
   stream: string,
   summary: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>,
 ): { notRestorable?: string } {
-  const why = whyNotRestorable(summary);
-  return why === undefined ? {} : { notRestorable: `Stream ${stream} is intact, but cannot be restored as is: ${why}` };
+  const reason = findNotRestorableReason(summary);
+  return reason === undefined ? {} : { notRestorable: `Stream ${stream} is intact, but cannot be restored as is: ${reason}` };
 }

@@ -3,7 +3,7 @@ import type { Phase, RunProgress, TransferProgress } from '../../progress';
 /** Length of the sliding window for the transfer rate, in milliseconds. */
 const rateWindowMs = 5000;
 
-interface Share {
+interface StreamProgress {
   bytes: number;
   total: number;
 }
@@ -17,12 +17,12 @@ interface Sample {
 
 /** Combines the progress of several transfers into the percentage, rate and remaining time of the whole run. */
 export class RunMeter {
-  private readonly shares = new Map<string, Share>();
+  private readonly shares = new Map<string, StreamProgress>();
   private readonly active = new Set<string>();
   private readonly samples: Sample[] = [];
   private done = 0;
   /** Running total over all streams, because a run can have thousands. */
-  private readonly sum: Share = { bytes: 0, total: 0 };
+  private readonly sum: StreamProgress = { bytes: 0, total: 0 };
   private phase: Phase;
 
   /** @param expected Expected size of each stream in bytes, or 0 if unknown. */
@@ -71,7 +71,7 @@ export class RunMeter {
     };
   }
 
-  private set(stream: string, share: Share): void {
+  private set(stream: string, share: StreamProgress): void {
     const before = this.shares.get(stream) ?? { bytes: 0, total: 0 };
     this.sum.bytes += share.bytes - before.bytes;
     this.sum.total += share.total - before.total;

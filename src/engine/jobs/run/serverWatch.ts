@@ -6,13 +6,13 @@ import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { onAbort, throwIfAborted } from '../../util/abort';
 import { connectForRun } from './connectForRun';
 
-const beatMs = 500;
+const heartbeatIntervalMs = 500;
 
 /**
  * How long a server may be unresponsive before the run aborts. This allows for a server restart or a reconnect after a
  * dead connection.
  */
-const defaultAwayMs = 20_000;
+const defaultUnreachableTimeoutMs = 20_000;
 
 /**
  * Ping interval. A connection counts as dead after two intervals, so the client reconnects well before the run aborts.
@@ -20,22 +20,22 @@ const defaultAwayMs = 20_000;
 const pingIntervalMs = 5000;
 
 /** Grace period after cancellation for querying the server's state. It ends earlier if the server is unresponsive. */
-const lastQuestionsMs = 1500;
-const silentAfterCancelMs = 1000;
+const queryGraceMs = 1500;
+const unreachableAfterCancelTimeoutMs = 1000;
 
 /**
  * Grace period after cancellation for a run that modifies the server, so that pending requests receive their replies.
  */
-const lastChangesMs = 15_000;
+const changeGraceMs = 15_000;
 
 /** Maximum attempts for a request on which hours of work may depend. */
-const attempts = 3;
+const maxAttempts = 3;
 
 /** Transient error codes, for which a retry may succeed. */
-const passing = new Set<ErrorCode>(['timeout', 'connectionLost']);
+const transientCodes = new Set<ErrorCode>(['timeout', 'connectionLost']);
 
 /** The fields of a run's request that the watch needs. */
-interface Watched {
+interface WatchOptions {
   settings: ConnectionSettings;
   serverAwayMs?: number;
 }
@@ -50,28 +50,28 @@ export class ServerWatch {
    * Number of heartbeats without a response. Counting heartbeats instead of time excludes periods when the machine was
    * asleep.
    */
-  private silent = 0;
-  private answering: Promise<boolean> | undefined;
-  private isOver = false;
+  private missedBeats = 0;
+  private pendingPing: Promise<boolean> | undefined;
+  private isClosed = false;
   private readonly beats: NodeJS.Timeout;
-  private readonly ignoreCancel: () => void;
+  private readonly removeAbortListener: () => void;
   private readonly ended: Promise<false>;
 
   private constructor(
     readonly connection: ServerConnection,
     private readonly signal: AbortSignal,
-    private awayMs: number,
-    lastMs: number,
+    private unreachableTimeoutMs: number,
+    graceMs: number,
   ) {
-    this.beats = setInterval(() => this.beat(), beatMs);
-    let last: NodeJS.Timeout | undefined;
-    this.ignoreCancel = onAbort(signal, () => {
-      this.awayMs = silentAfterCancelMs;
-      last = setTimeout(() => this.giveUp(), lastMs);
+    this.beats = setInterval(() => this.beat(), heartbeatIntervalMs);
+    let graceTimer: NodeJS.Timeout | undefined;
+    this.removeAbortListener = onAbort(signal, () => {
+      this.unreachableTimeoutMs = unreachableAfterCancelTimeoutMs;
+      graceTimer = setTimeout(() => this.abort(), graceMs);
     });
     this.ended = connection.closed.then(() => {
-      this.isOver = true;
-      clearTimeout(last);
+      this.isClosed = true;
+      clearTimeout(graceTimer);
       clearInterval(this.beats);
       return false;
     });
@@ -84,15 +84,15 @@ export class ServerWatch {
    * changes.
    * @throws BackupError as {@link connectForRun}
    */
-  static async connect(request: Watched, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
+  static async connect(request: WatchOptions, signal: AbortSignal, { changes = false } = {}): Promise<ServerWatch> {
     const connection = await connectForRun(request.settings, signal, { pingIntervalMs });
-    const lastMs = changes ? lastChangesMs : lastQuestionsMs;
-    return new ServerWatch(connection, signal, request.serverAwayMs ?? defaultAwayMs, lastMs);
+    const graceMs = changes ? changeGraceMs : queryGraceMs;
+    return new ServerWatch(connection, signal, request.serverAwayMs ?? defaultUnreachableTimeoutMs, graceMs);
   }
 
   /** Records activity from the server. Call this whenever another connection of the run receives something. */
-  heard(): void {
-    this.silent = 0;
+  recordActivity(): void {
+    this.missedBeats = 0;
   }
 
   /**
@@ -101,9 +101,9 @@ export class ServerWatch {
    * @param what Description of the task, for the error message.
    * @throws BackupError if the server has timed out or the run is canceled
    */
-  async reachable(what: string): Promise<void> {
+  async waitUntilReachable(what: string): Promise<void> {
     throwIfAborted(this.signal, what);
-    await this.back();
+    await this.waitForResponse();
     throwIfAborted(this.signal, what);
     const { lost } = this.connection;
     if (lost !== undefined) throw toNatsError(undefined, `${what} was not started`, lost);
@@ -114,33 +114,33 @@ export class ServerWatch {
    *
    * @throws BackupError from the last attempt
    */
-  async ask<T>(question: () => Promise<T>): Promise<T> {
+  async requestWithRetry<T>(send: () => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt += 1) {
       try {
-        return await question();
+        return await send();
       } catch (error) {
-        const again = isBackupError(error) && passing.has(error.code) && this.connection.lost === undefined;
-        if (!again || attempt === attempts || this.signal.aborted) throw error;
-        await this.back();
+        const isRetryable = isBackupError(error) && transientCodes.has(error.code) && this.connection.lost === undefined;
+        if (!isRetryable || attempt === maxAttempts || this.signal.aborted) throw error;
+        await this.waitForResponse();
       }
     }
   }
 
   async close(): Promise<void> {
-    this.ignoreCancel();
+    this.removeAbortListener();
     await this.connection.close();
   }
 
   private beat(): void {
-    this.silent += 1;
-    if (this.silent * beatMs > this.awayMs) {
-      this.giveUp();
+    this.missedBeats += 1;
+    if (this.missedBeats * heartbeatIntervalMs > this.unreachableTimeoutMs) {
+      this.abort();
     } else {
-      void this.answers();
+      void this.sharedPing();
     }
   }
 
-  private giveUp(): void {
+  private abort(): void {
     const { settings, server } = this.connection;
     const [code, why] = this.signal.aborted
       ? (['cancelled', 'the operation was canceled before the server replied.'] as const)
@@ -148,18 +148,18 @@ export class ServerWatch {
           'connectionLost',
           `${server} stopped responding. Check the server and the network, then try again.`,
         ] as const);
-    this.connection.giveUp(new BackupError(code, `Context "${settings.context}": ${why}`));
+    this.connection.closeWithError(new BackupError(code, `Context "${settings.context}": ${why}`));
   }
 
   /** Resolves when the server responds or the connection is closed. */
-  private async back(): Promise<void> {
-    while (!(await this.answers()) && !this.isOver) await delay(100);
+  private async waitForResponse(): Promise<void> {
+    while (!(await this.sharedPing()) && !this.isClosed) await delay(100);
   }
 
   /** Pings the server. Concurrent callers share one ping, because a run can have many streams. */
-  private answers(): Promise<boolean> {
-    this.answering ??= this.ping().finally(() => (this.answering = undefined));
-    return this.answering;
+  private sharedPing(): Promise<boolean> {
+    this.pendingPing ??= this.ping().finally(() => (this.pendingPing = undefined));
+    return this.pendingPing;
   }
 
   /** Sends a ping. Returns false if the client disconnects or the connection closes before the reply. */
@@ -167,7 +167,7 @@ export class ServerWatch {
     try {
       // A ping that is pending when the connection closes never settles.
       const answered = await Promise.race([this.connection.flush().then(() => true), this.ended]);
-      if (answered) this.heard();
+      if (answered) this.recordActivity();
       return answered;
     } catch {
       return false;

@@ -41,7 +41,7 @@ export interface NextBackup {
 const hourMs = 3_600_000;
 
 /** Minimum delay between two attempts, regardless of the state on disk. */
-export const shortestPauseMs = hourMs / 4;
+export const minRetryDelayMs = hourMs / 4;
 
 /** Time that a due backup has to finish before it is overdue. */
 const overdueGraceMs = hourMs;
@@ -65,7 +65,7 @@ export function nextBackup(
   const overdue = lastSet !== undefined && now > due + overdueGraceMs ? { overdueSince: due } : {};
   // An attempt in the future means that the clock was set back, so ignore it.
   if (attempt === undefined || attempt.ended > now || attempt.ended < (lastSet ?? 0)) return { due, ...overdue };
-  const early = (attempt.incomplete ?? 0) > 1 ? Infinity : shortestPauseMs * 2 ** Math.max(0, attempt.failures - 1);
-  const pause = Math.max(shortestPauseMs, Math.min(early, dueAfter(attempt.ended) - attempt.ended));
+  const early = (attempt.incomplete ?? 0) > 1 ? Infinity : minRetryDelayMs * 2 ** Math.max(0, attempt.failures - 1);
+  const pause = Math.max(minRetryDelayMs, Math.min(early, dueAfter(attempt.ended) - attempt.ended));
   return { due: Math.max(due, attempt.ended + pause), attempt, ...overdue };
 }

@@ -4,7 +4,7 @@ import { contextFolderName } from '../../backupSet/layout/names';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { readJsonObject } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
-import { takeTurn } from '../../disk/turn';
+import { acquireLock } from '../../disk/lock';
 import { redact } from '../../redact';
 import type { BackupResult, PruneBackupsResult } from '../../results';
 import { throwIfAborted } from '../../util/abort';
@@ -15,7 +15,7 @@ import { readLastFailedRun, recordFailedRun } from './failedRuns';
 import { nextBackup, type Attempt, type BackupSchedule, type NextBackup } from './nextBackup';
 import { reportPrune } from './reportPrune';
 
-const mostAttemptBytes = 64 * 1024;
+const maxAttemptBytes = 64 * 1024;
 
 /** The report of a scheduled backup, with the report of the prune that followed it, if any. */
 export type ScheduledReport = RunReport & { prune?: RunReport };
@@ -26,7 +26,7 @@ type Prune = (request: PruneRequest) => Promise<PruneBackupsResult>;
  * A schedule whose state is stored on disk, so that it is shared by all windows and survives restarts. It has no timer.
  */
 export class ScheduledBackup {
-  private readonly turn: string;
+  private readonly lockPath: string;
   private readonly attemptFile: string;
   private readonly contextFolder: string;
   /** Caches manifests, because the catalog is read every minute. */
@@ -38,8 +38,8 @@ export class ScheduledBackup {
     stateFolder: string,
   ) {
     const key = createHash('sha256').update(`${schedule.context}\n${schedule.directory}`).digest('hex').slice(0, 16);
-    this.turn = join(stateFolder, key);
-    this.attemptFile = `${this.turn}.json`;
+    this.lockPath = join(stateFolder, key);
+    this.attemptFile = `${this.lockPath}.json`;
     this.contextFolder = join(schedule.directory, contextFolderName(schedule.context));
   }
 
@@ -63,7 +63,7 @@ export class ScheduledBackup {
     signal: AbortSignal,
     prune?: Prune,
   ): Promise<ScheduledReport | undefined> {
-    const giveBack = await takeTurn(this.turn, signal, () => undefined);
+    const releaseLock = await acquireLock(this.lockPath, signal, () => undefined);
     try {
       const { due, attempt } = await this.next();
       if (due > Date.now()) return undefined;
@@ -82,7 +82,7 @@ export class ScheduledBackup {
       // The signal is aborted if the user has changed or ended the schedule, so its rule may no longer apply.
       return isAccepted && !signal.aborted ? { ...report, ...(await this.applyRetention(prune)) } : report;
     } finally {
-      await giveBack();
+      await releaseLock();
     }
   }
 
@@ -105,7 +105,7 @@ export class ScheduledBackup {
   }
 
   private async lastAttempt(): Promise<Attempt | undefined> {
-    const kept = await readJsonObject(this.attemptFile, mostAttemptBytes).catch(() => undefined);
+    const kept = await readJsonObject(this.attemptFile, maxAttemptBytes).catch(() => undefined);
     const { ended, failures, incomplete, problem } = kept ?? {};
     if (typeof ended !== 'number' || typeof failures !== 'number') return undefined;
     return {

@@ -6,12 +6,12 @@ import { contextFolderName } from '../../backupSet/layout/names';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { changesOfSet } from '../../backupSet/manifest/changesOfSet';
 import { readManifest } from '../../backupSet/manifest/manifestFile';
-import { whileRead } from '../../backupSet/manifest/readSigns';
+import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { moveIfFree, removeUpTo } from '../../backupSet/write/moveIntoPlace';
 import { withFileErrors } from '../../disk/fileError';
 import { freeBytes } from '../../disk/freeSpace';
 import { claimFolder, ownerFile } from '../../disk/owner';
-import { flush, makePrivateFolder } from '../../disk/privateFile';
+import { flush, createPrivateFolder } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
@@ -43,7 +43,7 @@ export function copySet(
   request: CopySetRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<CopyBackupResult>, void> {
-  return runEvents((emit) => whileRead(request.source, () => copy(request, emit, signal), signal));
+  return runEvents((emit) => withReadLock(request.source, () => copy(request, emit, signal), signal));
 }
 
 async function copy(
@@ -58,13 +58,13 @@ async function copy(
   const bytes = files.reduce((sum, { size }) => sum + size, 0);
   const directory = join(target, contextFolderName(context), basename(source));
   await assertAbsent(directory);
-  await assertRoom(target, bytes);
+  await assertFreeSpace(target, bytes);
   // Use the timestamp name even for a renamed set, so that the folder is recognized as a partial set.
   const partial = partialFolderName(
     join(dirname(directory), setFolderName(new Date(started))),
     randomBytes(4).toString('hex'),
   );
-  const topmostMade = (await makePrivateFolder(partial)) ?? partial;
+  const topmostCreated = (await createPrivateFolder(partial)) ?? partial;
   try {
     const heartbeat = await claimFolder(partial);
     try {
@@ -83,10 +83,10 @@ async function copy(
     }
     await withFileErrors('finish the copy', partial, () => rm(join(partial, ownerFile), { force: true }));
     await flush(partial, 'folder');
-    if (!(await moveIfFree(partial, directory))) throw isThere(directory);
+    if (!(await moveIfFree(partial, directory))) throw alreadyExistsError(directory);
     await flush(dirname(directory), 'folder').catch(() => undefined);
   } catch (error) {
-    await removeUpTo(partial, topmostMade);
+    await removeUpTo(partial, topmostCreated);
     throw error;
   }
   const text = `Copied ${source} to ${directory} and verified every file (${countOf(files.length, 'file')}, ${formatBytes(bytes)})`;
@@ -116,16 +116,16 @@ async function filesOf(source: string): Promise<CopiedFile[]> {
 
 async function assertAbsent(directory: string): Promise<void> {
   if ((await withFileErrors('check the destination', directory, () => ifExists(lstat(directory)))) !== undefined) {
-    throw isThere(directory);
+    throw alreadyExistsError(directory);
   }
 }
 
-function isThere(directory: string): BackupError {
+function alreadyExistsError(directory: string): BackupError {
   const text = `${directory} already exists and was not replaced. Choose another folder, or rename the backup.`;
   return new BackupError('fileAccess', text);
 }
 
-async function assertRoom(target: string, bytes: number): Promise<void> {
+async function assertFreeSpace(target: string, bytes: number): Promise<void> {
   const free = await freeBytes(target);
   if (free >= bytes) return;
   const text = `Not enough disk space: the backup needs ${formatBytes(bytes)}, but ${target} has only ${formatBytes(free)} free.`;

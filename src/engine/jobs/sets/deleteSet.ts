@@ -3,21 +3,21 @@ import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { partialFolderName, setFolderName } from '../../backupSet/layout/layout';
 import { withFileErrors } from '../../disk/fileError';
-import { renameWhenFree, whenFree } from '../../disk/renameWhenFree';
-import { assertFreeSet } from './lookAtSets';
+import { renameWhenFree, retryWhileFileBusy } from '../../disk/renameWhenFree';
+import { assertSetNotInUse } from './assessSetDeletion';
 
 /**
  * Permanently deletes a backup set. The set is first renamed to a partial set, so that if the deletion is interrupted,
  * the remainder is not treated as a backup and is offered for removal.
  *
- * @throws BackupError `fileAccess`, or any error of `assertFreeSet`.
+ * @throws BackupError `fileAccess`, or any error of `assertSetNotInUse`.
  */
 export async function deleteSet(directory: string): Promise<void> {
-  const manifest = await assertFreeSet(directory);
+  const manifest = await assertSetNotInUse(directory);
   const time = setFolderName(new Date(manifest?.started ?? Date.now()));
-  const going = partialFolderName(join(dirname(directory), time), randomBytes(4).toString('hex'));
+  const partialPath = partialFolderName(join(dirname(directory), time), randomBytes(4).toString('hex'));
   await withFileErrors('delete the backup', directory, async () => {
-    await renameWhenFree(directory, going);
-    await whenFree(() => rm(going, { recursive: true, force: true }));
+    await renameWhenFree(directory, partialPath);
+    await retryWhileFileBusy(() => rm(partialPath, { recursive: true, force: true }));
   });
 }

@@ -4,19 +4,19 @@ import {
   configFolder,
   dataFolder,
   isPartialFolderName,
-  isReadSign,
+  isReadLockName,
   isSetFolderName,
   setFolderName,
   undoFolderName,
 } from '../../backupSet/layout/layout';
 import { isPlainName } from '../../backupSet/layout/names';
-import { passedOver } from '../../backupSet/read/findBackups';
+import { skippedFolderNames } from '../../backupSet/read/findBackups';
 import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
-import { assertFreeSet } from './lookAtSets';
+import { assertSetNotInUse } from './assessSetDeletion';
 
 /** Names that are reserved in a backup folder. */
-const taken: ReadonlySet<string> = new Set([...passedOver, configFolder, dataFolder, undoFolderName]);
+const reservedNames: ReadonlySet<string> = new Set([...skippedFolderNames, configFolder, dataFolder, undoFolderName]);
 
 /**
  * Returns why a name is invalid for a set, as a phrase that completes "The name …", or undefined if it is valid.
@@ -26,10 +26,10 @@ const taken: ReadonlySet<string> = new Set([...passedOver, configFolder, dataFol
 export function setNameProblem(name: string, started?: Date): string | undefined {
   if (name === '') return 'is empty';
   if (!isPlainName(name)) return 'is too long or contains a character that some file systems do not allow';
-  if (taken.has(name.toLowerCase())) return 'is reserved in backup folders';
+  if (reservedNames.has(name.toLowerCase())) return 'is reserved in backup folders';
   const isOwnTime = started !== undefined && name.startsWith(setFolderName(started));
   const isTime = isSetFolderName(name) && !isOwnTime;
-  return isTime || isPartialFolderName(name) || isReadSign(name)
+  return isTime || isPartialFolderName(name) || isReadLockName(name)
     ? "looks like a generated name that does not match the backup's time"
     : undefined;
 }
@@ -37,18 +37,18 @@ export function setNameProblem(name: string, started?: Date): string | undefined
 /**
  * Validates a new name for a set and returns the resulting path. Does not rename anything.
  *
- * @throws BackupError `invalidOption` if the name is invalid or in use, or any error of `assertFreeSet`.
+ * @throws BackupError `invalidOption` if the name is invalid or in use, or any error of `assertSetNotInUse`.
  */
 export async function renamedSet(directory: string, name: string): Promise<string> {
-  const manifest = await assertFreeSet(directory);
+  const manifest = await assertSetNotInUse(directory);
   const problem = setNameProblem(name, manifest && new Date(manifest.started));
   if (problem !== undefined) {
     throw new BackupError('invalidOption', `The name "${name}" ${problem}. Choose another one.`, { option: 'name' });
   }
   const path = join(dirname(directory), name);
-  const [there, own] = [await ifExists(lstat(path)), await lstat(directory)];
+  const [existing, own] = [await ifExists(lstat(path)), await lstat(directory)];
   // On a case-insensitive file system, the existing path may be the set itself.
-  if (there === undefined || (there.ino === own.ino && there.dev === own.dev && name !== basename(directory)))
+  if (existing === undefined || (existing.ino === own.ino && existing.dev === own.dev && name !== basename(directory)))
     return path;
   throw new BackupError('invalidOption', `${path} already exists. Choose another name.`, { option: 'name' });
 }

@@ -1,12 +1,12 @@
 import { dirname } from 'node:path';
-import { holdSet } from '../../backupSet/manifest/readSigns';
+import { holdSet } from '../../backupSet/manifest/readLocks';
 import { recordAcceptances } from '../../catalog/acceptResets';
 import { Catalog } from '../../catalog/catalog';
 import { catalogPath, createCatalogFolder } from '../../catalog/catalogFolder';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { trimHistory } from '../../catalog/historyLog';
 import type { RestorePoint } from '../../catalog/restorePoint';
-import { takeTurn } from '../../disk/turn';
+import { acquireLock } from '../../disk/lock';
 import { toPlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
 import type { PruneBackupsResult, PrunedSet, RemovedSet } from '../../results';
@@ -14,7 +14,7 @@ import { throwIfAborted } from '../../util/abort';
 import { groupBy } from '../../util/groupBy';
 import { runEvents } from '../run/runEvents';
 import { deleteSet } from './deleteSet';
-import { assertFreeSet } from './lookAtSets';
+import { assertSetNotInUse } from './assessSetDeletion';
 import { planCatalogs, readCatalogs, type PrunePlan, type PruneRequest } from './planPruning';
 import { rehashPoints } from './rehashPoints';
 
@@ -60,7 +60,7 @@ async function prune(request: Request, releases: Release[], emit: Emit, signal: 
   for (const folder of folders) {
     await createCatalogFolder(folder);
     const onWait = () => emit({ kind: 'message', level: 'info', text: `Waiting for another prune of ${folder}.` });
-    releases.push(await takeTurn(catalogPath(folder, 'prune.lock'), signal, onWait));
+    releases.push(await acquireLock(catalogPath(folder, 'prune.lock'), signal, onWait));
   }
   const isRemoved = ({ action, directory }: PrunedSet) =>
     action === 'remove' && isConfirmed(directory) && folders.includes(dirname(directory));
@@ -112,7 +112,7 @@ function findJustifying({ sets, catalogs, relied }: PrunePlan, isRemoved: (set: 
 
 async function remove(request: Request, { directory }: PrunedSet): Promise<Omit<RemovedSet, 'directory'>> {
   try {
-    await assertFreeSet(directory);
+    await assertSetNotInUse(directory);
     return { outcome: await (request.remove?.(directory) ?? deleteSet(directory).then(() => 'deleted' as const)) };
   } catch (error) {
     return { outcome: 'failed', error: toPlainError(error) };

@@ -7,7 +7,7 @@ import type { RestorePoint } from '../../catalog/restorePoint';
 import { isDamage } from '../../catalog/verificationLog';
 import type { RunEvent } from '../../progress';
 import { withWorkers } from '../../transfer/threads/workerPool';
-import { inTurns } from '../../util/turns';
+import { mapYielding } from '../../util/eventLoopYielder';
 import { RunMeter } from '../run/runMeter';
 
 /**
@@ -37,7 +37,7 @@ export async function rehashPoints(
       const streamOf = createStreamLookup(manifest);
       const streams = new Set<string | undefined>(points.map(({ stream }) => stream));
       const files: ManifestFile[] = [];
-      await inTurns(manifest.files, (file) => streams.has(streamOf(file.path)) && files.push(file));
+      await mapYielding(manifest.files, (file) => streams.has(streamOf(file.path)) && files.push(file));
       const problems = await pool.run(
         { kind: 'hash', stream: basename(set), set, files },
         (progress) => emit({ kind: 'progress', progress: meter.report(progress) }),

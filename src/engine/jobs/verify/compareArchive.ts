@@ -1,12 +1,12 @@
 import { basename } from 'node:path';
-import { nameOfLoneArchive } from '../../backupSet/layout/layout';
+import { streamNameOfStandaloneArchive } from '../../backupSet/layout/layout';
 import type { ManifestStream } from '../../backupSet/manifest/manifest';
 import { isStreamFileName, streamFileName } from '../../backupSet/layout/names';
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, JsonObject } from '../../model';
 import { toStreamState } from '../../nats/api/replies';
-import { forgetsSequences } from '../run/announced';
+import { hasLostLastSequence } from '../run/announcedState';
 import { countOf } from '../../util/countOf';
 
 /**
@@ -52,7 +52,7 @@ export function checkAgainstState(stream: string, state: JsonObject, summary: Ar
     const text = `backup.json does not match the archive of stream ${stream}: ${what}. The two files are from different backups.`;
     return new BackupError('archiveMismatch', text);
   };
-  if (summary.exact && summary.lastSeq < announced.lastSeq && !forgetsSequences(summary, announced)) {
+  if (summary.exact && summary.lastSeq < announced.lastSeq && !hasLostLastSequence(summary, announced)) {
     throw differ(`the archive ends at sequence ${summary.lastSeq}, but the server reported ${announced.lastSeq}`);
   }
   if (summary.exact && summary.messages > 0 && summary.firstSeq < announced.firstSeq) {
@@ -109,7 +109,7 @@ export function describeOddMessages(oddMessages: number): string {
  * @throws BackupError `archiveMismatch`
  */
 export function checkAgainstFileName({ archivePath = '', name }: SourceStream, { config }: ArchiveSummary): void {
-  const named = nameOfLoneArchive(basename(archivePath));
+  const named = streamNameOfStandaloneArchive(basename(archivePath));
   const held = config?.name ?? name;
   if (named === undefined || isStreamFileName(streamFileName(named), held)) return;
   const next = 'If that is the stream you want, rename the file to match.';

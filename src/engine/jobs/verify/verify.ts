@@ -2,7 +2,7 @@ import { isPartial } from '../../backupSet/manifest/isPartial';
 import { dirname, join } from 'node:path';
 import { checkFiles, type FileProblem } from '../../backupSet/manifest/checkFiles';
 import { findStrays, unlistedFiles } from '../../backupSet/manifest/checkListing';
-import { whileRead } from '../../backupSet/manifest/readSigns';
+import { withReadLock } from '../../backupSet/manifest/readLocks';
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { dataFolder, manifestName } from '../../backupSet/layout/layout';
 import { setFolderOf, type BackupSource } from '../../backupSet/read/source';
@@ -30,7 +30,7 @@ export function verifyBackup(
   request: VerifyRequest,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<VerifyResult>, void> {
-  return runEvents((emit) => whileRead(request.source, () => verify(request, emit, signal), signal));
+  return runEvents((emit) => withReadLock(request.source, () => verify(request, emit, signal), signal));
 }
 
 async function verify(request: VerifyRequest, emit: Emit, signal: AbortSignal): Promise<VerifyResult> {

@@ -13,11 +13,11 @@ import {
   checkAgainstState,
   checkOddMessages,
 } from './compareArchive';
-import { tellNotRestorable } from '../run/notRestorable';
+import { notRestorableField } from '../run/notRestorable';
 import { problemAt } from '../run/problemAt';
 import { RunMeter } from '../run/runMeter';
 import { WorkerPool } from '../../transfer/threads/workerPool';
-import { inVerifyLanes } from './verifyLanes';
+import { scheduleVerification } from './scheduleVerification';
 import type { VerifyRequest } from './verifyRequest';
 import { figuresOf, noFigures, verifyTaskOf } from './archiveFigures';
 import { countOf } from '../../util/countOf';
@@ -38,7 +38,7 @@ export async function verifyArchives(
   const sizes = source.streams.map((stream) => [stream.name, stream.archiveBytes] as const);
   const verifier = new ArchivesVerifier(source, pool, new RunMeter('verify', sizes), emit, signal);
   try {
-    return await inVerifyLanes(source.streams, parallel, (stream, isSmall) => verifier.verify(stream, isSmall));
+    return await scheduleVerification(source.streams, parallel, (stream, isSmall) => verifier.verify(stream, isSmall));
   } finally {
     await pool.dispose();
   }
@@ -61,9 +61,9 @@ class ArchivesVerifier {
       const { messages, bytes, firstSeq, lastSeq } = figuresOf(summary);
       const problems = this.compare(stream, summary);
       const consumers = summary.consumers.length;
-      if (problems.length === 0) this.tell(stream, summary);
+      if (problems.length === 0) this.reportIntact(stream, summary);
       const figures = { format: summary.format, messages, bytes, firstSeq, lastSeq, consumers };
-      return { ...base, ...figures, ...tellNotRestorable(stream.name, summary), problems };
+      return { ...base, ...figures, ...notRestorableField(stream.name, summary), problems };
     } catch (thrown) {
       const error = isCancelled(thrown) ? notRead(stream.name) : toBackupError(thrown);
       const problems = [problemAt(this.source.path, stream.problemPath ?? at, error)];
@@ -106,12 +106,12 @@ class ArchivesVerifier {
     });
   }
 
-  private tell({ name, state, manifestEntry }: SourceStream, summary: ArchiveSummary): void {
+  private reportIntact({ name, state, manifestEntry }: SourceStream, summary: ArchiveSummary): void {
     const { messages, bytes, firstSeq, lastSeq, consumers } = summary;
     const figures = `${countOf(messages, 'message')}, ${formatBytes(bytes)}, sequences ${firstSeq} to ${lastSeq}`;
     const text = `Stream ${name} is intact: ${figures}, ${countOf(consumers.length, 'consumer')}`;
     this.emit({ kind: 'message', level: 'info', text });
-    const { notRestorable } = tellNotRestorable(name, summary);
+    const { notRestorable } = notRestorableField(name, summary);
     if (notRestorable !== undefined) this.emit({ kind: 'message', level: 'warning', text: notRestorable });
     const announced = state?.['messages'];
     // A backup with a manifest was already compared with the live stream. Backups from other tools were not.

@@ -50,11 +50,11 @@ export async function apiRequest(
   body?: JsonObject,
   timeoutMs = 5000,
 ): Promise<JsonObject> {
-  const { buffer, byteOffset, length } = await ask(connection, tokens, what, body, timeoutMs);
+  const { buffer, byteOffset, length } = await sendRequest(connection, tokens, what, body, timeoutMs);
   const reply = await parseReplyInSlices(Buffer.from(buffer, byteOffset, length)).catch((cause: unknown) => {
-    throw notJson(what, cause);
+    throw invalidJsonError(what, cause);
   });
-  return withoutError(objectOf(reply), what);
+  return throwIfErrorReply(objectOf(reply), what);
 }
 
 /**
@@ -75,7 +75,7 @@ export async function changeRequest(...request: Parameters<typeof apiRequest>): 
 }
 
 /** An error reply from the JetStream API, in the server's wording. */
-export interface Refusal {
+export interface ApiRejection {
   /** The `err_code`, such as 10052. */
   code: number;
   text: string;
@@ -87,19 +87,19 @@ export interface Refusal {
  * @returns Undefined if the reply is not an error.
  * @throws BackupError as {@link apiRequest}, except for error replies
  */
-export async function refusalOf(
+export async function requestRejection(
   connection: ServerConnection,
   tokens: readonly string[],
   what: string,
   body: JsonObject,
-): Promise<Refusal | undefined> {
-  const reply = parseReply(await ask(connection, tokens, what, body, 10_000), what);
+): Promise<ApiRejection | undefined> {
+  const reply = parseReply(await sendRequest(connection, tokens, what, body, 10_000), what);
   const error = reply['error'];
   if (error === undefined) return undefined;
   return { code: numberOf(objectOf(error)['err_code']), text: textOf(objectOf(error)['description']) };
 }
 
-async function ask(
+async function sendRequest(
   connection: ServerConnection,
   tokens: readonly string[],
   what: string,
@@ -120,10 +120,10 @@ async function ask(
  * @throws BackupError if the reply contains an `error` or is not JSON
  */
 export function readReply(data: Uint8Array, what: string): JsonObject {
-  return withoutError(parseReply(data, what), what);
+  return throwIfErrorReply(parseReply(data, what), what);
 }
 
-function withoutError(reply: JsonObject, what: string): JsonObject {
+function throwIfErrorReply(reply: JsonObject, what: string): JsonObject {
   if (reply['error'] === undefined) return reply;
   throw toServerError(objectOf(reply['error']), what);
 }
@@ -132,18 +132,18 @@ function parseReply(data: Uint8Array, what: string): JsonObject {
   try {
     return objectOf(parseReplyJson(new TextDecoder().decode(data)));
   } catch (cause) {
-    throw notJson(what, cause);
+    throw invalidJsonError(what, cause);
   }
 }
 
-function notJson(what: string, cause: unknown): BackupError {
+function invalidJsonError(what: string, cause: unknown): BackupError {
   return new BackupError('serverError', `${what}: the server's reply is not JSON.`, { cause });
 }
 
 function toServerError(error: JsonObject, what: string): BackupError {
   const serverCode = numberOf(error['err_code']);
   const text = textOf(error['description']) || `error ${numberOf(error['code'])}`;
-  if (serverCode === serverCodes.restoreFailed) return failedRestore(text, what);
+  if (serverCode === serverCodes.restoreFailed) return toRestoreError(text, what);
   const details = { serverCode };
   if (isNameTaken(serverCode)) return new BackupError('streamExists', `${what}: ${text} (${serverCode}).`, details);
   switch (serverCode) {
@@ -165,7 +165,7 @@ function toServerError(error: JsonObject, what: string): BackupError {
  * Unwraps error 10062, which a server uses for any failure during a restore, including a name conflict. The underlying
  * code is at the end of the description.
  */
-function failedRestore(text: string, what: string): BackupError {
+function toRestoreError(text: string, what: string): BackupError {
   const serverCode = Number(/\((\d{5})\)[^()]*$/.exec(text)?.[1] ?? serverCodes.restoreFailed);
   const message = `${what}: ${text} (${serverCodes.restoreFailed}).`;
   return new BackupError(isNameTaken(serverCode) ? 'streamExists' : 'serverError', message, { serverCode });

@@ -3,13 +3,13 @@ import { changeRequest } from './apiRequest';
 import type { JsonObject } from '../../model';
 
 /** Timeout for removing a peer. The meta leader replies only after it has reassigned every affected stream. */
-const removalMs = 30_000;
+const removalTimeoutMs = 30_000;
 
 /**
  * The Raft group of a stream or consumer. Without a stream it is the meta group, whose leader only the system account
  * can step down.
  */
-export interface LedGroup {
+export interface RaftGroupTarget {
   stream?: string;
   consumer?: string;
 }
@@ -23,7 +23,7 @@ export interface LedGroup {
  */
 export async function removeStreamPeer(connection: ServerConnection, stream: string, peer: string): Promise<void> {
   const what = `Removing peer ${peer} from stream ${stream}`;
-  await changeRequest(connection, ['STREAM', 'PEER', 'REMOVE', stream], what, { peer }, removalMs);
+  await changeRequest(connection, ['STREAM', 'PEER', 'REMOVE', stream], what, { peer }, removalTimeoutMs);
 }
 
 /**
@@ -35,7 +35,7 @@ export async function removeStreamPeer(connection: ServerConnection, stream: str
  */
 export async function removeServer(connection: ServerConnection, peer: string, isId: boolean): Promise<void> {
   const body = isId ? { peer: '', peer_id: peer } : { peer };
-  await changeRequest(connection, ['SERVER', 'REMOVE'], `Removing peer ${peer} from the cluster`, body, removalMs);
+  await changeRequest(connection, ['SERVER', 'REMOVE'], `Removing peer ${peer} from the cluster`, body, removalTimeoutMs);
 }
 
 /**
@@ -46,7 +46,7 @@ export async function removeServer(connection: ServerConnection, peer: string, i
  */
 export async function stepDown(
   connection: ServerConnection,
-  { stream, consumer }: LedGroup,
+  { stream, consumer }: RaftGroupTarget,
   preferred?: string,
 ): Promise<void> {
   const of = stream === undefined ? ['META'] : consumer === undefined ? ['STREAM'] : ['CONSUMER'];

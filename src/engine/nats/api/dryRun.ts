@@ -1,12 +1,12 @@
 import { BackupError } from '../../errors';
 import type { ConsumerConfig, StreamConfig } from '../../model';
 import { unusedName } from '../connection/readOnly';
-import { refusalOf, serverCodes, type Refusal } from './apiRequest';
+import { requestRejection, serverCodes, type ApiRejection } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { listOf, objectOf } from './replies';
 
 /** The server's validation result for a configuration that is not applied. */
-export type DryRunAnswer = { valid: true } | ({ valid: false } & Refusal);
+export type DryRunResult = { valid: true } | ({ valid: false } & ApiRejection);
 
 /** Error code for an update of a consumer that does not exist. */
 const noSuchConsumer = 10149;
@@ -20,15 +20,15 @@ const noSuchConsumer = 10149;
  *
  * @throws BackupError as `apiRequest`: `permissionDenied`, `timeout`, `connectionLost`
  */
-export async function askAboutStream(api: JetStreamApi, config: StreamConfig): Promise<DryRunAnswer> {
-  const answer = await sendUpdate(api, config);
-  return answer.valid && api.rules.minor === 10 ? await askAboutTransforms(api, config) : answer;
+export async function dryRunStream(api: JetStreamApi, config: StreamConfig): Promise<DryRunResult> {
+  const result = await sendUpdate(api, config);
+  return result.valid && api.rules.minor === 10 ? await dryRunTransforms(api, config) : result;
 }
 
-async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryRunAnswer> {
+async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryRunResult> {
   const tokens = ['STREAM', 'UPDATE', unusedName()];
   const what = `Validating the configuration of stream ${config.name}`;
-  return answerOf(await refusalOf(api.connection, tokens, what, config), serverCodes.streamMismatch, what);
+  return toDryRunResult(await requestRejection(api.connection, tokens, what, config), serverCodes.streamMismatch, what);
 }
 
 /**
@@ -36,13 +36,13 @@ async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryR
  * the update half applied: the stream then listens on subjects that it does not report. A dry run does check the
  * transform of `republish`, so each transform is sent in that field on a mirror, where no other check applies to it.
  */
-async function askAboutTransforms(api: JetStreamApi, { name, ...config }: StreamConfig): Promise<DryRunAnswer> {
-  const feeds = [config.mirror, ...listOf(config.sources)].map(objectOf);
-  const transforms = [config['subject_transform'], ...feeds.flatMap((feed) => listOf(feed['subject_transforms']))];
+async function dryRunTransforms(api: JetStreamApi, { name, ...config }: StreamConfig): Promise<DryRunResult> {
+  const upstreams = [config.mirror, ...listOf(config.sources)].map(objectOf);
+  const transforms = [config['subject_transform'], ...upstreams.flatMap((upstream) => listOf(upstream['subject_transforms']))];
   for (const { src = '', dest = '' } of transforms.map(objectOf)) {
     if (dest === '') continue;
-    const answer = await sendUpdate(api, { name, mirror: { name: unusedName() }, republish: { src, dest } });
-    if (!answer.valid) return { ...answer, text: answer.text.replace('republish with', 'subject') };
+    const result = await sendUpdate(api, { name, mirror: { name: unusedName() }, republish: { src, dest } });
+    if (!result.valid) return { ...result, text: result.text.replace('republish with', 'subject') };
   }
   return { valid: true };
 }
@@ -51,13 +51,13 @@ async function askAboutTransforms(api: JetStreamApi, { name, ...config }: Stream
  * Checks whether the server accepts a consumer configuration for an existing stream, without creating anything.
  * Requires a server that supports the `action` field (2.10+), because an older one would create the consumer.
  *
- * @throws BackupError as {@link askAboutStream}, or `notSupported` if an older server may handle the request
+ * @throws BackupError as {@link dryRunStream}, or `notSupported` if an older server may handle the request
  */
-export async function askAboutConsumer(
+export async function dryRunConsumer(
   api: JetStreamApi,
   stream: string,
   config: ConsumerConfig,
-): Promise<DryRunAnswer> {
+): Promise<DryRunResult> {
   const what = `Validating a consumer configuration for stream ${stream}`;
   if (!api.rules.consumerActions)
     throw new BackupError(
@@ -74,12 +74,12 @@ export async function askAboutConsumer(
       ? ['CONSUMER', 'CREATE', stream, name]
       : ['CONSUMER', 'DURABLE', 'CREATE', stream, name];
   const body = { stream_name: stream, config: named, action: 'update' };
-  return answerOf(await refusalOf(api.connection, tokens, what, body), noSuchConsumer, what);
+  return toDryRunResult(await requestRejection(api.connection, tokens, what, body), noSuchConsumer, what);
 }
 
-function answerOf(refusal: Refusal | undefined, valid: number, what: string): DryRunAnswer {
-  if (refusal === undefined) {
+function toDryRunResult(rejection: ApiRejection | undefined, valid: number, what: string): DryRunResult {
+  if (rejection === undefined) {
     throw new BackupError('serverError', `${what}: the reply is not a valid JetStream reply.`);
   }
-  return refusal.code === valid ? { valid: true } : { valid: false, ...refusal };
+  return rejection.code === valid ? { valid: true } : { valid: false, ...rejection };
 }

@@ -7,7 +7,7 @@ import { apiRequest, readReply } from './apiRequest';
 import { numberOf, objectOf, textOf } from './replies';
 
 /** Maximum attempts. In a cluster, the leader that counts the requests may change between two of them. */
-const attempts = 3;
+const maxAttempts = 3;
 
 /**
  * Returns whether the context's API prefix leads to a JetStream API exported by another account. Requests and replies
@@ -25,13 +25,13 @@ export async function isImported(connection: ServerConnection): Promise<boolean>
   // Send no request for the default prefix: a cluster without a leader does not reply but still serves snapshots.
   if (apiPrefix === '$JS.API') return false;
   try {
-    const domain = textOf((await account(connection))['domain']);
+    const domain = textOf((await readAccountInfo(connection))['domain']);
     const ownPrefix = domain === '' ? '$JS.API' : `$JS.${domain}.API`;
     if (apiPrefix === ownPrefix) return false;
-    for (let attempt = 1; attempt <= attempts; attempt += 1) {
-      const before = await ownRequests(connection, ownPrefix);
-      const through = requestsOf(await account(connection));
-      if (before < through && through < (await ownRequests(connection, ownPrefix))) return false;
+    for (let attempt = 1; attempt <= maxAttempts; attempt += 1) {
+      const before = await readOwnRequestCount(connection, ownPrefix);
+      const viaPrefix = requestCountOf(await readAccountInfo(connection));
+      if (before < viaPrefix && viaPrefix < (await readOwnRequestCount(connection, ownPrefix))) return false;
     }
     return true;
   } catch {
@@ -56,7 +56,7 @@ export async function assertOwnAccount(connection: ServerConnection): Promise<vo
 
 const what = 'Reading the JetStream account';
 
-async function account(connection: ServerConnection): Promise<JsonObject> {
+async function readAccountInfo(connection: ServerConnection): Promise<JsonObject> {
   return await apiRequest(connection, ['INFO'], what);
 }
 
@@ -64,9 +64,9 @@ async function account(connection: ServerConnection): Promise<JsonObject> {
  * Reads the API request counter of the user's own account. Returns Infinity, which matches no counter, if that account
  * has no JetStream.
  */
-async function ownRequests(connection: ServerConnection, prefix: string): Promise<number> {
+async function readOwnRequestCount(connection: ServerConnection, prefix: string): Promise<number> {
   try {
-    return requestsOf(readReply(await connection.request(parseSubject(`${prefix}.INFO`)), what));
+    return requestCountOf(readReply(await connection.request(parseSubject(`${prefix}.INFO`)), what));
   } catch (thrown) {
     const error = toNatsError(thrown, what, connection.lost);
     if (error.code === 'jetStreamNotEnabled') return Infinity;
@@ -74,6 +74,6 @@ async function ownRequests(connection: ServerConnection, prefix: string): Promis
   }
 }
 
-function requestsOf(reply: JsonObject): number {
+function requestCountOf(reply: JsonObject): number {
   return numberOf(objectOf(reply['api'])['total']);
 }

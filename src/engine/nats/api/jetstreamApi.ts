@@ -10,8 +10,8 @@ import type {
   StreamListing,
 } from '../../model';
 import { inParallel } from '../../util/inParallel';
-import { Turns } from '../../util/turns';
-import { AnsweringServer } from './answeringServer';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { ApiServer } from './apiServer';
 import { apiRequest, changeRequest, serverCodes } from './apiRequest';
 import type { ServerConnection, ServerFacts } from '../connection/serverConnection';
 import { listOf, numberOf, objectOf, textOf, toAccountInfo, toConsumerInfo, toStreamInfo } from './replies';
@@ -19,10 +19,10 @@ import { readNames, readPages } from './pages';
 import { serverRules, type ServerRules } from './serverRules';
 
 /** Maximum number of small requests that a job sends concurrently. */
-export const requestsAtOnce = 8;
+export const maxConcurrentApiRequests = 8;
 
 /** The first page of a long stream listing. */
-export interface FirstStreams {
+export interface FirstStreamPage {
   /** The streams for which a server responded. */
   streams: StreamInfo[];
   /** Total number of streams in the account. */
@@ -36,42 +36,42 @@ export class JetStreamApi {
 
   private constructor(
     readonly connection: ServerConnection,
-    private readonly answering: AnsweringServer,
+    private readonly apiServer: ApiServer,
   ) {
     this.server = connection.info;
   }
 
-  /** @throws BackupError as {@link AnsweringServer.of} */
+  /** @throws BackupError as {@link ApiServer.of} */
   static async open(connection: ServerConnection): Promise<JetStreamApi> {
-    return new JetStreamApi(connection, await AnsweringServer.of(connection));
+    return new JetStreamApi(connection, await ApiServer.of(connection));
   }
 
   /** Version rules of the server that handles the API, which may differ from the connected server. */
   get rules(): ServerRules {
-    return serverRules(this.answering.version);
+    return serverRules(this.apiServer.version);
   }
 
   /** Whether the server that handles the API is part of a cluster. */
   get clustered(): boolean {
-    return this.answering.clustered;
+    return this.apiServer.clustered;
   }
 
   /** Whether restores must run one at a time, with no concurrent stream creation or deletion. See `ServerRules`. */
   get restoresAlone(): boolean {
-    return !this.clustered && this.rules.restoresAlone;
+    return !this.clustered && this.rules.requiresExclusiveRestore;
   }
 
   /** Whether the API is handled by the connected server or its cluster. */
-  get answersItself(): boolean {
-    return this.answering.isConnected;
+  get isHandledLocally(): boolean {
+    return this.apiServer.isConnected;
   }
 
   /**
    * Detects exact server versions from a stream listing. Call this if exact versions matter. See
-   * {@link AnsweringServer.hearLeaders}.
+   * {@link ApiServer.hearLeaders}.
    */
-  async hearLeaders(streams: readonly StreamInfo[]): Promise<void> {
-    await this.answering.hearLeaders(streams);
+  async detectLeaderVersions(streams: readonly StreamInfo[]): Promise<void> {
+    await this.apiServer.detectLeaderVersions(streams);
   }
 
   async accountInfo(): Promise<AccountInfo> {
@@ -83,13 +83,13 @@ export class JetStreamApi {
    *
    * @param onFirst Called with the first page before further pages are requested, if there are any.
    */
-  async listStreams(onFirst?: (first: FirstStreams) => void): Promise<StreamListing> {
+  async listStreams(onFirst?: (first: FirstStreamPage) => void): Promise<StreamListing> {
     const listing = { tokens: ['STREAM', 'LIST'], list: 'streams', what: 'Listing the streams' } as const;
-    const pages = await readPages(this.connection, listing, (page) => onFirst?.(firstStreams(page)));
+    const pages = await readPages(this.connection, listing, (page) => onFirst?.(toFirstStreamPage(page)));
     const listed = await entriesOf(pages, 'streams', toStreamInfo);
     const nameOf = (stream: StreamInfo) => stream.config.name;
     const find = (name: string) => this.findStream(name);
-    const { entries, ...rest } = await this.completed(pages, listed, nameOf, () => this.allStreamNames(), find);
+    const { entries, ...rest } = await this.completeListing(pages, listed, nameOf, () => this.allStreamNames(), find);
     const reasons = pages.flatMap((page) => Object.entries(objectOf(page['offline'])));
     const keptOffline = Object.fromEntries(reasons.map(([name, reason]) => [name, textOf(reason)]));
     return { streams: entries, ...rest, ...(reasons.length === 0 ? {} : { keptOffline }) };
@@ -132,11 +132,11 @@ export class JetStreamApi {
     // A consumer whose servers are known to be offline is listed with its configuration, but without a name.
     const answered = listed.filter(({ name }) => name !== '');
     const offline = listed.filter(({ name }) => name === '').map(({ config }) => config);
-    const { entries, missing, unsure } = await this.completed(pages, answered, ({ name }) => name, names, find);
-    const silent = withoutEphemeral(missing, offline);
+    const { entries, missing, unsure } = await this.completeListing(pages, answered, ({ name }) => name, names, find);
+    const unresponsive = withoutEphemeral(missing, offline);
     // A consumer that is deleted during the listing does not respond either.
-    const assigned = silent.length === 0 ? undefined : await names().catch(() => undefined);
-    const stillMissing = silent.filter((name) => assigned?.names.has(name) ?? true);
+    const assigned = unresponsive.length === 0 ? undefined : await names().catch(() => undefined);
+    const stillMissing = unresponsive.filter((name) => assigned?.names.has(name) ?? true);
     return { consumers: entries, missing: stillMissing, ...(unsure && { unsure }) };
   }
 
@@ -253,20 +253,20 @@ export class JetStreamApi {
    * list some of those from its assignments; they are returned as `offline`. An entry can move between pages while they
    * are read, so any name that appears on no page is requested individually.
    */
-  private async completed<T>(
+  private async completeListing<T>(
     pages: JsonObject[],
     listed: T[],
     nameOf: (entry: T) => string,
     names: () => ReturnType<typeof readNames>,
     find: (name: string) => Promise<T | undefined>,
   ): Promise<{ entries: T[]; offline: T[]; missing: string[]; unsure?: true }> {
-    const turns = new Turns();
+    const yielder = new EventLoopYielder();
     const missing = new Set(pages.flatMap((page) => listOf(page['missing']).map(textOf)));
     const entries = new Map(listed.map((entry) => [nameOf(entry), entry]));
-    const all = pages.length === 1 ? { names: [], settled: true } : await names().catch(unlessForbidden);
-    await turns.next();
+    const all = pages.length === 1 ? { names: [], settled: true } : await names().catch(ignorePermissionDenied);
+    await yielder.yieldIfDue();
     const lost = [...all.names].filter((name) => !entries.has(name) && !missing.has(name));
-    await inParallel(lost, requestsAtOnce, async (name) => {
+    await inParallel(lost, maxConcurrentApiRequests, async (name) => {
       try {
         const entry = await find(name);
         if (entry !== undefined) entries.set(name, entry);
@@ -275,7 +275,7 @@ export class JetStreamApi {
         missing.add(name);
       }
     });
-    await turns.next();
+    await yielder.yieldIfDue();
     const sorted = [...entries.values()].sort((a, b) => compareNames(nameOf(a), nameOf(b)));
     const inListing = (isMissing: boolean) => sorted.filter((entry) => missing.has(nameOf(entry)) === isMissing);
     const unsure = all.settled ? {} : { unsure: true as const };
@@ -295,7 +295,7 @@ function withoutEphemeral(missing: string[], offline: readonly ConsumerConfig[])
   return missing.filter((name) => durable.has(name) || (offline.length < missing.length && !listed.has(name)));
 }
 
-function firstStreams(page: JsonObject): FirstStreams {
+function toFirstStreamPage(page: JsonObject): FirstStreamPage {
   const missing = new Set(listOf(page['missing']).map(textOf));
   const listed = listOf(page['streams']).map((each) => toStreamInfo(objectOf(each)));
   return { streams: listed.filter(({ config }) => !missing.has(config.name)), total: numberOf(page['total']) };
@@ -305,10 +305,10 @@ function firstStreams(page: JsonObject): FirstStreams {
  * Converts the entries of all pages. Yields to the event loop between pages, because there can be thousands of entries.
  */
 async function entriesOf<T>(pages: JsonObject[], list: string, read: (entry: JsonObject) => T): Promise<T[]> {
-  const turns = new Turns();
+  const yielder = new EventLoopYielder();
   const entries: T[] = [];
   for (const page of pages) {
-    if (pages.length > 1) await turns.next();
+    if (pages.length > 1) await yielder.yieldIfDue();
     for (const each of listOf(page[list])) entries.push(read(objectOf(each)));
   }
   return entries;
@@ -318,7 +318,7 @@ async function entriesOf<T>(pages: JsonObject[], list: string, read: (entry: Jso
  * Ignores a permission error. A user who may list streams may lack permission to list their names, in which case the
  * pages are not cross-checked.
  */
-function unlessForbidden(error: unknown) {
+function ignorePermissionDenied(error: unknown) {
   if (isBackupError(error) && error.code === 'permissionDenied') return { names: [], settled: false };
   throw error;
 }

@@ -7,7 +7,7 @@ import { numberOf, objectOf, toStreamInfo } from './replies';
  * Inactivity after which the origin counts as unreachable. An online origin sends a heartbeat twice per second, even
  * without messages.
  */
-const silentAfterNs = 5e9;
+const originTimeoutNs = 5e9;
 
 /** A stream's mirror status and the subjects of its messages. */
 export interface MirrorState {
@@ -26,12 +26,12 @@ export async function readMirror(api: JetStreamApi, stream: string): Promise<Mir
   const body = { subjects_filter: '>' };
   const reply = await apiRequest(api.connection, ['STREAM', 'INFO', stream], what, body, 30_000);
   const mirror = objectOf(reply['mirror']);
-  const silentFor = numberOf(mirror['active']);
+  const inactiveNs = numberOf(mirror['active']);
   return {
     info: toStreamInfo(reply),
     lag: numberOf(mirror['lag']),
     // The value is negative if the mirror has never reached its origin.
-    hearsOrigin: silentFor > 0 && silentFor < silentAfterNs,
+    hearsOrigin: inactiveNs > 0 && inactiveNs < originTimeoutNs,
     subjects: Object.keys(objectOf(objectOf(reply['state'])['subjects'])),
   };
 }

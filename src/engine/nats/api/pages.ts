@@ -5,13 +5,13 @@ import { apiRequest } from './apiRequest';
 import { listOf, numberOf, textOf } from './replies';
 
 /** Maximum number of pages requested concurrently. More would only queue on the server. */
-const pagesAtOnce = 4;
+const maxConcurrentPages = 4;
 
 /**
  * Maximum passes over a name listing. Two identical passes confirm it. If the account keeps changing, the union of all
  * passes is used.
  */
-const readings = 5;
+const maxPasses = 5;
 
 /** A paged JetStream API listing: its subject after the API prefix, and the reply field that contains the entries. */
 export interface Listing {
@@ -42,7 +42,7 @@ export async function readPages(
   if (size === 0 || total <= size) return [first];
   onFirst?.(first);
   const offsets = Array.from({ length: Math.ceil(total / size) - 1 }, (_, index) => (index + 1) * size);
-  return [first, ...(await inParallel(offsets, pagesAtOnce, page))];
+  return [first, ...(await inParallel(offsets, maxConcurrentPages, page))];
 }
 
 /**
@@ -55,7 +55,7 @@ export async function readNames(
 ): Promise<{ names: Set<string>; settled: boolean }> {
   const seen = new Set<string>();
   let last: Set<string> | undefined;
-  for (let reading = 1; reading <= readings; reading += 1) {
+  for (let pass = 1; pass <= maxPasses; pass += 1) {
     const pages = await readPages(connection, listing);
     const names = new Set(pages.flatMap((page) => listOf(page[listing.list]).map(textOf)));
     if (pages.length === 1 || (last !== undefined && areEqual(last, names))) return { names, settled: true };

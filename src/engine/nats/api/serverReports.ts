@@ -2,16 +2,16 @@ import type { ClusterInfo, JsonObject, ReplicaInfo, StreamInfo } from '../../mod
 import { parseReplyInSlices } from '../../util/json/jsonInSlices';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { toNatsError } from '../connection/requestErrors';
-import type { Received, ServerConnection } from '../connection/serverConnection';
+import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
 import { parseSubject } from '../connection/subject';
 import { readReply } from './apiRequest';
 import { listOf, numberOf, objectOf, textOf, toClusterInfo, toStreamInfo } from './replies';
-import { isSilentReplica } from './silentReplica';
+import { isUnresponsiveReplica } from './replicaActivity';
 
 /** Maximum time to collect replies. A timeout is needed because the number of servers is unknown. */
-const answerWithinMs = 5000;
+const replyTimeoutMs = 5000;
 /** Time to wait for further replies after all known online servers have replied. */
-const quietMs = 250;
+const lateReplyGraceMs = 250;
 
 interface MetaSize {
   /** Number of servers in the meta group. */
@@ -80,24 +80,24 @@ export async function readServers(connection: ServerConnection): Promise<ServerR
   return await collectReports(connection, { accounts: true });
 }
 
-async function collectReports(connection: ServerConnection, wanted: JsonObject): Promise<ServerReport[]> {
-  const options = { config: true, raft: true, ...wanted };
+async function collectReports(connection: ServerConnection, extraOptions: JsonObject): Promise<ServerReport[]> {
+  const options = { config: true, raft: true, ...extraOptions };
   const reports: ServerReport[] = [];
-  const answers = collectReplies(connection, '$SYS.REQ.SERVER.PING.JSZ', options, () => isWhole(reports));
-  for await (const answer of answers) {
-    const report = toReport(answer);
+  const replies = collectReplies(connection, '$SYS.REQ.SERVER.PING.JSZ', options, () => haveAllServersReplied(reports));
+  for await (const serverReply of replies) {
+    const report = toReport(serverReply);
     if (report !== undefined) reports.push(report);
   }
   return reports;
 }
 
 /** Returns whether all servers that a meta leader considers active have replied. */
-function isWhole(reports: readonly ServerReport[]): boolean {
+function haveAllServersReplied(reports: readonly ServerReport[]): boolean {
   const leading = reports.filter(({ name, meta }) => meta?.leader === name);
   if (leading.length === 0) return reports.length > 0 && reports.every(({ meta }) => meta === undefined);
   const names = new Set(reports.map(({ name }) => name));
-  const isThere = (replica: ReplicaInfo) => !replica.offline && !isSilentReplica(replica);
-  return leading.every(({ meta }) => meta?.replicas.every((each) => names.has(each.name) || !isThere(each)));
+  const isOnline = (replica: ReplicaInfo) => !replica.offline && !isUnresponsiveReplica(replica);
+  return leading.every(({ meta }) => meta?.replicas.every((each) => names.has(each.name) || !isOnline(each)));
 }
 
 function toReport({ server, data }: JsonObject): ServerReport | undefined {
@@ -115,7 +115,7 @@ function toReport({ server, data }: JsonObject): ServerReport | undefined {
     domain: textOf(config['domain']),
     tags: listOf(facts['tags']).map(textOf),
     storage: { used: numberOf(jetstream['storage']), limit: numberOf(config['max_storage']) },
-    ...(group && { meta: { ...withItself(group, name), ...toMetaSize(objectOf(jetstream['meta_cluster'])) } }),
+    ...(group && { meta: { ...includeReportingServer(group, name), ...toMetaSize(objectOf(jetstream['meta_cluster'])) } }),
     accounts: listOf(jetstream['account_details']).map((each) => {
       const detail = objectOf(each);
       return {
@@ -139,14 +139,14 @@ function toReplica(detail: JsonObject, server: string): StreamInfo {
   const stream = toStreamInfo(detail);
   const { cluster, config } = stream;
   const named = { ...stream, config: { ...config, name: textOf(detail['name']) } };
-  return cluster === undefined ? named : { ...named, cluster: withItself(cluster, server) };
+  return cluster === undefined ? named : { ...named, cluster: includeReportingServer(cluster, server) };
 }
 
 /**
  * Normalizes a group so that its replicas exclude the leader. If the group has a leader, the reporting server omits
  * itself instead.
  */
-function withItself({ leader, replicas, ...rest }: ClusterInfo, server: string): ClusterInfo {
+function includeReportingServer({ leader, replicas, ...rest }: ClusterInfo, server: string): ClusterInfo {
   if (leader === undefined) return { ...rest, replicas };
   // Up to 2.14 only the meta leader lists the other peers.
   if (leader === server || replicas.length === 0) return { ...rest, leader, replicas };
@@ -162,7 +162,7 @@ export async function* collectReplies(
   isComplete: () => boolean,
 ): AsyncGenerator<JsonObject, void> {
   const what = 'Querying the JetStream state of the servers';
-  const waiting: Received[] = [];
+  const waiting: ReceivedMessage[] = [];
   let wake: () => void = () => undefined;
   let failure: unknown;
   const fail = (error: unknown) => {
@@ -175,9 +175,9 @@ export async function* collectReplies(
     waiting.push(message);
     wake();
   });
-  const forget = connection.onRefused(fail);
+  const removeRejectionListener = connection.onPermissionError(fail);
   void connection.closed.then((reason) => fail(reason ?? connection.lost));
-  const deadline = performance.now() + answerWithinMs;
+  const deadline = performance.now() + replyTimeoutMs;
   try {
     connection.publish(parseSubject(subject), stringifyJson(body), inbox);
     for (;;) {
@@ -189,17 +189,17 @@ export async function* collectReplies(
         continue;
       }
       if (failure !== undefined) throw toNatsError(failure, what, connection.lost);
-      const left = Math.min(deadline - performance.now(), isComplete() ? quietMs : answerWithinMs);
-      const isOver = left <= 0 || !(await wokenWithin(left, (resolve) => (wake = resolve)));
+      const left = Math.min(deadline - performance.now(), isComplete() ? lateReplyGraceMs : replyTimeoutMs);
+      const isOver = left <= 0 || !(await waitForWake(left, (resolve) => (wake = resolve)));
       if (isOver && waiting.length === 0) return;
     }
   } finally {
-    forget();
+    removeRejectionListener();
     if (connection.lost === undefined) unsubscribe();
   }
 }
 
-async function wokenWithin(milliseconds: number, onWake: (wake: () => void) => void): Promise<boolean> {
+async function waitForWake(milliseconds: number, onWake: (wake: () => void) => void): Promise<boolean> {
   return await new Promise((resolve) => {
     const timer = setTimeout(() => resolve(false), milliseconds);
     onWake(() => {

@@ -45,12 +45,12 @@ export interface ServerRules {
    * or removed at that moment, for example by another restore, the server crashes with `concurrent map iteration and
    * map write` (seen on 2.12.15, 2.14.9 and 2.15.2).
    */
-  restoresAlone: boolean;
+  requiresExclusiveRestore: boolean;
   /**
    * Whether a restore starts only with its first chunk (2.15+), so that it can be requested while another is in
    * progress. On older servers it starts with the request.
    */
-  restoresAskAhead: boolean;
+  allowsEarlyRestoreRequest: boolean;
   /**
    * Whether the size of an incoming V1 archive counts against the account's limit in addition to the stream's
    * `max_bytes` reservation (2.10.27+ and 2.11.1+). Older servers do not check.
@@ -61,19 +61,19 @@ export interface ServerRules {
   /** Whether a consumer can be moved to a sequence without changing its configuration (2.14+). */
   consumerResets: boolean;
   /** Whether the server reports the last sequence read from each source of a stream (2.15+). */
-  tellsSourcePositions: boolean;
+  reportsSourcePositions: boolean;
   /**
    * Whether a stream copies a source again from its first message if the origin was recreated under the same name
    * (2.15+). The origin is identified by its creation time, which a V1 archive preserves and a V2 archive does not.
    */
-  sourcesAreKnownByAge: boolean;
+  identifiesSourcesByCreationTime: boolean;
   /** Whether a source with a changed filter counts as a new source and starts at its `opt_start_seq` (2.10+). */
-  sourcesAreKnownByFilter: boolean;
+  identifiesSourcesByFilter: boolean;
   /**
    * Whether a source whose origin was rolled back skips all messages up to the sequence that it had read (2.12.8+). On
    * older servers it continues after the origin's last message at the time when it resumes reading.
    */
-  sourcesSkipWhatWasRead: boolean;
+  sourcesSkipReadSequences: boolean;
   /** Whether a mirror whose origin was rolled back misses only the sequences that it already has (2.14+). */
   mirrorsKeepTheirPlace: boolean;
   /**
@@ -87,15 +87,15 @@ export interface ServerRules {
    * Whether an update can promote a mirror by removing its `mirror` field (2.12+). Older servers do not allow changes
    * to that field.
    */
-  mirrorsBecomeStreams: boolean;
+  supportsMirrorPromotion: boolean;
   /** Whether a step-down request can name the preferred new leader (2.11+). */
-  choosesLeader: boolean;
+  supportsPreferredLeader: boolean;
   /** Whether a meta group that lost its quorum can be forced to continue with the remaining servers (2.15+). */
   rescuesMeta: boolean;
   /** Whether a single request can move all streams off a running server (2.15+). */
   evacuatesServers: boolean;
   /** Whether an interrupted restore leaves a partial stream with the data received so far (2.15+). */
-  restoresLeaveParts: boolean;
+  failedRestoreLeavesPartialStream: boolean;
   /**
    * Whether restoring a V2 archive fails to rebuild the duplicate window (seen on 2.15.2, fixed in 2.15.4 at the
    * latest).
@@ -128,7 +128,7 @@ const indexMinors = [10, 11, 12, 14];
  * Returns the oldest server version that uses the given `index.db` version. Version 0 stands for servers without an
  * index.
  */
-export function serverOfIndex(indexVersion: number): string {
+export function minServerVersionForIndex(indexVersion: number): string {
   return `2.${[9, ...indexMinors][indexVersion] ?? indexMinors.at(-1)}.0`;
 }
 
@@ -139,11 +139,11 @@ let lastRules: ServerRules | undefined;
  * version.
  */
 export function serverRules(version: string): Readonly<ServerRules> {
-  if (lastRules?.version !== version) lastRules = rulesOf(version);
+  if (lastRules?.version !== version) lastRules = buildRules(version);
   return lastRules;
 }
 
-function rulesOf(version: string): ServerRules {
+function buildRules(version: string): ServerRules {
   const since = (minor: number, patch = 0) => isAtLeast(version, minor, patch);
   return {
     version,
@@ -158,26 +158,26 @@ function rulesOf(version: string): ServerRules {
     readsGaps: since(9, 21),
     streamIndexVersion: indexMinors.filter((minor) => since(minor)).length,
     discardNewKeepsAll: since(10),
-    restoresAlone: since(10),
-    restoresAskAhead: since(15),
+    requiresExclusiveRestore: since(10),
+    allowsEarlyRestoreRequest: since(15),
     restoreCountsMaxBytes: (since(10, 27) && !since(11)) || since(11, 1),
     consumerActions: since(10),
     consumerResets: since(14),
-    tellsSourcePositions: since(15),
-    sourcesAreKnownByAge: since(15),
-    sourcesAreKnownByFilter: since(10),
-    sourcesSkipWhatWasRead: since(12, 8),
+    reportsSourcePositions: since(15),
+    identifiesSourcesByCreationTime: since(15),
+    identifiesSourcesByFilter: since(10),
+    sourcesSkipReadSequences: since(12, 8),
     mirrorsKeepTheirPlace: since(14),
     refusedRemovalKeepsPeer: since(15),
     removedServersReturn: !since(15),
-    mirrorsBecomeStreams: since(12),
-    choosesLeader: since(11),
+    supportsMirrorPromotion: since(12),
+    supportsPreferredLeader: since(11),
     rescuesMeta: since(15),
     evacuatesServers: since(15),
-    restoresLeaveParts: since(15),
+    failedRestoreLeavesPartialStream: since(15),
     v2RestoreForgetsMessageIds: since(15) && !since(15, 4),
     restoreWindow: since(12, 6) ? newWindow : oldWindow,
-    snapshotHoldsBack: heldBack(version),
+    snapshotHoldsBack: describeSnapshotRestrictions(version),
   };
 }
 
@@ -194,7 +194,7 @@ export function clampWindowSize(bytes: number): number {
   return Math.min(32 * 1024 * 1024, Math.max(1024, Math.trunc(bytes)));
 }
 
-function heldBack(version: string): string {
+function describeSnapshotRestrictions(version: string): string {
   const since = (minor: number, patch = 0) => isAtLeast(version, minor, patch);
   if (since(15)) return 'A snapshot does not block anything: publishing, deletes and limits work as usual.';
   if ((since(11, 12) && !since(12)) || since(12, 3)) {

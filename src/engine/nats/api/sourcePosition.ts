@@ -3,13 +3,13 @@ import type { ArchiveSummary, JsonObject, SourcePosition, StreamInfo } from '../
 import { apiRequest, serverCodes } from './apiRequest';
 import type { JetStreamApi } from './jetstreamApi';
 import { bigintOf, listOf, objectOf, textOf } from './replies';
-import { shortHash } from './streamAge';
+import { shortHash } from './streamIdentity';
 
 /**
  * Maximum number of subjects checked individually. If the origin has more, only the last message of the sourcing stream
  * is checked.
  */
-const mostSubjects = 8;
+const maxSubjects = 8;
 
 /**
  * Returns the last sequence that a stream has read from an origin, even if the origin no longer exists. `lag` cannot be
@@ -22,22 +22,22 @@ const mostSubjects = 8;
  * have other subjects.
  * @throws BackupError as `apiRequest`
  */
-export async function sourcePosition(
+export async function readSourcePosition(
   api: JetStreamApi,
   { config: { name }, state }: StreamInfo,
   source: JsonObject,
   subjects: readonly string[],
 ): Promise<bigint | undefined> {
   if (state.lastSeq === 0n) return 0n;
-  if (api.rules.tellsSourcePositions) {
+  if (api.rules.reportsSourcePositions) {
     const reply = await apiRequest(api.connection, ['STREAM', 'INFO', name], `Reading stream ${name}`);
-    const index = indexOf(source);
-    const told = listOf(reply['sources']).map(objectOf);
-    return bigintOf(told.find((each) => each['name'] === source['name'] && indexOf(each) === index)?.['seq']);
+    const index = sourceKeyOf(source);
+    const reported = listOf(reply['sources']).map(objectOf);
+    return bigintOf(reported.find((each) => each['name'] === source['name'] && sourceKeyOf(each) === index)?.['seq']);
   }
   let position: bigint | undefined;
-  for (const subject of subjectsInReader(source, subjects)) {
-    const found = positionIn(await originOfLast(api, name, subject), source);
+  for (const subject of storedSubjectsOf(source, subjects)) {
+    const found = parseSourcePosition(await readLastSourceHeader(api, name, subject), source);
     if (found !== undefined && found >= (position ?? 0n)) position = found;
   }
   return position;
@@ -53,7 +53,7 @@ export function positionInArchive(
 ): SourcePosition | undefined {
   const external = textOf(objectOf(source['external'])['api']);
   const name = `${textOf(source['name'])}${external === '' ? '' : `:${shortHash(external)}`}`;
-  const known = [`${name} ${indexOf(source)}`, name];
+  const known = [`${name} ${sourceKeyOf(source)}`, name];
   return sources.find((position) => known.includes(position.source));
 }
 
@@ -61,23 +61,23 @@ export function positionInArchive(
  * Returns the key by which a server distinguishes several sources with the same origin (2.10+): the filters and the
  * transform destinations.
  */
-function indexOf(source: JsonObject): string {
+function sourceKeyOf(source: JsonObject): string {
   const transforms = listOf(source['subject_transforms']).map(objectOf);
   if (transforms.length === 0) return `${textOf(source['filter_subject']) || '>'} >`;
   return ['src', 'dest'].map((end) => transforms.map((each) => textOf(each[end]) || '>').join('\f')).join(' ');
 }
 
 /** Returns the subjects under which the sourcing stream stores the origin's messages. */
-function subjectsInReader(source: JsonObject, subjects: readonly string[]): readonly string[] {
+function storedSubjectsOf(source: JsonObject, subjects: readonly string[]): readonly string[] {
   const transforms = listOf(source['subject_transforms']).map(objectOf);
   const changed = transforms.map(({ src, dest }) => (textOf(dest) || textOf(src)).replace(/\{\{.*?\}\}|\$\d+/g, '*'));
   const filter = textOf(source['filter_subject']);
   const stored = changed.length > 0 ? changed : filter === '' ? subjects : [filter];
-  return stored.length === 0 || stored.length > mostSubjects ? ['>'] : stored;
+  return stored.length === 0 || stored.length > maxSubjects ? ['>'] : stored;
 }
 
 /** Reads the `Nats-Stream-Source` header of the last message on a subject. */
-async function originOfLast(api: JetStreamApi, stream: string, subject: string): Promise<string> {
+async function readLastSourceHeader(api: JetStreamApi, stream: string, subject: string): Promise<string> {
   const what = `Reading the last message of ${stream}`;
   try {
     const tokens = ['STREAM', 'MSG', 'GET', stream];
@@ -95,8 +95,8 @@ async function originOfLast(api: JetStreamApi, stream: string, subject: string):
  * only the first two fields. A message from another source with the same origin predates this source, which therefore
  * has read nothing.
  */
-function positionIn(header: string, source: JsonObject): bigint | undefined {
+function parseSourcePosition(header: string, source: JsonObject): bigint | undefined {
   const [name, sequence = '', ...index] = header.split(' ');
   if (name !== source['name'] || !/^\d+$/.test(sequence)) return undefined;
-  return index.length === 0 || index.slice(0, 2).join(' ') === indexOf(source) ? BigInt(sequence) : 0n;
+  return index.length === 0 || index.slice(0, 2).join(' ') === sourceKeyOf(source) ? BigInt(sequence) : 0n;
 }

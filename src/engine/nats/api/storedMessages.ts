@@ -28,13 +28,13 @@ export async function nextMessage(
   stream: string,
   from: bigint,
   subject = '>',
-  mostOfBody = mostShownOfBody,
+  maxBodyBytes = mostShownOfBody,
 ): Promise<StoredMessage | undefined> {
   const message = await nextRawMessage(api.connection, stream, from, subject);
   if (message === undefined) return undefined;
   const { headers, body } = message;
   // The copy lets the rest of a large body be freed.
-  const shown = new Uint8Array(body.subarray(0, mostOfBody));
+  const shown = new Uint8Array(body.subarray(0, maxBodyBytes));
   return { ...message, headers: readMessageHeaders(headers), body: shown, bodySize: body.length };
 }
 

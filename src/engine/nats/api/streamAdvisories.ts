@@ -4,14 +4,14 @@ import { parseSubject } from '../connection/subject';
 const advisories = parseSubject('$JS.EVENT.ADVISORY.STREAM');
 
 /**
- * Calls `heard` when an advisory reports that a stream of the account was created, updated, deleted or restored, or
+ * Calls `onAdvisory` when an advisory reports that a stream of the account was created, updated, deleted or restored, or
  * changed or lost its leader. Published messages do not trigger it. It is never called if the user lacks permission to
  * subscribe, or if JetStream is imported from another account.
  *
  * @returns A function that unsubscribes.
  */
-export function hearStreams(connection: ServerConnection, heard: () => void): () => void {
+export function subscribeToStreamAdvisories(connection: ServerConnection, onAdvisory: () => void): () => void {
   return connection.subscribeIfAllowed(advisories, (error) => {
-    if (error === null) heard();
+    if (error === null) onAdvisory();
   });
 }

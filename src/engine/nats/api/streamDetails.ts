@@ -11,12 +11,12 @@ const noMessage = 10037;
  * Counts the messages on each subject of a stream. Servers return up to 100,000 subjects per page, so the counts may be
  * slightly off if the stream changes between pages.
  *
- * @param goOn Called before each page. Throws if the run is canceled.
+ * @param throwIfCanceled Called before each page. Throws if the run is canceled.
  */
-export async function subjectTotals(api: JetStreamApi, stream: string, goOn: () => void): Promise<Map<string, number>> {
+export async function subjectTotals(api: JetStreamApi, stream: string, throwIfCanceled: () => void): Promise<Map<string, number>> {
   const totals = new Map<string, number>();
   for (let offset = 0; ;) {
-    goOn();
+    throwIfCanceled();
     const body = { subjects_filter: '>', ...(offset === 0 ? {} : { offset }) };
     const reply = await apiRequest(
       api.connection,

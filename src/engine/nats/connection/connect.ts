@@ -34,7 +34,7 @@ export interface ConnectOptions {
   pingIntervalMs?: number;
 }
 
-const defaultTimeout = 5_000;
+const defaultTimeoutMs = 5_000;
 const pingIntervals: Record<ConnectionPurpose, number> = { shared: 15_000, transfer: 10_000 };
 const maxPingsOut = 2;
 
@@ -50,29 +50,29 @@ export async function connectServer(settings: ConnectionSettings, options: Conne
   throwIfAborted(options.signal, what);
   // Validate the prefixes before creating the client, which uses the inbox prefix in its own subscriptions.
   prefixesOf(settings);
-  remember(settings);
-  const life = new AbortController();
-  const forget = onAbort(options.signal, () => life.abort());
+  registerSecrets(settings);
+  const lifetime = new AbortController();
+  const removeAttemptListener = onAbort(options.signal, () => lifetime.abort());
   const failures: BackupError[] = [];
   for (const server of settings.servers) {
     try {
       const { dial } = await import('./dial.js');
-      const nc = await dial(dialOptions(server, settings, options, life.signal), settings.credentials);
-      if (options.purpose === 'shared') comeBack(nc, settings.servers, server);
-      const connection = new ServerConnection(nc, settings, life, options.onStatus);
-      forget();
-      const ignore = onAbort(options.signal, () => void connection.cancel());
-      void connection.closed.then(ignore);
+      const nc = await dial(dialOptions(server, settings, options, lifetime.signal), settings.credentials);
+      if (options.purpose === 'shared') enableReconnect(nc, settings.servers, server);
+      const connection = new ServerConnection(nc, settings, lifetime, options.onStatus);
+      removeAttemptListener();
+      const removeCancelListener = onAbort(options.signal, () => void connection.cancel());
+      void connection.closed.then(removeCancelListener);
       throwIfAborted(options.signal, what);
-      if (options.outlivesAbort === true) ignore();
+      if (options.outlivesAbort === true) removeCancelListener();
       return connection;
     } catch (error) {
       throwIfAborted(options.signal, what);
       failures.push(toConnectError(error, settings, server));
     }
   }
-  forget();
-  life.abort();
+  removeAttemptListener();
+  lifetime.abort();
   throw toAllFailedError(failures, settings);
 }
 
@@ -80,7 +80,7 @@ export async function connectServer(settings: ConnectionSettings, options: Conne
  * Registers the context's secrets for redaction in this thread, because messages from the client and server may contain
  * them.
  */
-function remember({ context, servers, credentials, tls }: ConnectionSettings): void {
+function registerSecrets({ context, servers, credentials, tls }: ConnectionSettings): void {
   const { user, password, token, jwt, seed } = credentials;
   const hosts = servers.flatMap((server) => server.split(/[.:]/));
   rememberSecrets([password, token, jwt, seed, tls?.key], [context, user, ...hosts]);
@@ -90,14 +90,14 @@ function dialOptions(
   server: string,
   { tls, inboxPrefix }: ConnectionSettings,
   options: ConnectOptions,
-  life: AbortSignal,
+  lifetime: AbortSignal,
 ): DialOptions {
   return {
-    life,
+    life: lifetime,
     servers: [server],
     name: options.name ?? 'JetStream Backup',
-    timeout: options.timeoutMs ?? defaultTimeout,
-    ...pingsOf(options),
+    timeout: options.timeoutMs ?? defaultTimeoutMs,
+    ...pingOptionsOf(options),
     // With reconnect enabled, a server that disconnects right after the handshake would look like one that does not
     // respond.
     reconnect: false,
@@ -111,13 +111,13 @@ function dialOptions(
 }
 
 /** Enables reconnecting to all servers of the context and to those that they advertise. */
-function comeBack(nc: NatsConnection, servers: readonly string[], connected: string): void {
+function enableReconnect(nc: NatsConnection, servers: readonly string[], connected: string): void {
   const { protocol, options } = nc as NatsConnectionImpl;
   for (const server of servers) if (server !== connected) protocol.servers.addServer(server);
   options.reconnect = true;
 }
 
 /** Returns the ping options. A connection counts as dead after two unanswered pings. */
-export function pingsOf({ purpose, pingIntervalMs }: Pick<ConnectOptions, 'purpose' | 'pingIntervalMs'>) {
+export function pingOptionsOf({ purpose, pingIntervalMs }: Pick<ConnectOptions, 'purpose' | 'pingIntervalMs'>) {
   return { pingInterval: pingIntervalMs ?? pingIntervals[purpose], maxPingOut: maxPingsOut };
 }

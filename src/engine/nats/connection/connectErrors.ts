@@ -43,8 +43,8 @@ export function toLostError(error: unknown, settings: ConnectionSettings, server
 /** Combines the failures of all servers into one error, with the most informative first. */
 export function toAllFailedError(failures: readonly BackupError[], settings: ConnectionSettings): BackupError {
   const { context } = settings;
-  const telling: ErrorCode[] = ['unauthorized', 'tlsFailed', 'invalidContext', 'timeout'];
-  const ranked = [...failures].sort((a, b) => rank(telling, a.code) - rank(telling, b.code));
+  const priority: ErrorCode[] = ['unauthorized', 'tlsFailed', 'invalidContext', 'timeout'];
+  const ranked = [...failures].sort((a, b) => rank(priority, a.code) - rank(priority, b.code));
   const [first] = ranked;
   if (first === undefined) {
     return new BackupError('invalidContext', `Context "${context}" has no server URL. Set its "url".`, { context });
@@ -81,7 +81,7 @@ const natsDiagnoses: Partial<Record<string, (error: unknown, settings: Connectio
     cause: 'the connection timed out',
     next: `Check the address, the network and whether the server is stalled.${tls?.handshakeFirst ? '' : ' If the server expects the TLS handshake first, set "tls_first".'}`,
   }),
-  [NatsCode.ServerOptionNotAvailable]: (_, { tls }) => (tls?.handshakeFirst ? tlsEndsBefore : noTls),
+  [NatsCode.ServerOptionNotAvailable]: (_, { tls }) => (tls?.handshakeFirst ? tlsTerminatedByProxy : noTls),
   [NatsCode.ProtocolError]: (error) => ({
     code: 'connectionRefused',
     cause: `the server reported ${serverText(error)}`,
@@ -99,7 +99,7 @@ const noTls: Diagnosis = {
  * Diagnosis for TLS terminated in front of the server. With `tls_first` the greeting arrived over TLS, so a server that
  * offers no TLS cannot be the TLS peer.
  */
-const tlsEndsBefore: Diagnosis = {
+const tlsTerminatedByProxy: Diagnosis = {
   code: 'tlsFailed',
   cause:
     'a load balancer or proxy terminates TLS, and the server behind it does not offer TLS; no credentials were sent',

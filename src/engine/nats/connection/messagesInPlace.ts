@@ -1,8 +1,8 @@
 /** A handler for a message's subject, reply subject and data. The data is valid only until the handler returns. */
-export type TakeInPlace = (subject: string, reply: string | undefined, data: Uint8Array) => void;
+export type InPlaceHandler = (subject: string, reply: string | undefined, data: Uint8Array) => void;
 
 interface Message {
-  take: TakeInPlace;
+  take: InPlaceHandler;
   subject: string;
   reply: string | undefined;
   size: number;
@@ -10,9 +10,9 @@ interface Message {
 
 const lineFeed = 0x0a;
 /** Maximum message size. No server sends more at once, because its own `max_pending` is 64 MiB. */
-const mostBytes = 64 * 1024 * 1024;
+const maxMessageBytes = 64 * 1024 * 1024;
 /** Maximum length of a protocol line. An INFO line that lists hundreds of servers has about 10 KiB. */
-const longestLine = 1024 * 1024;
+const maxLineBytes = 1024 * 1024;
 
 /**
  * Intercepts the messages of selected subscriptions in the incoming byte stream and forwards everything else unchanged.
@@ -20,11 +20,11 @@ const longestLine = 1024 * 1024;
  * of gigabytes of such messages.
  */
 export class MessagesInPlace {
-  private readonly takers = new Map<string, TakeInPlace>();
+  private readonly handlers = new Map<string, InPlaceHandler>();
   /** The start of an incomplete line. It is a copy, because the input buffer is reused. */
   private line: Buffer | undefined;
   /** Remaining payload bytes of the current message. */
-  private left = 0;
+  private remainingBytes = 0;
   /** The current message, or undefined if its payload is being forwarded. */
   private message: Message | undefined;
   /** Whether the next line is the terminator of an intercepted message. */
@@ -39,13 +39,13 @@ export class MessagesInPlace {
    *
    * @param id Subscription ID as sent to the server.
    */
-  add(id: number, take: TakeInPlace): void {
-    this.takers.set(String(id), take);
+  add(id: number, take: InPlaceHandler): void {
+    this.handlers.set(String(id), take);
   }
 
   /** Stops intercepting a subscription. Its later messages are forwarded. */
   delete(id: number): void {
-    this.takers.delete(String(id));
+    this.handlers.delete(String(id));
   }
 
   /**
@@ -62,24 +62,24 @@ export class MessagesInPlace {
       from = next;
     };
     while (at < bytes.length) {
-      const end = this.left > 0 ? Math.min(bytes.length, at + this.left) : bytes.indexOf(lineFeed, at) + 1;
-      if (this.left > 0) {
-        this.left -= end - at;
+      const end = this.remainingBytes > 0 ? Math.min(bytes.length, at + this.remainingBytes) : bytes.indexOf(lineFeed, at) + 1;
+      if (this.remainingBytes > 0) {
+        this.remainingBytes -= end - at;
         if (this.message !== undefined) {
-          this.takePiece(this.message, bytes.subarray(at, end));
+          this.consumeFragment(this.message, bytes.subarray(at, end));
           from = end;
         }
       } else {
-        const begun = this.line;
+        const partialLine = this.line;
         const part = bytes.subarray(at, end === 0 ? bytes.length : end);
-        const line = begun === undefined ? part : Buffer.concat([begun, part]);
-        if (line.length > longestLine)
-          throw new Error(`the server sent a protocol line longer than ${longestLine} bytes`);
+        const line = partialLine === undefined ? part : Buffer.concat([partialLine, part]);
+        if (line.length > maxLineBytes)
+          throw new Error(`the server sent a protocol line longer than ${maxLineBytes} bytes`);
         this.line = end === 0 ? Buffer.from(line) : undefined;
         if (end === 0) return passTo(bytes.length);
-        const isTaken = this.takeLine(line);
-        if (isTaken || begun !== undefined) passTo(end);
-        if (!isTaken && begun !== undefined) this.pass(line);
+        const isConsumed = this.consumeLine(line);
+        if (isConsumed || partialLine !== undefined) passTo(end);
+        if (!isConsumed && partialLine !== undefined) this.pass(line);
       }
       at = end;
     }
@@ -91,7 +91,7 @@ export class MessagesInPlace {
    *
    * @returns True if the line was consumed and must not be forwarded.
    */
-  private takeLine(line: Buffer): boolean {
+  private consumeLine(line: Buffer): boolean {
     if (this.atEnd) {
       this.atEnd = false;
       return true;
@@ -103,25 +103,25 @@ export class MessagesInPlace {
     const size = Number(words.at(-1));
     // Forward a malformed line, so that the client reports the error.
     if (!Number.isSafeInteger(size) || size < 0) return false;
-    this.left = size;
+    this.remainingBytes = size;
     const [, subject = '', id = ''] = words;
-    const take = isPlain ? this.takers.get(id) : undefined;
+    const take = isPlain ? this.handlers.get(id) : undefined;
     if (take === undefined) return false;
-    if (size > mostBytes) throw new Error(`the server announced an oversized message of ${size} bytes`);
+    if (size > maxMessageBytes) throw new Error(`the server announced an oversized message of ${size} bytes`);
     this.message = { take, subject, reply: words.length > 4 ? words[3] : undefined, size };
-    if (size === 0) this.takePiece(this.message, line.subarray(0, 0));
+    if (size === 0) this.consumeFragment(this.message, line.subarray(0, 0));
     return true;
   }
 
-  private takePiece(message: Message, piece: Buffer): void {
+  private consumeFragment(message: Message, piece: Buffer): void {
     const { take, subject, reply, size } = message;
     let data = piece;
     if (piece.length < size) {
       if (this.pieces.length < size) this.pieces = Buffer.allocUnsafeSlow(size);
-      this.pieces.set(piece, size - this.left - piece.length);
+      this.pieces.set(piece, size - this.remainingBytes - piece.length);
       data = this.pieces.subarray(0, size);
     }
-    if (this.left > 0) return;
+    if (this.remainingBytes > 0) return;
     this.message = undefined;
     this.atEnd = true;
     take(subject, reply, data);

@@ -2,7 +2,7 @@ import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 
 /** Leading tokens of the read-only JetStream API requests. */
-const reading: readonly (readonly string[])[] = [
+const readOnlyRequests: readonly (readonly string[])[] = [
   ['INFO'],
   ['STREAM', 'INFO'],
   ['STREAM', 'LIST'],
@@ -19,11 +19,11 @@ const reading: readonly (readonly string[])[] = [
  * Prefix of unused names. It is random for each process, so that no stream or consumer can deliberately be given a
  * matching name.
  */
-const nobodys = `dry-run-${crypto.randomUUID().slice(0, 8)}-`;
+const unusedNamePrefix = `dry-run-${crypto.randomUUID().slice(0, 8)}-`;
 
 /** Returns a name that no stream or consumer will ever have, so that a request for it has no effect. */
 export function unusedName(): string {
-  return `${nobodys}${crypto.randomUUID()}`;
+  return `${unusedNamePrefix}${crypto.randomUUID()}`;
 }
 
 /**
@@ -33,9 +33,9 @@ export function unusedName(): string {
  * @param tokens Subject tokens of a JetStream API request, without the prefix.
  * @throws BackupError `readOnlyContext`
  */
-export function assertReading(context: string, tokens: readonly string[]): void {
-  if (reading.some((known) => known.every((token, index) => tokens[index] === token))) return;
-  if (tokens.some((token) => token.startsWith(nobodys))) return;
+export function assertReadOnlyRequest(context: string, tokens: readonly string[]): void {
+  if (readOnlyRequests.some((known) => known.every((token, index) => tokens[index] === token))) return;
+  if (tokens.some((token) => token.startsWith(unusedNamePrefix))) return;
   throw readOnlyContext(context);
 }
 

@@ -4,7 +4,7 @@ import type { NatsConnectionImpl } from 'nats/lib/nats-base-client/internal_mod'
 import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { toLostError } from './connectErrors';
-import { assertReading } from './readOnly';
+import { assertReadOnlyRequest } from './readOnly';
 import { toNatsError } from './requestErrors';
 import type { ServerTransport } from './serverTransport';
 import { prefixesOf, subjectBelow, type Subject } from './subject';
@@ -43,7 +43,7 @@ export type ConnectionStatus =
   | { kind: 'closed'; error?: BackupError };
 
 /** A received message. Its `reply` is untrusted text and must be validated before anything is published to it. */
-export interface Received {
+export interface ReceivedMessage {
   subject: string;
   data: Uint8Array;
   reply: string | undefined;
@@ -52,10 +52,10 @@ export interface Received {
 }
 
 /** A message handler. It runs on the connection's thread, so the socket is not read until it returns. */
-export type Take = (error: Error | null, message: Received) => void;
+export type MessageHandler = (error: Error | null, message: ReceivedMessage) => void;
 
 /** @param subject The subject for which the publish or subscription was denied. */
-export type RefusalListener = (error: BackupError, subject: string) => void;
+export type PermissionErrorListener = (error: BackupError, subject: string) => void;
 
 /**
  * A connection to a NATS server that records why it was closed. The underlying client is private, so that only
@@ -68,18 +68,18 @@ export class ServerConnection {
   readonly #client: NatsConnection;
   /** Subjects of optional subscriptions, whose permission errors are ignored. */
   private readonly optional = new Set<string>();
-  private readonly refusalListeners = new Set<RefusalListener>();
+  private readonly permissionErrorListeners = new Set<PermissionErrorListener>();
   /** Callbacks that fail the pending requests on a disconnect. */
-  private readonly unanswered = new Set<() => void>();
+  private readonly pendingRequests = new Set<() => void>();
   private ended: BackupError | undefined;
   private cancelled: BackupError | undefined;
   private closing = false;
 
-  /** @param life Aborted when the connection closes, which also stops a dial in progress. */
+  /** @param lifetime Aborted when the connection closes, which also stops a dial in progress. */
   constructor(
     client: NatsConnection,
     readonly settings: ConnectionSettings,
-    private readonly life: AbortController,
+    private readonly lifetime: AbortController,
     private readonly onStatus: (status: ConnectionStatus) => void = () => undefined,
   ) {
     this.#client = client;
@@ -127,7 +127,7 @@ export class ServerConnection {
    * context
    */
   apiSubject(...tokens: readonly string[]): Subject {
-    if (this.settings.readOnly === true) assertReading(this.settings.context, tokens);
+    if (this.settings.readOnly === true) assertReadOnlyRequest(this.settings.context, tokens);
     return subjectBelow(this.prefixes.api, ...tokens);
   }
 
@@ -138,7 +138,7 @@ export class ServerConnection {
 
   /** @throws BackupError `connectionLost` if the connection is closed, `limitExceeded` */
   publish(subject: Subject, data: Uint8Array | string = '', reply?: Subject): void {
-    this.use(() => this.#client.publish(subject, data, reply === undefined ? {} : { reply }));
+    this.callClient(() => this.#client.publish(subject, data, reply === undefined ? {} : { reply }));
   }
 
   /**
@@ -148,9 +148,9 @@ export class ServerConnection {
    */
   publishInPlace(subject: Subject, data: Uint8Array, reply: Subject): void {
     const { protocol } = this;
-    const canGo = protocol.connected && !protocol.isClosed() && data.length <= (protocol.info?.max_payload ?? 0);
+    const canSend = protocol.connected && !protocol.isClosed() && data.length <= (protocol.info?.max_payload ?? 0);
     // If the message cannot be sent immediately, let the client buffer or reject it.
-    if (!canGo) return this.publish(subject, data, reply);
+    if (!canSend) return this.publish(subject, data, reply);
     // Send the client's buffered data first, to preserve the order.
     if (protocol.outbound.size() > 0) protocol.transport.send(protocol.outbound.drain());
     const head = Buffer.from(`PUB ${subject} ${reply} ${data.length}\r\n`);
@@ -168,28 +168,28 @@ export class ServerConnection {
     const lost = new Promise<never>((_, reject) => {
       onLost = () => reject(new NatsError('the connection was lost', ErrorCode.Disconnect));
     });
-    this.unanswered.add(onLost);
+    this.pendingRequests.add(onLost);
     try {
       return (await Promise.race([this.#client.request(subject, data, { timeout: timeoutMs }), lost])).data;
     } finally {
-      this.unanswered.delete(onLost);
+      this.pendingRequests.delete(onLost);
     }
   }
 
   /** Subscribes to exactly this subject. Returns a function that unsubscribes. */
-  subscribe(subject: Subject, take: Take): () => void {
-    return this.listen(subject, take);
+  subscribe(subject: Subject, handler: MessageHandler): () => void {
+    return this.listen(subject, handler);
   }
 
   /**
-   * Subscribes to exactly this subject for bulk data, without copying. `data` is valid only until `take` returns.
+   * Subscribes to exactly this subject for bulk data, without copying. `data` is valid only until `handler` returns.
    * Messages may be delivered before earlier messages of other subscriptions. Returns a function that unsubscribes.
    */
-  subscribeInPlace(subject: Subject, take: Take): () => void {
-    const subscription = this.listenTo(subject, take);
+  subscribeInPlace(subject: Subject, handler: MessageHandler): () => void {
+    const subscription = this.listenTo(subject, handler);
     const { inPlace } = this.protocol.transport as ServerTransport;
     const id = subscription.getID();
-    inPlace.add(id, (subject, reply, data) => take(null, { subject, reply, data, status: undefined }));
+    inPlace.add(id, (subject, reply, data) => handler(null, { subject, reply, data, status: undefined }));
     return () => {
       inPlace.delete(id);
       subscription.unsubscribe();
@@ -197,18 +197,18 @@ export class ServerConnection {
   }
 
   /** Subscribes to `<subject>.*`. Returns a function that unsubscribes. */
-  subscribeBelow(subject: Subject, take: Take): () => void {
-    return this.listen(`${subject}.*`, take);
+  subscribeBelow(subject: Subject, handler: MessageHandler): () => void {
+    return this.listen(`${subject}.*`, handler);
   }
 
   /**
    * Subscribes to `<subject>.>` without reporting a permission error to the status listeners. Returns a function that
    * unsubscribes.
    */
-  subscribeIfAllowed(subject: Subject, take: Take): () => void {
+  subscribeIfAllowed(subject: Subject, handler: MessageHandler): () => void {
     const all = `${subject}.>`;
     this.optional.add(all);
-    return this.listen(all, take);
+    return this.listen(all, handler);
   }
 
   /** Resolves when the server has received everything sent so far. */
@@ -220,9 +220,9 @@ export class ServerConnection {
    * Calls `listener` for every publish or subscription that the server drops for lack of permission. Returns a function
    * that removes the listener.
    */
-  onRefused(listener: RefusalListener): () => void {
-    this.refusalListeners.add(listener);
-    return () => this.refusalListeners.delete(listener);
+  onPermissionError(listener: PermissionErrorListener): () => void {
+    this.permissionErrorListeners.add(listener);
+    return () => this.permissionErrorListeners.delete(listener);
   }
 
   /**
@@ -230,15 +230,15 @@ export class ServerConnection {
    * connection does not retain finished operations.
    */
   onClosed(listener: (cause: BackupError | undefined) => void): () => void {
-    let hears: typeof listener | undefined = listener;
-    void this.closed.then((cause) => hears?.(cause));
+    let activeListener: typeof listener | undefined = listener;
+    void this.closed.then((cause) => activeListener?.(cause));
     return () => {
-      hears = undefined;
+      activeListener = undefined;
     };
   }
 
   /** Closes the connection and fails all pending and future requests with the given reason. */
-  giveUp(reason: BackupError): void {
+  closeWithError(reason: BackupError): void {
     this.ended ??= reason;
     void this.close();
   }
@@ -246,7 +246,7 @@ export class ServerConnection {
   /** Closes the connection immediately. Published data that was not flushed may be lost. Safe to call twice. */
   async close(): Promise<void> {
     this.closing = true;
-    this.life.abort();
+    this.lifetime.abort();
     await this.#client.close();
     await this.closed;
   }
@@ -258,7 +258,7 @@ export class ServerConnection {
   }
 
   /** Runs a client call and converts its errors, which have no useful message or code, into BackupErrors. */
-  private use<T>(body: () => T): T {
+  private callClient<T>(body: () => T): T {
     try {
       return body();
     } catch (error) {
@@ -266,18 +266,18 @@ export class ServerConnection {
     }
   }
 
-  private listen(subject: string, take: Take): () => void {
-    const subscription = this.listenTo(subject, take);
+  private listen(subject: string, handler: MessageHandler): () => void {
+    const subscription = this.listenTo(subject, handler);
     return () => subscription.unsubscribe();
   }
 
-  private listenTo(subject: string, take: Take): Subscription {
-    const callback = (error: Error | null, message: Msg) => take(error, received(message));
-    return this.use(() => this.#client.subscribe(subject, { callback }));
+  private listenTo(subject: string, handler: MessageHandler): Subscription {
+    const callback = (error: Error | null, message: Msg) => handler(error, toReceivedMessage(message));
+    return this.callClient(() => this.#client.subscribe(subject, { callback }));
   }
 
   private end(error: unknown): BackupError | undefined {
-    this.life.abort();
+    this.lifetime.abort();
     if (!this.closing) this.ended = this.lostError(error);
     this.onStatus({ kind: 'closed', ...(this.ended === undefined ? {} : { error: this.ended }) });
     return this.ended;
@@ -289,14 +289,14 @@ export class ServerConnection {
 
   private async watch(): Promise<void> {
     for await (const status of this.#client.status()) {
-      if (!this.closing) this.see(status);
+      if (!this.closing) this.handleStatus(status);
     }
   }
 
-  private see(status: Status): void {
+  private handleStatus(status: Status): void {
     switch (status.type as string) {
       case 'disconnect':
-        for (const onLost of this.unanswered) onLost();
+        for (const onLost of this.pendingRequests) onLost();
         this.onStatus({ kind: 'disconnected', error: this.lostError(undefined) });
         break;
       case 'reconnect':
@@ -306,20 +306,20 @@ export class ServerConnection {
         this.onStatus({ kind: 'reconnected' });
         break;
       case 'error':
-        this.seeRefusal(status);
+        this.handlePermissionError(status);
         break;
     }
   }
 
-  private seeRefusal(status: Status): void {
+  private handlePermissionError(status: Status): void {
     const subject = status.permissionContext?.subject;
     if (subject === undefined || this.optional.has(subject)) return;
-    this.refuse(this.refusal(status), subject);
+    this.emitPermissionError(this.toPermissionError(status), subject);
   }
 
-  private refuse(error: BackupError, subject: string): void {
+  private emitPermissionError(error: BackupError, subject: string): void {
     this.onStatus({ kind: 'refused', error });
-    for (const listener of this.refusalListeners) listener(error, subject);
+    for (const listener of this.permissionErrorListeners) listener(error, subject);
   }
 
   private lostError(error: unknown): BackupError {
@@ -328,14 +328,14 @@ export class ServerConnection {
     return toLostError(lastError?.isAuthError() ? lastError : error, this.settings, this.server);
   }
 
-  private refusal({ permissionContext }: Status): BackupError {
+  private toPermissionError({ permissionContext }: Status): BackupError {
     const { operation, subject } = permissionContext ?? { operation: 'use', subject: '' };
     const message = `Context "${this.settings.context}": no permission for ${operation} on "${subject}".`;
     return new BackupError('permissionDenied', `${message} Ask for this permission, or use a context that has it.`);
   }
 }
 
-function received({ subject, data, reply, headers }: Msg): Received {
+function toReceivedMessage({ subject, data, reply, headers }: Msg): ReceivedMessage {
   const status = headers === undefined ? undefined : { code: headers.code, text: headers.description };
   return { subject, data, reply, status };
 }

@@ -12,7 +12,7 @@ import { NoGreetingError } from './connectErrors';
 import { MessagesInPlace } from './messagesInPlace';
 
 /** The error for a server that did not respond to two pings. */
-export class DeadLinkError extends Error {
+export class DeadConnectionError extends Error {
   constructor() {
     super('the server stopped responding');
   }
@@ -25,7 +25,7 @@ export interface DialOptions extends ConnectionOptions {
 }
 
 /** Size of the socket read buffer in bytes. */
-const readBytes = 256 * 1024;
+const readBufferBytes = 256 * 1024;
 
 interface Endpoint {
   hostname: string;
@@ -45,13 +45,13 @@ export class ServerTransport extends NodeTransport {
   readonly inPlace = new MessagesInPlace((bytes) => this.yields.push(new Uint8Array(bytes)));
   private endpoint: Endpoint | undefined;
   private readonly sockets = new Set<Socket>();
-  private forgetLife: () => void = () => undefined;
+  private removeAbortListener: () => void = () => undefined;
 
   override async connect(endpoint: Endpoint, options: ConnectionOptions): Promise<void> {
     this.endpoint = endpoint;
     const { life } = options as DialOptions;
     life.throwIfAborted();
-    this.forgetLife = onAbort(life, () => this.destroy());
+    this.removeAbortListener = onAbort(life, () => this.destroy());
     // With null, the client uses TLS only if the server requires it. With undefined, it also uses TLS if the server
     // offers it.
     await super.connect(endpoint, { ...options, tls: options.tls ?? null });
@@ -64,16 +64,16 @@ export class ServerTransport extends NodeTransport {
 
   override async dial(endpoint: Pick<Endpoint, 'hostname' | 'port'>): Promise<Socket> {
     // Reuse one buffer for all reads. Allocating one for every 64 KiB would keep the garbage collector busy.
-    const buffer = Buffer.allocUnsafeSlow(readBytes);
+    const buffer = Buffer.allocUnsafeSlow(readBufferBytes);
     const callback = (size: number): boolean => {
       const bytes = buffer.subarray(0, size);
       // Copy the bytes until the connection is established, because the client retains them.
       return socket.emit('data', this.connected ? bytes : Buffer.from(bytes)) || true;
     };
     const options = { port: endpoint.port, host: endpoint.hostname, onread: { buffer, callback } };
-    const socket: Socket = this.own(connectSocket(options));
+    const socket: Socket = this.track(connectSocket(options));
     socket.setNoDelay(true);
-    return settled(socket, 'connect');
+    return waitForSocketEvent(socket, 'connect');
   }
 
   override tlsFirst(endpoint: Pick<Endpoint, 'hostname' | 'port'>): Promise<TLSSocket> {
@@ -124,7 +124,7 @@ export class ServerTransport extends NodeTransport {
    * credentials.
    */
   override disconnect(): void {
-    void this.close(new DeadLinkError());
+    void this.close(new DeadConnectionError());
   }
 
   override async close(error?: Error): Promise<void> {
@@ -145,17 +145,17 @@ export class ServerTransport extends NodeTransport {
       checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
       rejectUnauthorized: true,
     });
-    this.own(socket).setNoDelay(true);
-    return settled(socket, 'secureConnect');
+    this.track(socket).setNoDelay(true);
+    return waitForSocketEvent(socket, 'secureConnect');
   }
 
-  private own<T extends Socket>(socket: T): T {
+  private track<T extends Socket>(socket: T): T {
     this.sockets.add(socket);
     return socket;
   }
 
   private destroy(): void {
-    this.forgetLife();
+    this.removeAbortListener();
     for (const socket of this.sockets) socket.destroy();
     this.sockets.clear();
   }
@@ -165,7 +165,7 @@ export class ServerTransport extends NodeTransport {
  * Waits for a socket event. Rejects with the reason if the socket fails or closes first. Removes its listeners in
  * either case.
  */
-function settled<T extends Socket>(socket: T, event: 'connect' | 'secureConnect'): Promise<T> {
+function waitForSocketEvent<T extends Socket>(socket: T, event: 'connect' | 'secureConnect'): Promise<T> {
   return new Promise((resolve, reject) => {
     let reason = new Error('the connection was closed');
     const failed = (error: Error) => (reason = error);

@@ -2,14 +2,14 @@ import { BackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { tokenProblem } from '../../util/token';
 
-declare const proved: unique symbol;
+declare const validated: unique symbol;
 
 /**
  * A validated subject without wildcards. A connection accepts only this type for publishes, requests and subscriptions.
  * Only this file creates it, validating each token: a name with a line break would otherwise end the protocol line and
  * inject a command with the user's permissions.
  */
-export type Subject = string & { readonly [proved]: true };
+export type Subject = string & { readonly [validated]: true };
 
 /**
  * Appends tokens to a subject.
@@ -17,7 +17,7 @@ export type Subject = string & { readonly [proved]: true };
  * @throws BackupError `invalidOption` if a string is not a single valid token
  */
 export function subjectBelow(prefix: Subject, ...tokens: readonly string[]): Subject {
-  return joined([prefix, ...tokens.map(provedToken)]);
+  return joined([prefix, ...tokens.map(validateToken)]);
 }
 
 /**
@@ -26,7 +26,7 @@ export function subjectBelow(prefix: Subject, ...tokens: readonly string[]): Sub
  * @throws BackupError `invalidOption`
  */
 export function parseSubject(text: string): Subject {
-  return joined(text.split('.').map(provedToken));
+  return joined(text.split('.').map(validateToken));
 }
 
 function joined(tokens: readonly string[]): Subject {
@@ -34,7 +34,7 @@ function joined(tokens: readonly string[]): Subject {
   return tokens.join('.') as Subject;
 }
 
-function provedToken(token: string): string {
+function validateToken(token: string): string {
   const problem = tokenProblem(token);
   if (problem === undefined) return token;
   const text = `${JSON.stringify(token)} cannot be part of a subject, because it ${problem}. Nothing was sent.`;
@@ -73,8 +73,8 @@ export function prefixesOf({ context, apiPrefix, inboxPrefix }: ConnectionSettin
  * @throws BackupError `serverError` if it is not a snapshot subject
  */
 export function snapshotSubject(text: string, kind: 'ACK' | 'RESTORE', what: string): Subject {
-  const own = text.replace(/^_GR_\.[^.]+\.[^.]+\./, '');
-  if (own.startsWith(`$JS.SNAPSHOT.${kind}.`) && text.split('.').every((token) => tokenProblem(token) === undefined)) {
+  const withoutGatewayPrefix = text.replace(/^_GR_\.[^.]+\.[^.]+\./, '');
+  if (withoutGatewayPrefix.startsWith(`$JS.SNAPSHOT.${kind}.`) && text.split('.').every((token) => tokenProblem(token) === undefined)) {
     return parseSubject(text);
   }
   const next = 'Nothing was sent to that subject. Check whether another program is replying to JetStream API requests.';

@@ -40,7 +40,7 @@ export interface UploadSource {
    * Number of bytes after which the server creates the stream, while the upload continues. Undefined if only the last
    * chunk creates it.
    */
-  readonly madeAfter?: number | undefined;
+  readonly streamCreatedAfterBytes?: number | undefined;
   /**
    * For a cluster: bytes that can safely be sent any number of times before the first chunk. See
    * {@link UploadWindow.untilTaken}.
@@ -80,12 +80,12 @@ const requestTimeoutMs = 60_000;
 /** Default timeout for an acknowledgment while chunks are in flight. */
 const defaultIdleTimeoutMs = 30_000;
 /** Default timeout for the reply to an abort. The server detects an abandoned upload by itself after 5 s. */
-const farewellTimeoutMs = 1000;
+const defaultAbortReplyTimeoutMs = 1000;
 /**
  * Maximum wait for the lock after an early restore request. After a longer wait the request is repeated, because the
  * server drops an idle restore after 5 s.
  */
-const aheadMs = 2500;
+const maxEarlyRequestAgeMs = 2500;
 
 /**
  * Restores one stream. The connection must not reconnect, because the server expects the chunks in order from one
@@ -107,34 +107,34 @@ export async function restoreStream(
   signal?: AbortSignal,
 ): Promise<{ state: StreamState; time: string }> {
   const what = `Restoring stream ${upload.stream}`;
-  const failure = new Failure(connection, what, signal);
+  const failure = new FailureTracker(connection, what, signal);
   const idleTimeoutMs = upload.idleTimeoutMs ?? defaultIdleTimeoutMs;
-  const farewellMs = upload.farewellMs ?? farewellTimeoutMs;
+  const farewellMs = upload.farewellMs ?? defaultAbortReplyTimeoutMs;
   const window = new UploadWindow(connection, { ...rules.restoreWindow, idleTimeoutMs }, what);
-  failure.ownSubjects(window.answers);
-  const asked: { answer?: Promise<Subject>; subject?: Subject | undefined } = {};
+  failure.watchSubjects(window.replySubject);
+  const pending: { answer?: Promise<Subject>; subject?: Subject | undefined } = {};
   let step: RestoreStep = 'asked';
   const reached = (next: RestoreStep) => listener.reached((step = next));
-  const ask = async () => {
+  const sendRequest = async () => {
     reached('asked');
-    asked.subject = undefined;
-    asked.answer = requestRestore(connection, upload, what, failure);
-    const subject = await failure.race(withTimeout(asked.answer, requestTimeoutMs, () => unanswered(what)));
-    failure.ownSubjects(subject);
-    asked.subject = subject;
+    pending.subject = undefined;
+    pending.answer = requestRestore(connection, upload, what, failure);
+    const subject = await failure.race(withTimeout(pending.answer, requestTimeoutMs, () => requestTimeoutError(what)));
+    failure.watchSubjects(subject);
+    pending.subject = subject;
     reached('accepted');
     return subject;
   };
   const turn = async () => await failure.race(listener.turn?.() ?? Promise.resolve());
   try {
-    if (!rules.restoresAskAhead) await turn();
-    let subject = await ask();
-    if (rules.restoresAskAhead) {
+    if (!rules.allowsEarlyRestoreRequest) await turn();
+    let subject = await sendRequest();
+    if (rules.allowsEarlyRestoreRequest) {
       const since = performance.now();
       await turn();
-      if (performance.now() - since > aheadMs) {
-        await giveUp(connection, subject, step, what, farewellMs);
-        subject = await ask();
+      if (performance.now() - since > maxEarlyRequestAgeMs) {
+        await abortRestore(connection, subject, step, what, farewellMs);
+        subject = await sendRequest();
       }
     }
     const last = await sendAllButLast(window, subject, source, { ...listener, reached }, failure);
@@ -146,15 +146,15 @@ export async function restoreStream(
   } catch (thrown) {
     const error = toBackupError(thrown);
     window.stop(error);
-    if (asked.subject === undefined && asked.answer !== undefined && error.code === 'cancelled') {
-      const subject = await lateAnswer(asked.answer, farewellMs, listener);
+    if (pending.subject === undefined && pending.answer !== undefined && error.code === 'cancelled') {
+      const subject = await waitForLateReply(pending.answer, farewellMs, listener);
       if (subject !== undefined) {
-        asked.subject = subject;
+        pending.subject = subject;
         reached('accepted');
       }
     }
-    if (asked.subject !== undefined) {
-      const refusal = await giveUp(connection, asked.subject, step, what, farewellMs);
+    if (pending.subject !== undefined) {
+      const refusal = await abortRestore(connection, pending.subject, step, what, farewellMs);
       if (refusal !== undefined) listener.refused(refusal);
     }
     throw explainRestoreError(error, upload.stream);
@@ -172,21 +172,21 @@ export async function restoreStream(
  *
  * @returns The server's error reply to an early end marker.
  */
-async function giveUp(
+async function abortRestore(
   connection: ServerConnection,
   subject: Subject,
   step: RestoreStep,
   what: string,
-  withinMs: number,
+  timeoutMs: number,
 ): Promise<BackupError | undefined> {
   try {
     if (step === 'made') {
-      readReply(await connection.request(subject, new Uint8Array(0), withinMs), what);
+      readReply(await connection.request(subject, new Uint8Array(0), timeoutMs), what);
       return undefined;
     }
     if (step === 'last') connection.publish(subject, new Uint8Array(0), connection.newInbox());
     else connection.publish(subject, Uint8Array.of(0));
-    await withTimeout(connection.flush(), withinMs, () => new BackupError('timeout', 'The server is busy.'));
+    await withTimeout(connection.flush(), timeoutMs, () => new BackupError('timeout', 'The server is busy.'));
   } catch (error) {
     // Any other error means that the connection or the server is down. The server then ends the restore itself.
     if (isBackupError(error) && error.serverCode !== undefined) return error;
@@ -198,13 +198,13 @@ async function giveUp(
  * Waits for the reply to a restore request that was aborted before the reply arrived. The server starts the restore
  * anyway, and a cluster reserves the name for it. Only the reply shows whether the reservation belongs to this restore.
  */
-async function lateAnswer(
+async function waitForLateReply(
   answer: Promise<Subject>,
-  withinMs: number,
+  timeoutMs: number,
   listener: RestoreListener,
 ): Promise<Subject | undefined> {
   try {
-    return await withTimeout(answer, withinMs, () => new BackupError('timeout', 'The server is busy.'));
+    return await withTimeout(answer, timeoutMs, () => new BackupError('timeout', 'The server is busy.'));
   } catch (error) {
     if (isBackupError(error) && error.serverCode !== undefined) listener.refused(error);
     return undefined;
@@ -227,11 +227,11 @@ function requestRestore(
   connection: ServerConnection,
   upload: RestoreUpload,
   what: string,
-  failure: Failure,
+  failure: FailureTracker,
 ): Promise<Subject> {
   const request = connection.apiSubject('STREAM', 'RESTORE', upload.stream);
   const inbox = connection.newInbox();
-  failure.ownSubjects(request, inbox);
+  failure.watchSubjects(request, inbox);
   const answer = new Promise<Subject>((resolve, reject) => {
     const unsubscribe = connection.subscribe(inbox, (error, message) => {
       try {
@@ -248,14 +248,14 @@ function requestRestore(
         failure.fail(toBackupError(thrown));
       }
     });
-    failure.atEnd(unsubscribe);
+    failure.addCleanup(unsubscribe);
   });
   const body = stringifyJson({ config: upload.config, state: upload.state });
   connection.publish(request, body, inbox);
   return answer;
 }
 
-function unanswered(what: string): BackupError {
+function requestTimeoutError(what: string): BackupError {
   const text =
     `${what}: no reply to the request within ${requestTimeoutMs / 1000} s. The cluster may have no meta leader, ` +
     'or may have assigned the stream to a server that just went down. ' +
@@ -273,10 +273,10 @@ async function sendAllButLast(
   subject: Subject,
   source: UploadSource,
   listener: RestoreListener,
-  failure: Failure,
+  failure: FailureTracker,
 ): Promise<{ piece: Uint8Array; acknowledged: (size: number) => void } | undefined> {
-  const { madeAfter = Infinity, probe } = source;
-  if (probe !== undefined) await failure.race(window.untilTaken(subject, probe));
+  const { streamCreatedAfterBytes: madeAfter = Infinity, probe } = source;
+  if (probe !== undefined) await failure.race(window.probeUntilAcknowledged(subject, probe));
   let sent = 0;
   let bytes = 0;
   let chunks = 0;
@@ -299,22 +299,22 @@ async function sendAllButLast(
 }
 
 /** Tracks the first failure of a restore: cancellation, a closed connection, or a late error from the server. */
-class Failure {
+class FailureTracker {
   private readonly cleanUps: (() => void)[] = [];
   private readonly waiting = new Set<(error: BackupError) => void>();
   private readonly own = new Set<string>();
   private error: BackupError | undefined;
 
   constructor(connection: ServerConnection, what: string, signal: AbortSignal | undefined) {
-    this.atEnd(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was canceled.`))));
-    this.atEnd(
-      connection.onRefused((refusal, subject) => {
+    this.addCleanup(onAbort(signal, () => this.fail(new BackupError('cancelled', `${what} was canceled.`))));
+    this.addCleanup(
+      connection.onPermissionError((refusal, subject) => {
         // Other transfers may share the connection.
         if (!this.own.has(subject)) return;
         this.fail(new BackupError('permissionDenied', `${what}: ${refusal.message}`, { cause: refusal }));
       }),
     );
-    this.atEnd(
+    this.addCleanup(
       connection.onClosed((cause) => {
         const text = `${what}: the connection to ${connection.server} was lost. A restore cannot be resumed; start it again.`;
         this.fail(new BackupError('connectionLost', text, { cause }));
@@ -323,7 +323,7 @@ class Failure {
   }
 
   /** Registers subjects whose permission errors fail this restore. */
-  ownSubjects(...subjects: readonly string[]): void {
+  watchSubjects(...subjects: readonly string[]): void {
     for (const subject of subjects) this.own.add(subject);
   }
 
@@ -348,7 +348,7 @@ class Failure {
     }
   }
 
-  atEnd(cleanUp: () => void): void {
+  addCleanup(cleanUp: () => void): void {
     this.cleanUps.push(cleanUp);
   }
 

@@ -4,13 +4,13 @@ import { onAbort } from '../../util/abort';
 import { stringifyJson } from '../../util/json/losslessJson';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
-import type { Received, ServerConnection } from '../connection/serverConnection';
+import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
 import { objectOf } from '../api/replies';
 import { clampWindowSize, type ServerRules } from '../api/serverRules';
 import { snapshotSubject, type Subject } from '../connection/subject';
-import { missingExports } from './missingExports';
-import { sendingWindow, SnapshotPace, type Taker } from './snapshotPace';
-import { Standstill } from './standstill';
+import { missingExportsError } from './missingExports';
+import { sendingWindow, SnapshotPace, type ChunkReceiverState } from './snapshotPace';
+import { SuspendDetector } from './suspendDetector';
 
 export interface SnapshotRequest {
   stream: string;
@@ -37,7 +37,7 @@ export interface SnapshotAnnouncement {
 }
 
 /** Receives the snapshot data, and controls the rate through `waiting` and `room`. */
-export interface SnapshotSink extends Taker {
+export interface SnapshotSink extends ChunkReceiverState {
   announce(announcement: SnapshotAnnouncement): void;
   /**
    * Handles one chunk. Runs on the connection's thread, so the socket is not read until it returns. The bytes are valid
@@ -100,11 +100,11 @@ class SnapshotReceiver {
   private complete = false;
   private chunks = 0;
   /** Subject prefix of this snapshot's acknowledgments. */
-  private acknowledges = '';
-  private lastHeard = performance.now();
-  private watch: NodeJS.Timeout | undefined;
+  private ackPrefix = '';
+  private lastActivity = performance.now();
+  private idleTimer: NodeJS.Timeout | undefined;
   private readonly pace: SnapshotPace;
-  private readonly standstill = new Standstill();
+  private readonly suspendDetector = new SuspendDetector();
 
   constructor(
     private readonly connection: ServerConnection,
@@ -125,24 +125,24 @@ class SnapshotReceiver {
     const request = this.connection.apiSubject('STREAM', 'SNAPSHOT', this.stream);
     const reply = this.connection.newInbox();
     const deliver = this.connection.newInbox();
-    this.listen(reply, (message) => this.takeReply(message));
-    this.listen(deliver, (message) => this.takeChunk(message), true);
-    this.subscriptions.push(this.connection.onClosed((cause) => this.fail(this.lost(cause))));
+    this.listen(reply, (message) => this.handleReply(message));
+    this.listen(deliver, (message) => this.handleChunk(message), true);
+    this.subscriptions.push(this.connection.onClosed((cause) => this.fail(this.toConnectionLostError(cause))));
     void this.sink.failed.then((error) => this.fail(error));
     // A request or acknowledgment that is denied gets no reply. The server reports the permission error separately.
     const own: string[] = [request, reply, deliver];
-    const refused = this.connection.onRefused((refusal, subject) => {
+    const refused = this.connection.onPermissionError((refusal, subject) => {
       // Other transfers may share the connection.
-      const isOwn = own.includes(subject) || (this.acknowledges !== '' && subject.startsWith(this.acknowledges));
-      if (isOwn) this.fail(this.refused(refusal));
+      const isOwn = own.includes(subject) || (this.ackPrefix !== '' && subject.startsWith(this.ackPrefix));
+      if (isOwn) this.fail(this.toPermissionError(refusal));
     });
     this.subscriptions.push(refused);
-    this.watch = setInterval(() => this.checkIdle(), 500);
+    this.idleTimer = setInterval(() => this.checkIdle(), 500);
     this.connection.publish(request, this.requestBody(deliver), reply);
   }
 
   stop(): void {
-    clearInterval(this.watch);
+    clearInterval(this.idleTimer);
     this.pace.stop();
     for (const end of this.subscriptions) end();
   }
@@ -153,16 +153,16 @@ class SnapshotReceiver {
     this.reject(error);
   }
 
-  private listen(subject: Subject, take: (message: Received) => void, inPlace = false): void {
-    const callback = (error: Error | null, message: Received) => {
+  private listen(subject: Subject, handler: (message: ReceivedMessage) => void, inPlace = false): void {
+    const callback = (error: Error | null, message: ReceivedMessage) => {
       if (this.ended) return;
       if (error !== null) return this.fail(toNatsError(error, `Backing up stream ${this.stream}`));
       try {
-        take(message);
+        handler(message);
       } catch (thrown) {
         this.fail(toBackupError(thrown));
       }
-      this.lastHeard = performance.now();
+      this.lastActivity = performance.now();
     };
     const { connection } = this;
     const end = inPlace ? connection.subscribeInPlace(subject, callback) : connection.subscribe(subject, callback);
@@ -180,7 +180,7 @@ class SnapshotReceiver {
     });
   }
 
-  private takeReply(message: Received): void {
+  private handleReply(message: ReceivedMessage): void {
     const what = `Backing up stream ${this.stream}`;
     if (message.status?.code === 503) {
       throw new BackupError(
@@ -191,23 +191,23 @@ class SnapshotReceiver {
     const reply = readReply(message.data, what);
     this.announced = true;
     this.sink.announce({ config: objectOf(reply['config']) as StreamConfig, state: objectOf(reply['state']) });
-    this.finishIfWhole();
+    this.finishIfComplete();
   }
 
-  private takeChunk(message: Received): void {
-    if (message.data.length === 0) return this.takeEnd(message);
+  private handleChunk(message: ReceivedMessage): void {
+    if (message.data.length === 0) return this.handleEnd(message);
     this.chunks += 1;
     this.checkOrder(message.reply);
-    this.standstill.look();
+    this.suspendDetector.check();
     this.sink.chunk(message.data);
     // The sink may have blocked on the disk, which does not count as a suspension.
-    this.standstill.forget();
+    this.suspendDetector.skipElapsed();
     // The last, short chunk has no reply subject and must not be acknowledged.
-    if (message.reply) this.pace.took(this.acknowledgement(message.reply), message.data.length);
+    if (message.reply) this.pace.recordChunk(this.acknowledgement(message.reply), message.data.length);
   }
 
   private acknowledgement(reply: string): Subject {
-    this.acknowledges ||= reply.slice(0, reply.lastIndexOf('.') + 1);
+    this.ackPrefix ||= reply.slice(0, reply.lastIndexOf('.') + 1);
     return snapshotSubject(reply, 'ACK', `Backing up stream ${this.stream}`);
   }
 
@@ -227,19 +227,19 @@ class SnapshotReceiver {
    * Handles the end marker. No status is inconclusive, 204 means success, and any other status is the reason why the
    * server aborted.
    */
-  private takeEnd(message: Received): void {
+  private handleEnd(message: ReceivedMessage): void {
     const code = message.status?.code ?? 0;
     const text = message.status?.text ?? '';
-    if (code !== 0 && code !== 204 && !this.isBareError(code, text)) throw this.endedBy(code, text);
+    if (code !== 0 && code !== 204 && !this.isBareError(code, text)) throw this.toAbortError(code, text);
     this.complete = true;
-    this.finishIfWhole();
+    this.finishIfComplete();
   }
 
   /**
    * Finishes when both the reply and the end marker have arrived. The server sends them from separate queues, so for a
    * small stream the reply may arrive last (seen on 2.9.10).
    */
-  private finishIfWhole(): void {
+  private finishIfComplete(): void {
     if (!this.announced || !this.complete || this.ended) return;
     this.ended = true;
     this.resolve(this.chunks);
@@ -249,11 +249,11 @@ class SnapshotReceiver {
     return code === 500 && text.trim() === '' && this.rules.bareErrorEndsSnapshot;
   }
 
-  private endedBy(code: number, text: string): BackupError {
+  private toAbortError(code: number, text: string): BackupError {
     if (code === 408) {
-      if (this.isUnheard()) return missingExports(this.stream, this.connection.settings);
+      if (this.areExportsMissing()) return missingExportsError(this.stream, this.connection.settings);
       const cause = `the server stopped sending (408 ${text}) because it did not receive an acknowledgment in time`;
-      return new BackupError('stalled', `Stream ${this.stream}: ${cause}. ${this.whyLate()} Back up the stream again.`);
+      return new BackupError('stalled', `Stream ${this.stream}: ${cause}. ${this.explainLateAcks()} Back up the stream again.`);
     }
     return new BackupError('serverError', `Stream ${this.stream}: the server aborted the snapshot: ${code} ${text}.`);
   }
@@ -262,15 +262,15 @@ class SnapshotReceiver {
    * Returns whether acknowledgments appear not to reach the exporting account: at most one window of data arrived,
    * although no acknowledgment was delayed locally.
    */
-  private isUnheard(): boolean {
+  private areExportsMissing(): boolean {
     const { chunk, bytes } = sendingWindow(this.rules, this.request);
     const sentLittle = this.chunks * chunk <= bytes + chunk;
     return this.request.imported === true && sentLittle && this.pace.secondsBehind < 2;
   }
 
   /** Returns the likely cause of late acknowledgments, based on local observations. */
-  private whyLate(): string {
-    const slept = this.slept();
+  private explainLateAcks(): string {
+    const slept = this.explainSuspension();
     if (slept !== undefined) return slept;
     // A delay of less than 2 s does not make a server abort.
     const behind = Math.round(this.pace.secondsBehind);
@@ -279,8 +279,8 @@ class SnapshotReceiver {
       : `Disk writes stalled for ${behind} s. Check the disk, or use another one.`;
   }
 
-  private slept(): string | undefined {
-    const { seconds } = this.standstill;
+  private explainSuspension(): string | undefined {
+    const { seconds } = this.suspendDetector;
     return seconds === 0
       ? undefined
       : `This computer was suspended for ${seconds} s. Prevent it from sleeping during a backup.`;
@@ -288,13 +288,13 @@ class SnapshotReceiver {
 
   private checkIdle(): void {
     // Data that arrived while this thread was suspended has not been processed yet.
-    if (this.standstill.look()) this.lastHeard = performance.now();
+    if (this.suspendDetector.check()) this.lastActivity = performance.now();
     const { checkMessages, idleTimeoutMs } = this.request;
     const first = checkMessages ? checkMessagesTimeoutMs : firstReplyTimeoutMs;
-    const unheard = this.announced && this.isUnheard();
-    const allowed = unheard ? Math.min(idleTimeoutMs, importedTimeoutMs) : this.announced ? idleTimeoutMs : first;
-    if (performance.now() - this.lastHeard < allowed) return;
-    if (unheard) return this.fail(missingExports(this.stream, this.connection.settings));
+    const lacksExports = this.announced && this.areExportsMissing();
+    const allowed = lacksExports ? Math.min(idleTimeoutMs, importedTimeoutMs) : this.announced ? idleTimeoutMs : first;
+    if (performance.now() - this.lastActivity < allowed) return;
+    if (lacksExports) return this.fail(missingExportsError(this.stream, this.connection.settings));
     const seconds = Math.round(allowed / 1000);
     this.fail(
       this.announced
@@ -311,15 +311,15 @@ class SnapshotReceiver {
     );
   }
 
-  private refused(refusal: BackupError): BackupError {
+  private toPermissionError(refusal: BackupError): BackupError {
     return new BackupError('permissionDenied', `Backing up stream ${this.stream}: ${refusal.message}`, {
       cause: refusal,
     });
   }
 
-  private lost(cause: BackupError | undefined): BackupError {
+  private toConnectionLostError(cause: BackupError | undefined): BackupError {
     const text = `Stream ${this.stream}: the connection to ${this.connection.server} was lost in the middle of the snapshot.`;
-    const slept = this.slept();
+    const slept = this.explainSuspension();
     const next =
       slept === undefined
         ? 'Back up the stream again when the server is available.'

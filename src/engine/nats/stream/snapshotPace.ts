@@ -2,7 +2,7 @@ import type { Subject } from '../connection/subject';
 import { clampChunkSize, clampWindowSize, type ServerRules } from '../api/serverRules';
 
 /** The buffer state of the component that processes the chunks, which controls the pace. */
-export interface Taker {
+export interface ChunkReceiverState {
   /** Bytes received but not yet processed. */
   readonly waiting: number;
   /** Bytes that can be received without blocking. */
@@ -13,13 +13,13 @@ export interface Taker {
  * Bytes that may be acknowledged before they are processed. This backlog keeps the receiver busy while the
  * acknowledgment travels to the server.
  */
-const easyBytes = 4 * 1024 * 1024;
+const maxAckedBacklogBytes = 4 * 1024 * 1024;
 /** Maximum interval between acknowledgments. Servers abort after 5 s without one, and 2.10.12 to 2.12.4 after 2 s. */
-const slowestMs = 1000;
+const maxAckIntervalMs = 1000;
 /** Interval for polling the receiver's progress. */
-const lookMs = 5;
+const pollIntervalMs = 5;
 /** Number of chunks that can be accepted, at one per second, while the receiver is stalled. */
-const slowChunks = 45;
+const maxKeepAliveChunks = 45;
 /** Window size in bytes of servers that do not support `window_size`. */
 const defaultWindow = 8 * 1024 * 1024;
 
@@ -50,7 +50,7 @@ export function sendingWindow(
  * server that counts bytes first sends one additional window.
  */
 export function bytesAhead({ chunk, bytes, countsBytes }: SendingWindow): number {
-  return easyBytes + bytes * (countsBytes ? 2 : 1) + slowChunks * chunk;
+  return maxAckedBacklogBytes + bytes * (countsBytes ? 2 : 1) + maxKeepAliveChunks * chunk;
 }
 
 /**
@@ -59,70 +59,70 @@ export function bytesAhead({ chunk, bytes, countsBytes }: SendingWindow): number
  * rate.
  */
 export class SnapshotPace {
-  private readonly owed: { subject: Subject; bytes: number }[] = [];
-  private owedBytes = 0;
+  private readonly unacked: { subject: Subject; bytes: number }[] = [];
+  private unackedBytes = 0;
   private lastSent = performance.now();
-  private lastEasy = performance.now();
+  private lastProgress = performance.now();
   private timer: NodeJS.Timeout | undefined;
-  private soon: NodeJS.Immediate | undefined;
+  private immediate: NodeJS.Immediate | undefined;
 
   constructor(
     private readonly window: SendingWindow,
-    private readonly taker: Taker,
+    private readonly receiver: ChunkReceiverState,
     private readonly send: (subject: Subject) => void,
   ) {}
 
   /** Seconds since the receiver last made progress, or 0 if it is keeping up. */
   get secondsBehind(): number {
-    return this.owed.length === 0 ? 0 : (performance.now() - this.lastEasy) / 1000;
+    return this.unacked.length === 0 ? 0 : (performance.now() - this.lastProgress) / 1000;
   }
 
   /** Records a received chunk, to be acknowledged now or later. */
-  took(subject: Subject, bytes: number): void {
-    this.owed.push({ subject, bytes });
-    this.owedBytes += bytes;
+  recordChunk(subject: Subject, bytes: number): void {
+    this.unacked.push({ subject, bytes });
+    this.unackedBytes += bytes;
     // Acknowledge chunks that arrive together in one batch. A separate write for each would cost as much as receiving
     // the chunk.
-    if (this.owedBytes >= this.window.bytes / 4) this.acknowledge();
-    else this.soon ??= setImmediate(() => this.acknowledge());
+    if (this.unackedBytes >= this.window.bytes / 4) this.acknowledge();
+    else this.immediate ??= setImmediate(() => this.acknowledge());
   }
 
   stop(): void {
     clearTimeout(this.timer);
-    clearImmediate(this.soon);
-    this.owed.length = 0;
+    clearImmediate(this.immediate);
+    this.unacked.length = 0;
   }
 
   private acknowledge(): void {
-    clearImmediate(this.soon);
-    this.soon = undefined;
+    clearImmediate(this.immediate);
+    this.immediate = undefined;
     // Unacknowledged chunks arrived last, so they are processed last.
-    while (this.owed.length > 0 && this.taker.waiting - this.owedBytes <= easyBytes) {
+    while (this.unacked.length > 0 && this.receiver.waiting - this.unackedBytes <= maxAckedBacklogBytes) {
       this.acknowledgeOne();
-      this.lastEasy = this.lastSent;
+      this.lastProgress = this.lastSent;
     }
-    if (this.isTime()) {
+    if (this.isKeepAliveDue()) {
       do this.acknowledgeOne();
-      while (this.window.countsBytes && this.owedBytes >= this.window.bytes);
+      while (this.window.countsBytes && this.unackedBytes >= this.window.bytes);
     }
     clearTimeout(this.timer);
-    if (this.owed.length > 0) this.timer = setTimeout(() => this.acknowledge(), lookMs);
+    if (this.unacked.length > 0) this.timer = setTimeout(() => this.acknowledge(), pollIntervalMs);
   }
 
   /**
    * Returns whether a keep-alive acknowledgment is due. If there is no space for another chunk in addition to those in
    * flight, the server is left to time out.
    */
-  private isTime(): boolean {
-    if (this.owed.length === 0 || performance.now() - this.lastSent < slowestMs) return false;
-    const onTheWay = Math.max(0, this.window.bytes - this.owedBytes);
-    return this.taker.room >= onTheWay + 2 * this.window.chunk;
+  private isKeepAliveDue(): boolean {
+    if (this.unacked.length === 0 || performance.now() - this.lastSent < maxAckIntervalMs) return false;
+    const inFlightBytes = Math.max(0, this.window.bytes - this.unackedBytes);
+    return this.receiver.room >= inFlightBytes + 2 * this.window.chunk;
   }
 
   private acknowledgeOne(): void {
-    const next = this.owed.shift();
+    const next = this.unacked.shift();
     if (next === undefined) return;
-    this.owedBytes -= next.bytes;
+    this.unackedBytes -= next.bytes;
     this.lastSent = performance.now();
     this.send(next.subject);
   }

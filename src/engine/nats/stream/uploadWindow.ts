@@ -3,7 +3,7 @@ import { BackupError, toBackupError } from '../../errors';
 import { settledWithin, withTimeout } from '../../util/withTimeout';
 import { readReply } from '../api/apiRequest';
 import { toNatsError } from '../connection/requestErrors';
-import type { Received, ServerConnection } from '../connection/serverConnection';
+import type { ReceivedMessage, ServerConnection } from '../connection/serverConnection';
 import type { RestoreWindow } from '../api/serverRules';
 import { subjectBelow, type Subject } from '../connection/subject';
 
@@ -13,7 +13,7 @@ export interface UploadLimit extends Pick<RestoreWindow, 'chunks' | 'bytes'> {
 }
 
 /** Time to wait for the server's error about an earlier chunk after it has stopped accepting chunks. */
-const lastWordsMs = 2000;
+const errorReplyGraceMs = 2000;
 /**
  * Probe timing. A probe is resent `afterRefusalMs` after a "no responders" status, or after `afterSilenceMs` without a
  * reply. A server waits `waitsMs` for its first chunk, so if the window allows only two chunks, the second probe is
@@ -21,7 +21,7 @@ const lastWordsMs = 2000;
  */
 const probes = { afterRefusalMs: 20, afterSilenceMs: 1000, latestMs: 3500, waitsMs: 5000 };
 
-interface Waiting {
+interface PendingChunk {
   size: number;
   acknowledged: (size: number) => void;
 }
@@ -33,20 +33,20 @@ interface Waiting {
 export class UploadWindow {
   private readonly inbox: Subject;
   private readonly unsubscribe: () => void;
-  private readonly waiting = new Map<string, Waiting>();
-  private readonly watch: NodeJS.Timeout;
-  private lastHeard = performance.now();
+  private readonly waiting = new Map<string, PendingChunk>();
+  private readonly idleTimer: NodeJS.Timeout;
+  private lastActivity = performance.now();
   private bytesWaiting = 0;
   private sequence = 0;
   private isProbing = false;
   private failure: BackupError | undefined;
   private changed: () => void = () => undefined;
-  private takeEnd: ((data: Uint8Array) => void) | undefined;
+  private resolveEnd: ((data: Uint8Array) => void) | undefined;
   /**
    * Timer that runs if a chunk or the end marker had no responders while earlier chunks are still unacknowledged.
    * Nothing is sent while it runs.
    */
-  private lastWords: NodeJS.Timeout | undefined;
+  private errorReplyTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly connection: ServerConnection,
@@ -54,12 +54,12 @@ export class UploadWindow {
     private readonly what: string,
   ) {
     this.inbox = connection.newInbox();
-    this.unsubscribe = connection.subscribeBelow(this.inbox, (error, message) => this.take(error, message));
-    this.watch = setInterval(() => this.checkIdle(), Math.min(500, limit.idleTimeoutMs));
+    this.unsubscribe = connection.subscribeBelow(this.inbox, (error, message) => this.handleReply(error, message));
+    this.idleTimer = setInterval(() => this.checkIdle(), Math.min(500, limit.idleTimeoutMs));
   }
 
   /** The wildcard subject of the reply subscription. */
-  get answers(): string {
+  get replySubject(): string {
     return `${this.inbox}.*`;
   }
 
@@ -70,16 +70,16 @@ export class UploadWindow {
    *
    * @param probe Bytes that have no effect, however often they arrive.
    */
-  async untilTaken(subject: Subject, probe: Uint8Array): Promise<void> {
+  async probeUntilAcknowledged(subject: Subject, probe: Uint8Array): Promise<void> {
     const begin = performance.now();
-    const isTaken = () => !this.isProbing;
+    const isAcknowledged = () => !this.isProbing;
     this.isProbing = true;
-    while (!isTaken()) {
+    while (!isAcknowledged()) {
       await this.send(subject, probe, () => (this.isProbing = false));
-      const answered = this.until(() => isTaken() || this.waiting.size === 0);
+      const answered = this.until(() => isAcknowledged() || this.waiting.size === 0);
       await settledWithin(answered, this.limit.chunks > 2 ? probes.afterSilenceMs : probes.latestMs);
-      if (isTaken() || this.waiting.size > 0) continue;
-      if (performance.now() - begin > probes.waitsMs) this.fail(this.abandoned());
+      if (isAcknowledged() || this.waiting.size > 0) continue;
+      if (performance.now() - begin > probes.waitsMs) this.fail(this.abandonedError());
       await delay(probes.afterRefusalMs);
     }
   }
@@ -88,7 +88,7 @@ export class UploadWindow {
   async send(subject: Subject, chunk: Uint8Array, acknowledged: (size: number) => void): Promise<void> {
     await this.until(() => this.hasRoomFor(chunk.length));
     const token = String(++this.sequence);
-    if (this.waiting.size === 0) this.lastHeard = performance.now();
+    if (this.waiting.size === 0) this.lastActivity = performance.now();
     this.waiting.set(token, { size: chunk.length, acknowledged });
     this.bytesWaiting += chunk.length;
     this.connection.publishInPlace(subject, chunk, subjectBelow(this.inbox, token));
@@ -101,7 +101,7 @@ export class UploadWindow {
 
   /** Sends the end marker after the chunks in flight, and resolves with the server's reply. */
   async sendEnd(subject: Subject, timeoutMs: number): Promise<Uint8Array> {
-    const answer = new Promise<Uint8Array>((resolve) => (this.takeEnd = resolve));
+    const answer = new Promise<Uint8Array>((resolve) => (this.resolveEnd = resolve));
     this.connection.publish(subject, new Uint8Array(0), subjectBelow(this.inbox, 'end'));
     const late = () => {
       const text = `${this.what}: the server did not finish the restore within ${Math.round(timeoutMs / 60_000)} min.`;
@@ -116,47 +116,47 @@ export class UploadWindow {
   }
 
   dispose(): void {
-    clearInterval(this.watch);
-    clearTimeout(this.lastWords);
+    clearInterval(this.idleTimer);
+    clearTimeout(this.errorReplyTimer);
     this.unsubscribe();
   }
 
   private hasRoomFor(size: number): boolean {
-    if (this.lastWords !== undefined) return false;
+    if (this.errorReplyTimer !== undefined) return false;
     if (this.waiting.size === 0) return true;
     return this.waiting.size < this.limit.chunks && this.bytesWaiting + size <= this.limit.bytes;
   }
 
-  private take(error: Error | null, message: Received): void {
+  private handleReply(error: Error | null, message: ReceivedMessage): void {
     if (error !== null) return this.fail(toNatsError(error, this.what));
     const token = message.subject.slice(message.subject.lastIndexOf('.') + 1);
     if (this.isProbing) this.forgetBefore(token);
-    if (message.status?.code === 503) return this.isProbing ? this.forget(token) : this.notTaken(token);
-    if (token === 'end') return this.ended(message.data);
-    if (message.data.length > 0) return this.fail(this.refused(message.data));
+    if (message.status?.code === 503) return this.isProbing ? this.forget(token) : this.handleNoResponders(token);
+    if (token === 'end') return this.handleEndReply(message.data);
+    if (message.data.length > 0) return this.fail(this.toChunkError(message.data));
     this.acknowledge(token);
   }
 
   /** Handles the reply to the end marker, which also acknowledges all earlier chunks. */
-  private ended(data: Uint8Array): void {
+  private handleEndReply(data: Uint8Array): void {
     for (const token of [...this.waiting.keys()]) this.acknowledge(token);
-    this.takeEnd?.(data);
+    this.resolveEnd?.(data);
   }
 
   /**
    * Handles a "no responders" status. After a server rejects a chunk, later chunks and the end marker get this status
    * immediately, but the reason for the rejection arrives by a slower path.
    */
-  private notTaken(token: string): void {
+  private handleNoResponders(token: string): void {
     const [oldest = token] = this.waiting.keys();
-    if (oldest === token) return this.fail(this.abandoned());
-    this.lastWords ??= setTimeout(() => this.fail(this.abandoned()), lastWordsMs);
+    if (oldest === token) return this.fail(this.abandonedError());
+    this.errorReplyTimer ??= setTimeout(() => this.fail(this.abandonedError()), errorReplyGraceMs);
   }
 
   private acknowledge(token: string): void {
     const entry = this.waiting.get(token);
     if (entry === undefined) return;
-    this.lastHeard = performance.now();
+    this.lastActivity = performance.now();
     entry.acknowledged(entry.size);
     this.forget(token);
   }
@@ -181,7 +181,7 @@ export class UploadWindow {
   }
 
   private checkIdle(): void {
-    if (this.waiting.size === 0 || performance.now() - this.lastHeard < this.limit.idleTimeoutMs) return;
+    if (this.waiting.size === 0 || performance.now() - this.lastActivity < this.limit.idleTimeoutMs) return;
     const seconds = Math.round(this.limit.idleTimeoutMs / 1000);
     const text =
       `${this.what}: the server sent no acknowledgment for ${seconds} s. It may be overloaded or down. ` +
@@ -189,7 +189,7 @@ export class UploadWindow {
     this.fail(new BackupError('stalled', text));
   }
 
-  private abandoned(): BackupError {
+  private abandonedError(): BackupError {
     return new BackupError(
       'stalled',
       `${this.what}: the server stopped accepting data. A server aborts a restore if it receives no chunk for 5 s, ` +
@@ -201,7 +201,7 @@ export class UploadWindow {
    * Converts an error reply to a chunk. Servers up to 2.12.5 send a plain `-ERR '…'` and then JSON on the same subject.
    * Later servers send only JSON.
    */
-  private refused(data: Uint8Array): BackupError {
+  private toChunkError(data: Uint8Array): BackupError {
     const text = new TextDecoder().decode(data);
     if (text.startsWith('-ERR')) {
       const cause = text.replace(/^-ERR\s*/, '').replaceAll("'", '');

@@ -5,15 +5,15 @@ import { takeSnapshot, type SnapshotSink } from '../../nats/stream/snapshot';
 import { bytesAhead, sendingWindow } from '../../nats/stream/snapshotPace';
 import type { TransferProgress } from '../../progress';
 import { throwIfAborted, untilAborted } from '../../util/abort';
-import { AtMost } from '../../util/atMost';
+import { Semaphore } from '../../util/semaphore';
 import { AnnouncedSink } from './announcedSink';
 import { CollectedArchive } from './collectedArchive';
-import type { KeptConnections } from '../threads/keptConnections';
+import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { Spool, SpoolThread } from './spoolThread';
 import type { BackupTask, BackupTaskResult } from '../threads/transferTasks';
 
 /** Maximum number of small archives queued for the spool thread. More would only wait and double their memory use. */
-const writtenAhead = 8;
+const maxQueuedWrites = 8;
 
 type Emit = (progress: TransferProgress) => void;
 
@@ -23,9 +23,9 @@ type Emit = (progress: TransferProgress) => void;
  */
 export class BackupReceiver {
   /** Limits the spool thread to one streamed archive at a time. */
-  private readonly spools = new AtMost(1);
+  private readonly spools = new Semaphore(1);
   /** Limits the queued in-memory archives, so that cancellation has few writes to wait for. */
-  private readonly writes = new AtMost(writtenAhead);
+  private readonly writes = new Semaphore(maxQueuedWrites);
   /**
    * Streams that have grown beyond the small size. They are remembered because their task is retried if the server
    * rejects a new snapshot while it is still ending the aborted one.
@@ -33,7 +33,7 @@ export class BackupReceiver {
   private readonly grown = new Set<string>();
 
   constructor(
-    private readonly connections: KeptConnections,
+    private readonly connections: TransferConnectionPool,
     private readonly thread: SpoolThread,
   ) {}
 
@@ -67,7 +67,7 @@ export class BackupReceiver {
     const announced = archive.announced();
     return await this.writes.run(async () => {
       throwIfAborted(signal, `The backup of stream ${stream}`);
-      const whole = { stream, folder: task.folder, bytes: archive.whole(), announced };
+      const whole = { stream, folder: task.folder, bytes: archive.toBytes(), announced };
       const { summary, files } = await this.thread.write(whole, signal);
       return { summary, ...announced, chunks: archive.chunkCount, files, isFlushed: false };
     });

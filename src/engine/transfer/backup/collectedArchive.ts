@@ -3,7 +3,7 @@ import type { SnapshotAnnouncement, SnapshotSink } from '../../nats/stream/snaps
 import { AnnouncedSink } from './announcedSink';
 
 /** Maximum memory that one small stream may use in this thread. */
-const mostBytes = 1024 * 1024;
+const maxBytes = 1024 * 1024;
 
 /**
  * Buffers a small archive in memory until the spool thread has written the preceding ones. This lets many small streams
@@ -30,7 +30,7 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
   }
 
   /** Returns the complete archive in a new buffer. */
-  whole(): Uint8Array<ArrayBuffer> {
+  toBytes(): Uint8Array<ArrayBuffer> {
     const whole = new Uint8Array(this.bytes);
     let at = 0;
     for (const chunk of this.chunks) {
@@ -41,7 +41,7 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
   }
 
   get room(): number {
-    return mostBytes - this.bytes;
+    return maxBytes - this.bytes;
   }
 
   override announce(announcement: SnapshotAnnouncement): void {
@@ -52,7 +52,7 @@ export class CollectedArchive extends AnnouncedSink implements SnapshotSink {
   /** @throws BackupError if the archive becomes too large; see {@link isOutgrown} */
   chunk(bytes: Uint8Array): void {
     this.bytes += bytes.length;
-    this.isOutgrown = this.bytes > mostBytes;
+    this.isOutgrown = this.bytes > maxBytes;
     if (this.isOutgrown)
       throw new BackupError('internal', `Stream ${this.stream} has grown too large to buffer in memory.`);
     this.chunks.push(new Uint8Array(bytes));

@@ -6,12 +6,12 @@ import { startThread } from '../threads/startThread';
 import type { BackupError } from '../../errors';
 
 /** Bytes written between background flushes. A smaller amount is flushed quickly enough when the file is finished. */
-const stretchBytes = 64 * 1024 * 1024;
+const bytesPerFlush = 64 * 1024 * 1024;
 
 /** States of a flush request. A negative value is also final: it is the system's error number. */
-const [done, asked, begun] = [0, 1, 2];
+const [done, requested, started] = [0, 1, 2];
 
-interface FlushOrder {
+interface FlushRequest {
   path: string;
   /** Request state, as a single shared 32-bit integer. */
   state: Int32Array;
@@ -19,14 +19,14 @@ interface FlushOrder {
 
 /** Entry point of the flush thread. */
 export function serveFlushes(port: MessagePort): void {
-  port.on('message', ({ path, state }: FlushOrder) => {
-    if (Atomics.compareExchange(state, 0, asked, begun) !== asked) return;
-    Atomics.store(state, 0, flushed(path));
+  port.on('message', ({ path, state }: FlushRequest) => {
+    if (Atomics.compareExchange(state, 0, requested, started) !== requested) return;
+    Atomics.store(state, 0, tryFlush(path));
     Atomics.notify(state, 0);
   });
 }
 
-function flushed(path: string): number {
+function tryFlush(path: string): number {
   try {
     flushSync(path);
     return done;
@@ -43,7 +43,7 @@ function flushed(path: string): number {
  */
 export class FlushThread {
   private worker: Worker | undefined;
-  private order: FlushOrder | undefined;
+  private order: FlushRequest | undefined;
   private flushedBytes = 0;
 
   /** @param workerFile Script that the thread runs. */
@@ -54,13 +54,13 @@ export class FlushThread {
    *
    * @throws BackupError if the previous flush failed
    */
-  wrote(path: string, bytes: number): void {
-    if (bytes < this.flushedBytes + stretchBytes) return;
+  recordWrite(path: string, bytes: number): void {
+    if (bytes < this.flushedBytes + bytesPerFlush) return;
     if (this.order !== undefined && Atomics.load(this.order.state, 0) > done) return;
     const failure = this.end();
     if (failure !== undefined) throw failure;
     this.flushedBytes = bytes;
-    this.order = { path, state: new Int32Array(new SharedArrayBuffer(4)).fill(asked) };
+    this.order = { path, state: new Int32Array(new SharedArrayBuffer(4)).fill(requested) };
     this.worker ??= this.start();
     this.worker.postMessage(this.order);
   }
@@ -77,7 +77,7 @@ export class FlushThread {
     this.flushedBytes = 0;
     if (order === undefined) return undefined;
     // Withdraw a request that has not started, because the thread may never start.
-    if (Atomics.compareExchange(order.state, 0, asked, done) === begun) Atomics.wait(order.state, 0, begun);
+    if (Atomics.compareExchange(order.state, 0, requested, done) === started) Atomics.wait(order.state, 0, started);
     const result = Atomics.load(order.state, 0);
     if (result === done) return undefined;
     const code = getSystemErrorName(result);

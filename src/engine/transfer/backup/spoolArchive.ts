@@ -10,7 +10,7 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { RateLimiter } from '../../progress';
 import { ByteRing } from '../threads/byteRing';
 import { FlushThread } from './flushThread';
-import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
+import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
 import { progressIntervalMs } from '../threads/workerProtocol';
 
 /**
@@ -39,7 +39,7 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
         void finished.then(() => spool?.abort()).then(() => send({ type: 'aborted' }));
         break;
       case 'whole':
-        send(written(message.id, message.archive));
+        send(writeWholeArchive(message.id, message.archive));
         break;
     }
   });
@@ -54,7 +54,7 @@ export function serveSpool(port: MessagePort, workerFile: string): void {
 }
 
 /** Verifies and writes an archive that was received into memory. */
-function written(id: number, { stream, folder, bytes, announced }: WholeArchive): FromSpool {
+function writeWholeArchive(id: number, { stream, folder, bytes, announced }: WholeArchive): FromSpool {
   try {
     const verifier = createArchiveVerifier({ stream });
     verifier.write(bytes);
@@ -72,7 +72,7 @@ class ArchiveSpool {
   private file: ArchiveSink | undefined;
 
   constructor(
-    private readonly order: SpoolOrder,
+    private readonly order: SpoolRequest,
     private readonly flushes: FlushThread,
     private readonly emit: (progress: SpoolProgress) => void,
   ) {
@@ -101,7 +101,7 @@ class ArchiveSpool {
       for (let bytes = ring.next(); bytes !== undefined; bytes = ring.next()) {
         verifier.write(bytes);
         file.write(bytes);
-        this.flushes.wrote(file.path, file.bytes);
+        this.flushes.recordWrite(file.path, file.bytes);
         const { uncompressedBytes } = verifier;
         limiter.push({
           stream,

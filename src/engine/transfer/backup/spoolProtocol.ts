@@ -5,7 +5,7 @@ import type { TransferProgress } from '../../progress';
 import type { WrittenFile } from '../../disk/privateFile';
 
 /** A request for the spool thread to verify and write one archive. */
-export interface SpoolOrder {
+export interface SpoolRequest {
   stream: string;
   /** The stream's own data folder, which exists and is empty. */
   folder: string;
@@ -34,7 +34,7 @@ export interface SpooledArchive {
 export type SpoolProgress = Omit<TransferProgress, 'chunks'>;
 
 export type ToSpool =
-  | { type: 'begin'; order: SpoolOrder }
+  | { type: 'begin'; order: SpoolRequest }
   /** Sent after the ring has ended, with the hash of all data that passed through it. */
   | { type: 'finish'; announced: SnapshotAnnouncement; sha256: string }
   /** Sent after the ring was dropped. The archive is discarded. */

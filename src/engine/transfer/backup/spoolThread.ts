@@ -5,7 +5,7 @@ import type { SnapshotAnnouncement } from '../../nats/stream/snapshot';
 import { untilAborted } from '../../util/abort';
 import { settledWithin } from '../../util/withTimeout';
 import { ByteRing } from '../threads/byteRing';
-import type { FromSpool, SpooledArchive, SpoolOrder, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
+import type { FromSpool, SpooledArchive, SpoolRequest, SpoolProgress, ToSpool, WholeArchive } from './spoolProtocol';
 import { startThread } from '../threads/startThread';
 import { WholeArchives } from './wholeArchives';
 
@@ -15,7 +15,7 @@ import { WholeArchives } from './wholeArchives';
  */
 const abortGraceMs = 500;
 /** Timeout for free space in the ring. By then the server has aborted the snapshot anyway. */
-const fullRingMs = 60_000;
+const fullRingTimeoutMs = 60_000;
 
 /**
  * Manages the spool thread of a transfer thread. It is started for the first archive, reused for all others, and
@@ -29,9 +29,9 @@ export class SpoolThread {
   constructor(private readonly workerFile: string) {}
 
   /** Starts spooling one archive. Call `finish` or `abort` on the result before starting the next one. */
-  begin(order: Omit<SpoolOrder, 'memory'>, ringBytes: number, emit: (progress: SpoolProgress) => void): Spool {
+  begin(order: Omit<SpoolRequest, 'memory'>, ringBytes: number, emit: (progress: SpoolProgress) => void): Spool {
     const worker = this.start();
-    return new Spool(worker, { ...order, memory: ByteRing.memory(ringBytes) }, emit, () => this.giveUp(worker));
+    return new Spool(worker, { ...order, memory: ByteRing.memory(ringBytes) }, emit, () => this.abandon(worker));
   }
 
   /**
@@ -48,7 +48,7 @@ export class SpoolThread {
     try {
       return await untilAborted(written, signal, `The backup of stream ${archive.stream}`);
     } catch (error) {
-      if (!(await settledWithin(written, abortGraceMs))) this.giveUp(worker);
+      if (!(await settledWithin(written, abortGraceMs))) this.abandon(worker);
       throw error;
     }
   }
@@ -63,7 +63,7 @@ export class SpoolThread {
     return (this.worker = worker.on('error', forget).on('exit', forget));
   }
 
-  private giveUp(worker: Worker): void {
+  private abandon(worker: Worker): void {
     this.forget(worker);
     void worker.terminate();
   }
@@ -86,18 +86,18 @@ export class Spool {
   private resolveDone: (archive: SpooledArchive) => void = () => undefined;
   private resolveAborted: () => void = () => undefined;
 
-  /** @param giveUp Terminates the thread, so that it is not used for another archive. */
+  /** @param abandon Terminates the thread, so that it is not used for another archive. */
   constructor(
     private readonly worker: Worker,
-    private readonly order: SpoolOrder,
+    private readonly order: SpoolRequest,
     private readonly emit: (progress: SpoolProgress) => void,
-    private readonly giveUp: () => void,
+    private readonly abandon: () => void,
   ) {
     this.ring = new ByteRing(order.memory);
     this.failed = new Promise((resolve) => (this.resolveFailed = resolve));
     this.done = new Promise((resolve) => (this.resolveDone = resolve));
     this.aborted = new Promise((resolve) => (this.resolveAborted = resolve));
-    worker.on('message', this.take).on('error', this.end).on('exit', this.end);
+    worker.on('message', this.handleMessage).on('error', this.handleExit).on('exit', this.handleExit);
     this.post({ type: 'begin', order });
   }
 
@@ -118,8 +118,8 @@ export class Spool {
    */
   write(bytes: Uint8Array): void {
     this.hash.update(bytes);
-    if (this.ring.write(bytes, fullRingMs)) return;
-    const text = `Stream ${this.order.stream}: writing to ${this.order.folder} stalled for ${fullRingMs / 1000} s.`;
+    if (this.ring.write(bytes, fullRingTimeoutMs)) return;
+    const text = `Stream ${this.order.stream}: writing to ${this.order.folder} stalled for ${fullRingTimeoutMs / 1000} s.`;
     throw new BackupError('stalled', `${text} Check the disk, then back up the stream again.`);
   }
 
@@ -144,12 +144,12 @@ export class Spool {
   async abort(): Promise<void> {
     this.ring.drop();
     this.post({ type: 'abort' });
-    const answers = await settledWithin(this.aborted, abortGraceMs);
+    const hasReplied = await settledWithin(this.aborted, abortGraceMs);
     this.stopListening();
-    if (!answers) this.giveUp();
+    if (!hasReplied) this.abandon();
   }
 
-  private readonly take = (message: FromSpool): void => {
+  private readonly handleMessage = (message: FromSpool): void => {
     switch (message.type) {
       case 'progress':
         return this.emit(message.progress);
@@ -166,7 +166,7 @@ export class Spool {
     }
   };
 
-  private readonly end = (cause: unknown): void => {
+  private readonly handleExit = (cause: unknown): void => {
     const why = cause instanceof Error ? `: ${cause.message}` : '.';
     const text = `Stream ${this.order.stream}: the thread that writes its archive exited unexpectedly${why}`;
     this.resolveFailed(new BackupError('internal', text, { cause }));
@@ -174,7 +174,7 @@ export class Spool {
   };
 
   private stopListening(): void {
-    this.worker.off('message', this.take).off('error', this.end).off('exit', this.end);
+    this.worker.off('message', this.handleMessage).off('error', this.handleExit).off('exit', this.handleExit);
   }
 
   private post(message: ToSpool): void {

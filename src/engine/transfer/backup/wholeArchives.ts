@@ -2,20 +2,20 @@ import type { Worker } from 'node:worker_threads';
 import { BackupError, fromPlainError } from '../../errors';
 import type { FromSpool, SpooledArchive, ToSpool, WholeArchive } from './spoolProtocol';
 
-interface Waiting {
+interface PendingWrite {
   resolve: (archive: SpooledArchive) => void;
   reject: (error: BackupError) => void;
 }
 
 /** Tracks the small archives that are queued for the spool thread. */
 export class WholeArchives {
-  private readonly waiting = new Map<number, Waiting>();
+  private readonly waiting = new Map<number, PendingWrite>();
   private id = 0;
 
   constructor(private readonly worker: Worker) {
-    worker.on('message', (message: FromSpool) => this.take(message));
-    worker.on('error', (cause) => this.end(`: ${cause.message}`, cause));
-    worker.on('exit', () => this.end('.'));
+    worker.on('message', (message: FromSpool) => this.handleMessage(message));
+    worker.on('error', (cause) => this.rejectAll(`: ${cause.message}`, cause));
+    worker.on('exit', () => this.rejectAll('.'));
   }
 
   /**
@@ -31,7 +31,7 @@ export class WholeArchives {
     return await written;
   }
 
-  private take(message: FromSpool): void {
+  private handleMessage(message: FromSpool): void {
     if (message.type !== 'written' && message.type !== 'refused') return;
     const waiting = this.waiting.get(message.id);
     this.waiting.delete(message.id);
@@ -39,7 +39,7 @@ export class WholeArchives {
     else waiting?.reject(fromPlainError(message.error));
   }
 
-  private end(why: string, cause?: unknown): void {
+  private rejectAll(why: string, cause?: unknown): void {
     const error = new BackupError('internal', `The thread that writes small archives exited unexpectedly${why}`, {
       cause,
     });

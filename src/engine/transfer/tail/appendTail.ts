@@ -13,7 +13,7 @@ import { hasSubject } from '../../nats/api/streamDetails';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { throwIfAborted } from '../../util/abort';
 import { countOf } from '../../util/countOf';
-import type { KeptConnections } from '../threads/keptConnections';
+import type { TransferConnectionPool } from '../threads/transferConnectionPool';
 import type { TailTask, TailTaskResult } from '../threads/transferTasks';
 import { rewriteArchive, type RewrittenArchive } from './rewriteArchive';
 import { assertSameStream, spoolTail } from './spoolTail';
@@ -26,7 +26,7 @@ import { assertSameStream, spoolTail } from './spoolTail';
  */
 export async function appendTail(
   task: TailTask,
-  connections: KeptConnections,
+  connections: TransferConnectionPool,
   signal: AbortSignal,
 ): Promise<TailTaskResult> {
   let archive: RewrittenArchive | undefined;

@@ -46,11 +46,11 @@ export class ByteRing {
   /**
    * Writes all of the bytes. If they do not fit, blocks this thread until the reader frees space.
    *
-   * @returns False if the reader consumed nothing for `patienceMs`.
+   * @returns False if the reader consumed nothing for `timeoutMs`.
    */
-  write(bytes: Uint8Array, patienceMs: number): boolean {
+  write(bytes: Uint8Array, timeoutMs: number): boolean {
     for (let done = 0; done < bytes.length;) {
-      if (!this.waitUntil(() => this.used < this.capacity || this.is(dropped), patienceMs)) return false;
+      if (!this.waitUntil(() => this.used < this.capacity || this.is(dropped), timeoutMs)) return false;
       if (this.is(dropped)) return true;
       const room = Math.min(this.capacity - this.used, this.capacity - this.at, sliceBytes);
       const piece = bytes.subarray(done, done + room);
@@ -65,12 +65,12 @@ export class ByteRing {
 
   /** Marks the end of the data. */
   end(): void {
-    this.become(ended);
+    this.setState(ended);
   }
 
   /** Discards the buffered data and all later writes. Either thread may call this. */
   drop(): void {
-    this.become(dropped);
+    this.setState(dropped);
   }
 
   /**
@@ -92,18 +92,18 @@ export class ByteRing {
     return Atomics.load(this.header, state) === which;
   }
 
-  private become(which: number): void {
+  private setState(which: number): void {
     Atomics.store(this.header, state, which);
-    this.tell();
+    this.notify();
   }
 
   private advance(length: number, more: number): void {
     this.at = (this.at + length) % this.capacity;
     Atomics.add(this.header, usedBytes, more);
-    this.tell();
+    this.notify();
   }
 
-  private tell(): void {
+  private notify(): void {
     Atomics.add(this.header, signal, 1);
     Atomics.notify(this.header, signal);
   }
@@ -112,11 +112,11 @@ export class ByteRing {
    * Blocks until a condition is true or the wait times out. Every change is signaled after it is made, so none is
    * missed between the check and the wait.
    */
-  private waitUntil(isSo: () => boolean, patienceMs: number): boolean {
+  private waitUntil(condition: () => boolean, timeoutMs: number): boolean {
     for (;;) {
       const seen = Atomics.load(this.header, signal);
-      if (isSo()) return true;
-      if (Atomics.wait(this.header, signal, seen, patienceMs) === 'timed-out') return isSo();
+      if (condition()) return true;
+      if (Atomics.wait(this.header, signal, seen, timeoutMs) === 'timed-out') return condition();
     }
   }
 }

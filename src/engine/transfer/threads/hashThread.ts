@@ -10,7 +10,7 @@ const ringBytes = 4 * 1024 * 1024;
  * Timeout for free space in the ring. The hash thread only waits for the ring, so if it reads nothing for this long, it
  * has exited.
  */
-const fullRingMs = 60_000;
+const fullRingTimeoutMs = 60_000;
 
 /** An incremental SHA-256 hash. The caller must dispose of it. */
 export interface Sha256 {
@@ -22,7 +22,7 @@ export interface Sha256 {
 }
 
 /** Creates a hash that is computed on the calling thread. */
-export function hashHere(): Sha256 {
+export function createInlineHash(): Sha256 {
   const hash = createHash('sha256');
   return {
     update: (bytes) => void hash.update(bytes),
@@ -37,19 +37,19 @@ export function hashHere(): Sha256 {
  * @param workerFile Script that the thread runs.
  * @throws BackupError `internal` if the thread cannot run
  */
-export async function hashBeside(workerFile: string): Promise<Sha256> {
+export async function createThreadedHash(workerFile: string): Promise<Sha256> {
   const memory = ByteRing.memory(ringBytes);
   const ring = new ByteRing(memory);
   const thread = startThread(workerFile, 'hash');
   const ended = once(thread, 'exit').then(() => fail());
-  const answer = async () => String((await Promise.race([once(thread, 'message'), ended]).catch(fail))[0]);
+  const nextReply = async () => String((await Promise.race([once(thread, 'message'), ended]).catch(fail))[0]);
   thread.postMessage(memory);
-  await answer();
-  const digest = answer();
+  await nextReply();
+  const digest = nextReply();
   // Prevent an unhandled rejection. The caller still receives the error when it awaits the digest.
   digest.catch(() => undefined);
   return {
-    update: (bytes) => void (ring.write(bytes, fullRingMs) || fail()),
+    update: (bytes) => void (ring.write(bytes, fullRingTimeoutMs) || fail()),
     digest: () => {
       ring.end();
       return digest;

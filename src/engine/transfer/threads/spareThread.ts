@@ -4,7 +4,7 @@ import type { TransferTask } from './transferTasks';
 import type { ToWorker } from './workerProtocol';
 
 /** Idle time after which an unused spare thread is terminated. */
-const keptMs = 60_000;
+const idleTimeoutMs = 60_000;
 
 /**
  * Spare threads by worker file. None of them has ever had a connection, so no state leaks from one run into another.
@@ -35,7 +35,7 @@ export function takeSpareThread(workerFile: string): Worker | undefined {
  *
  * @returns False if a spare thread already exists, in which case the caller still owns the thread.
  */
-export function giveBackThread(workerFile: string, thread: Worker): boolean {
+export function returnSpareThread(workerFile: string, thread: Worker): boolean {
   if (spares.has(workerFile)) return false;
   keep(workerFile, thread.removeAllListeners('message').removeAllListeners('error').removeAllListeners('exit'));
   return true;
@@ -47,7 +47,7 @@ function keep(workerFile: string, thread: Worker) {
   };
   // Ignore the error. The run reports it if its own thread fails too.
   thread.on('error', drop).on('exit', drop).unref();
-  const spare = { thread, end: setTimeout(drop, keptMs).unref() };
+  const spare = { thread, end: setTimeout(drop, idleTimeoutMs).unref() };
   spares.set(workerFile, spare);
   return spare;
 }

@@ -4,12 +4,12 @@ import { Worker } from 'node:worker_threads';
  * Size limit of V8's young generation, in MB. By default it grows to well over 100 MB per thread, although a transfer's
  * allocations are all short-lived.
  */
-const youngMb = 6;
+const maxYoungGenerationMb = 6;
 
 /** The role of a thread: running transfer tasks, or assisting a thread that does. */
 export type ThreadRole = 'transfer' | 'spool' | 'flush' | 'hash';
 
 /** Starts a worker thread with the given role. */
 export function startThread(workerFile: string, role: ThreadRole = 'transfer'): Worker {
-  return new Worker(workerFile, { workerData: role, resourceLimits: { maxYoungGenerationSizeMb: youngMb } });
+  return new Worker(workerFile, { workerData: role, resourceLimits: { maxYoungGenerationSizeMb: maxYoungGenerationMb } });
 }

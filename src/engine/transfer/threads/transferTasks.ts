@@ -7,7 +7,7 @@ import type {
   StreamConfig,
   StreamState,
 } from '../../model';
-import type { SentOtherwise } from '../../archive/forServer';
+import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
 import type { StreamChanges } from '../../archive/v1/renamedTar';
 import type { FileIdentity } from '../../disk/archiveFile';
 import type { PlainError } from '../../errors';
@@ -109,7 +109,7 @@ export interface RestoreTask {
   identity: FileIdentity;
   /** Number of bytes to send. It equals the file size unless the file is gzip-compressed. */
   archiveBytes: number;
-  changes: SentOtherwise;
+  changes: ArchiveAdjustments;
   /** True if the archive contains a different stream name, so that it must be rewritten during the upload. */
   renamed?: true;
   idleTimeoutMs?: number;
@@ -156,7 +156,7 @@ export interface ExtractTask {
   /** Hash of the verified archive. */
   sha256: string;
   identity: FileIdentity;
-  changes: SentOtherwise;
+  changes: ArchiveAdjustments;
   /** The newest version of `index.db` that the server supports. */
   indexVersion: number;
   /** Output format: a folder with the files, or a gzip-compressed tar file. */

@@ -3,9 +3,9 @@ import { BackupError, fromPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import type { TransferProgress } from '../../progress';
 import { onAbort } from '../../util/abort';
-import { Turns } from '../../util/turns';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
 import { settledWithin } from '../../util/withTimeout';
-import { giveBackThread, takeSpareThread } from './spareThread';
+import { returnSpareThread, takeSpareThread } from './spareThread';
 import { startThread } from './startThread';
 import type { TransferResult, TransferTask } from './transferTasks';
 import type { FromWorker, ToWorker } from './workerProtocol';
@@ -19,16 +19,16 @@ const abortGraceMs = 1000;
  * Additional grace period for a restore, after the timeout for the server's reply to the abort. That reply shows
  * whether the restore created the stream.
  */
-const afterFarewellMs = 500;
+const restoreAbortGraceMs = 500;
 /** Grace period for a thread to terminate. A thread that is blocked on the disk exits only when the disk responds. */
-const endGraceMs = 300;
+const terminateGraceMs = 300;
 
 /** Maximum number of small streams that one worker receives or sends concurrently. */
-export const smallAtOnce = 64;
+export const maxSmallTransfersPerWorker = 64;
 /**
  * Maximum number of small archives that one worker verifies concurrently. More would only keep work from idle workers.
  */
-export const verifiedAtOnce = 8;
+export const maxVerificationsPerWorker = 8;
 
 interface Pending {
   task: TransferTask;
@@ -48,7 +48,7 @@ export class WorkerPool {
    * Yields to the event loop between results. Node delivers up to a thousand messages of a thread in one batch,
    * including the work that each triggers.
    */
-  private readonly turns = new Turns();
+  private readonly yielder = new EventLoopYielder();
 
   /** @param workerFile The bundled worker, or the compiled `worker.js` next to the engine. */
   constructor(private readonly workerFile: string) {}
@@ -70,7 +70,7 @@ export class WorkerPool {
       return await worker.run(task, progress, signal, turn);
     } finally {
       if (!worker.alive) this.all.delete(worker);
-      await this.turns.next();
+      await this.yielder.yieldIfDue();
     }
   }
 
@@ -139,7 +139,7 @@ class TransferWorker {
     const spare = takeSpareThread(file);
     this.isSpare = spare !== undefined;
     this.worker = spare ?? startThread(file);
-    this.worker.on('message', (message: FromWorker) => this.take(message));
+    this.worker.on('message', (message: FromWorker) => this.handleMessage(message));
     this.worker.on('error', (cause) =>
       this.end(() => new BackupError('internal', `The worker failed: ${cause.message}`, { cause })),
     );
@@ -155,8 +155,8 @@ class TransferWorker {
 
   hasRoomFor(task: TransferTask): boolean {
     if (this.tasks === 0) return true;
-    const most = task.kind === 'verify' ? verifiedAtOnce : smallAtOnce;
-    return shares(task) && this.tasks < most && [...this.pending.values()].every((each) => shares(each.task));
+    const maxTasks = task.kind === 'verify' ? maxVerificationsPerWorker : maxSmallTransfersPerWorker;
+    return canShareWorker(task) && this.tasks < maxTasks && [...this.pending.values()].every((each) => canShareWorker(each.task));
   }
 
   async run<T extends TransferTask>(
@@ -192,10 +192,10 @@ class TransferWorker {
   }
 
   async dispose(): Promise<void> {
-    const isKept = this.alive && this.isSpare && this.tasks === 0 && giveBackThread(this.file, this.worker);
+    const isKept = this.alive && this.isSpare && this.tasks === 0 && returnSpareThread(this.file, this.worker);
     this.alive = false;
     if (isKept) return;
-    await settledWithin(this.worker.terminate(), endGraceMs);
+    await settledWithin(this.worker.terminate(), terminateGraceMs);
     this.end(() => new BackupError('internal', 'The worker was terminated before it finished its task.'));
   }
 
@@ -204,7 +204,7 @@ class TransferWorker {
     this.worker.postMessage(message);
   }
 
-  private take(message: FromWorker): void {
+  private handleMessage(message: FromWorker): void {
     const pending = this.pending.get(message.id);
     switch (message.type) {
       case 'progress':
@@ -226,9 +226,9 @@ class TransferWorker {
     }
   }
 
-  private end(why: (task: TransferTask) => BackupError): void {
+  private end(createError: (task: TransferTask) => BackupError): void {
     this.alive = false;
-    for (const { task, reject } of this.pending.values()) reject(why(task));
+    for (const { task, reject } of this.pending.values()) reject(createError(task));
   }
 }
 
@@ -236,15 +236,15 @@ class TransferWorker {
  * Returns whether a task can share a thread with similar tasks. Message reads always do, because the thread holds their
  * indexes.
  */
-function shares(task: TransferTask): boolean {
+function canShareWorker(task: TransferTask): boolean {
   return task.kind === 'messages' || ('isSmall' in task && task.isSmall === true);
 }
 
 function graceOf(task: TransferTask): number {
-  return task.kind === 'restore' ? (task.farewellMs ?? abortGraceMs) + afterFarewellMs : abortGraceMs;
+  return task.kind === 'restore' ? (task.farewellMs ?? abortGraceMs) + restoreAbortGraceMs : abortGraceMs;
 }
 
-const words = {
+const taskDescriptions = {
   backup: 'backup of stream',
   tail: 'backup of stream',
   verify: 'verification of stream',
@@ -256,5 +256,5 @@ const words = {
 } as const;
 
 function cancelled({ kind, stream }: TransferTask, cause?: unknown): BackupError {
-  return new BackupError('cancelled', `The ${words[kind]} ${stream} was canceled.`, { cause });
+  return new BackupError('cancelled', `The ${taskDescriptions[kind]} ${stream} was canceled.`, { cause });
 }

@@ -4,13 +4,13 @@ const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 /** Maximum nesting depth of arrays and objects. Server replies and backups use fewer than 20 levels. */
 const maxDepth = 100;
 /**
- * Number of arrays and objects that any text may contain. One more is allowed per `charactersOfContainer` characters.
+ * Number of arrays and objects that any text may contain. One more is allowed per `charactersPerContainer` characters.
  */
 const freeContainers = 100_000;
-const charactersOfContainer = 16;
-/** Number of elements that any text may contain. One more is allowed per `charactersOfElement` characters. */
+const charactersPerContainer = 16;
+/** Number of elements that any text may contain. One more is allowed per `charactersPerElement` characters. */
 const freeElements = 1_000_000;
-const charactersOfElement = 4;
+const charactersPerElement = 4;
 
 /**
  * Rejects JSON that would use many times its own size in memory once parsed. For example, 95 MB of opening brackets
@@ -18,7 +18,7 @@ const charactersOfElement = 4;
  * contains real data is accepted at any size.
  */
 export class JsonWeight {
-  private inText = false;
+  private isInString = false;
   private escaped = false;
   private depth = 0;
   private containers = 0;
@@ -32,13 +32,13 @@ export class JsonWeight {
     for (let at = 0; at < piece.length; at++) {
       const character = piece.charCodeAt(at);
       if (this.escaped) this.escaped = false;
-      else if (character === quote) this.inText = !this.inText;
-      else if (this.inText) this.escaped = character === backslash;
+      else if (character === quote) this.isInString = !this.isInString;
+      else if (this.isInString) this.escaped = character === backslash;
       else if (character === comma) this.elements++;
       else if (character === openList || character === openObject) this.open();
       else if (character === closeList || character === closeObject) this.depth--;
     }
-    if (this.elements > freeElements + this.size / charactersOfElement) throw tooMany('elements');
+    if (this.elements > freeElements + this.size / charactersPerElement) throw tooMany('elements');
   }
 
   private open(): void {
@@ -46,7 +46,7 @@ export class JsonWeight {
     this.depth++;
     if (this.depth > maxDepth)
       throw new SyntaxError(`its arrays and objects are nested more than ${maxDepth} levels deep`);
-    if (this.containers > freeContainers + this.size / charactersOfContainer) throw tooMany('arrays and objects');
+    if (this.containers > freeContainers + this.size / charactersPerContainer) throw tooMany('arrays and objects');
   }
 }
 

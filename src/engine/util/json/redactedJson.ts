@@ -1,4 +1,4 @@
-import { namesSecret, redact, redactName } from '../../redact';
+import { isSecretFieldName, redact, redactName } from '../../redact';
 import { isObject } from '../isObject';
 
 /**
@@ -21,8 +21,8 @@ export function redactedJson(result: unknown, shorten = (list: unknown[]) => lis
  * secret field.
  */
 function withoutNamedSecrets(object: Record<string, unknown>): object {
-  const changesSecret = typeof object['field'] === 'string' && namesSecret(object['field']);
-  const isSecret = (name: string) => namesSecret(name) || (changesSecret && (name === 'from' || name === 'to'));
+  const changesSecret = typeof object['field'] === 'string' && isSecretFieldName(object['field']);
+  const isSecret = (name: string) => isSecretFieldName(name) || (changesSecret && (name === 'from' || name === 'to'));
   return Object.fromEntries(
     Object.entries(object).map(([name, value]) => [redactName(name), isSecret(name) ? '…' : value]),
   );

@@ -2,7 +2,7 @@ const [quote, slash, star, comma, backslash] = [0x22, 0x2f, 0x2a, 0x2c, 0x5c];
 const [openList, closeList, openObject, closeObject] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /** Properties whose values are maps with user-defined keys. Those keys are case-sensitive, also on the server. */
-const freelyNamed: ReadonlySet<string> = new Set(['metadata', 'subjects']);
+const caseSensitiveMaps: ReadonlySet<string> = new Set(['metadata', 'subjects']);
 
 /**
  * Normalizes a JSON property name the way nats-server compares it. Go ignores case, and treats `ſ` as s and the Kelvin
@@ -43,7 +43,7 @@ export class RepeatedNameError extends SyntaxError {
 interface OpenObject {
   /** Names seen so far, keyed by the form that a server compares. */
   names: Map<string, string>;
-  isFree: boolean;
+  isCaseSensitive: boolean;
 }
 
 /**
@@ -74,7 +74,7 @@ export class RepeatedNameCheck {
     for (; this.at < text.length; this.at++) {
       switch (text.charCodeAt(this.at)) {
         case quote:
-          this.readText();
+          this.readString();
           break;
         case slash:
           this.at = endOfComment(text, this.at);
@@ -102,22 +102,22 @@ export class RepeatedNameCheck {
   }
 
   private newObject(): OpenObject {
-    const object = this.closed.pop() ?? { names: new Map<string, string>(), isFree: false };
+    const object = this.closed.pop() ?? { names: new Map<string, string>(), isCaseSensitive: false };
     object.names.clear();
-    object.isFree = freelyNamed.has(this.member);
+    object.isCaseSensitive = caseSensitiveMaps.has(this.member);
     return object;
   }
 
-  private readText(): void {
+  private readString(): void {
     const start = this.at;
-    this.at = endOfText(this.text, start);
+    this.at = endOfString(this.text, start);
     const object = this.expectsName ? this.open.at(-1) : undefined;
     this.expectsName = false;
     if (object === undefined) return;
     const written = this.text.slice(start + 1, this.at);
     const name = written.includes('\\') ? String(JSON.parse(`"${written}"`)) : written;
     this.member = foldName(name);
-    const key = object.isFree || this.exact.includes(name) ? name : this.member;
+    const key = object.isCaseSensitive || this.exact.includes(name) ? name : this.member;
     const earlier = object.names.get(key);
     if (earlier !== undefined) throw new RepeatedNameError(this.text, start, [earlier, name]);
     object.names.set(key, name);
@@ -125,7 +125,7 @@ export class RepeatedNameCheck {
 }
 
 /** Returns the offset of the closing quote of the string at `start`. */
-function endOfText(text: string, start: number): number {
+function endOfString(text: string, start: number): number {
   for (let at = start + 1; ; at++) {
     at = text.indexOf('"', at);
     if (at < 0) return text.length;

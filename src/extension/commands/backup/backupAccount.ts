@@ -5,7 +5,7 @@ import type { BackupPrompts } from './backupPrompts';
 import type { Command } from '../options/command';
 import { invalidOption, optionalTexts, rawOptions } from '../options/readOptions';
 
-const known = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial'];
+const knownOptions = ['context', 'directory', 'data', 'consumers', 'streams', 'keepPartial'];
 
 /**
  * Creates the command that backs up the configuration of every stream and consumer in an account and, with `data`, the
@@ -15,7 +15,7 @@ export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Com
   return {
     run: async (options) => {
       const contexts = optionalTexts(rawOptions(options), 'context') ?? [];
-      const read = (each: object) => readBackupOptions(each, known, (directory) => transfers.backupFolder(directory));
+      const read = (each: object) => readBackupOptions(each, knownOptions, (directory) => transfers.backupFolder(directory));
       if (contexts.length <= 1) {
         const request = read({ ...options, context: contexts[0] });
         return await transfers.backup(request, prompts.title(request), readToken(options));
@@ -28,7 +28,7 @@ export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Com
       transfers.prepare('backup');
       const contexts = await prompts.accounts(selection);
       if (contexts === undefined) return;
-      const data = await prompts.withData(contexts);
+      const data = await prompts.promptForData(contexts);
       if (data !== undefined) await prompts.backUpEach(contexts.map((context) => ({ context, data })));
     },
   };

@@ -52,7 +52,7 @@ export class BackupPrompts {
     return this.contexts.streams(context, t('Back up which streams from {0}?', context));
   }
 
-  async withData(contexts: readonly string[]): Promise<boolean | undefined> {
+  async promptForData(contexts: readonly string[]): Promise<boolean | undefined> {
     const title =
       contexts.length === 1
         ? t('Back up the account of {0}', joinWithAnd(contexts))
@@ -96,7 +96,7 @@ export class BackupPrompts {
     if (first === undefined) return;
     if (others.length === 0) return void (await this.backUpInto(backupFolder, first));
     const requests = choices.map((choice) => requestOf(backupFolder, choice));
-    this.tell(await this.transfers.backupAccounts(requests, this.titleOfSeveral(choices)));
+    this.reportResult(await this.transfers.backupAccounts(requests, this.titleOfSeveral(choices)));
   }
 
   /** Backs up one context. Returns undefined if the user cancels the folder prompt. */
@@ -108,7 +108,7 @@ export class BackupPrompts {
   /** Runs a backup, then reports what was saved and why each failed stream failed. */
   private async backUpInto(backupFolder: string, choice: BackupChoice): Promise<BackupResult> {
     const result = await this.transfers.backup(requestOf(backupFolder, choice), this.title(choice));
-    this.tell(result);
+    this.reportResult(result);
     return result;
   }
 
@@ -143,7 +143,7 @@ export class BackupPrompts {
     else await commands.executeCommand('revealInExplorer', uri);
   }
 
-  private tell(result: BackupResult): void {
+  private reportResult(result: BackupResult): void {
     const { directory } = result;
     const open = directory === undefined ? [] : [{ title: t('Open Folder'), run: () => this.reveal(directory) }];
     const actions = [...open, this.notifier.showLog()];

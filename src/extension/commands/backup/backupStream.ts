@@ -5,7 +5,7 @@ import { readBackupOptions, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { invalidOption } from '../options/readOptions';
 
-const known = [
+const knownOptions = [
   'context',
   'streams',
   'directory',
@@ -20,7 +20,7 @@ const known = [
 export function backupStream(transfers: Transfers, prompts: BackupPrompts): Command<'backupStream'> {
   return {
     run: async (options) => {
-      const request = readBackupOptions(options, known, (directory) => transfers.backupFolder(directory));
+      const request = readBackupOptions(options, knownOptions, (directory) => transfers.backupFolder(directory));
       if (request.streams === undefined) throw invalidOption('streams', t('is missing'));
       return await transfers.backup({ ...request, data: true }, prompts.title(request), readToken(options));
     },

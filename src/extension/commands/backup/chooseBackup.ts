@@ -9,7 +9,7 @@ import { t } from '../../ui/l10n';
 import { safetyLabel } from '../../ui/safetyLabel';
 
 /** What the caller needs from a backup: only its configuration, its messages, or the backup set itself. */
-export type Wanted = 'configuration' | 'data' | 'set';
+export type BackupPurpose = 'configuration' | 'data' | 'set';
 
 /** The catalog's advice for a picker of backups. */
 export interface Recommendation {
@@ -33,13 +33,13 @@ interface ChooseBackupOptions {
 export async function chooseBackup(
   sets: BackupSets,
   question: string,
-  of: Wanted,
+  purpose: BackupPurpose,
   { context, without, recommendation }: ChooseBackupOptions = {},
 ): Promise<string | undefined> {
   const isOther = (backup: ListedBackup) => Number(backup.kind !== 'set' || backup.summary.context !== context);
-  const listed = (await sets.listAll()).filter(({ path }) => without === undefined || !holds(path, without));
+  const listed = (await sets.listAll()).filter(({ path }) => without === undefined || !backupContains(path, without));
   const backups = context === undefined ? listed : listed.toSorted((a, b) => isOther(a) - isOther(b));
-  const choices = backups.flatMap((backup) => choiceOf(backup, of, recommendation?.notes.get(backup.path)));
+  const choices = backups.flatMap((backup) => choiceOf(backup, purpose, recommendation?.notes.get(backup.path)));
   if (choices.length === 0) return await chooseFolder(question, t('Choose'));
   const { warning, preselected } = recommendation ?? {};
   const all: Choice<string | null>[] = [
@@ -53,11 +53,11 @@ export async function chooseBackup(
 }
 
 /** Returns whether a path is the given backup or is inside it. */
-export function holds(backup: string, path: string): boolean {
+export function backupContains(backup: string, path: string): boolean {
   return path === backup || path.startsWith(backup + sep);
 }
 
-function choiceOf(backup: ListedBackup, of: Wanted, note = ''): Choice<string>[] {
+function choiceOf(backup: ListedBackup, purpose: BackupPurpose, note = ''): Choice<string>[] {
   switch (backup.kind) {
     case 'set': {
       const { context, outcomes, partial, safety } = backup.summary;
@@ -78,13 +78,13 @@ function choiceOf(backup: ListedBackup, of: Wanted, note = ''): Choice<string>[]
     case 'accountFolder':
     case 'streamFolder':
     case 'flatFolder':
-      if (of === 'set') return [];
+      if (purpose === 'set') return [];
       return [{ label: basename(backup.path), description: t('NATS CLI'), detail: backup.path, value: backup.path }];
     case 'damaged':
       return [{ label: basename(backup.path), description: t('damaged'), detail: backup.path, value: backup.path }];
     case 'configurationFolder': {
       const description = t('configuration of {0}', countOf(backup.streams, 'stream'));
-      return of !== 'configuration'
+      return purpose !== 'configuration'
         ? []
         : [{ label: nameOfConfigurationFolder(backup.path), description, detail: backup.path, value: backup.path }];
     }

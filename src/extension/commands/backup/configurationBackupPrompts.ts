@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
-import { groupDigits, visible, type BackupConfigurationResult, type GoneFile } from '../../../engine';
+import { groupDigits, escapeInvisible, type BackupConfigurationResult, type GoneFile } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
-import { inTurn } from '../../services/runs/cancellation';
+import { runSequentially } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
 import { countOf, firstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -11,7 +11,7 @@ import type { BackupPrompts } from './backupPrompts';
 import type { Selection } from '../options/selection';
 
 /** Maximum number of editors that one click opens. More would crowd out the editors that are already open. */
-const mostEditors = 20;
+const maxEditors = 20;
 
 type FolderBackup = Omit<Parameters<Configurations['backUp']>[0], 'removeGone'>;
 
@@ -28,7 +28,7 @@ export class ConfigurationBackupPrompts {
     const selected = await this.backups.selected(selection);
     const backupFolder = selected && (await this.backups.chooseFolder());
     if (backupFolder === undefined) return;
-    await inTurn(selected ?? [], async (each, token) => {
+    await runSequentially(selected ?? [], async (each, token) => {
       const directory = this.configurations.folderOf(each.context, backupFolder);
       await this.backUpOne({ ...each, directory }, [], token);
     });
@@ -40,7 +40,7 @@ export class ConfigurationBackupPrompts {
     token?: CancellationToken,
   ): Promise<void> {
     const result = await this.configurations.backUp({ ...request, removeGone }, token);
-    this.tell(request.context, result, () => this.removeGone(request, result.gone));
+    this.reportResult(request.context, result, () => this.removeGone(request, result.gone));
   }
 
   /**
@@ -53,12 +53,12 @@ export class ConfigurationBackupPrompts {
       countOf(gone.length, 'file'),
       request.context,
     );
-    const names = gone.map(({ name }) => visible(name)).join('\n');
+    const names = gone.map(({ name }) => escapeInvisible(name)).join('\n');
     if (await confirm(question, `${names}\n\n${t('Folder: {0}', request.directory)}`, t('Remove')))
       await this.backUpOne(request, gone);
   }
 
-  private tell(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
+  private reportResult(context: string, result: BackupConfigurationResult, removeGone: () => unknown): void {
     const { directory, written, gone, failed } = result;
     const actions: Action[] = [
       ...(written.length === 0 ? [] : [{ title: t('Open Changed Files'), run: () => openFiles(directory, written) }]),
@@ -108,7 +108,7 @@ function shortList(files: readonly GoneFile[]): string {
 }
 
 async function openFiles(directory: string, names: readonly string[]): Promise<void> {
-  for (const name of names.slice(0, mostEditors)) {
+  for (const name of names.slice(0, maxEditors)) {
     await window.showTextDocument(Uri.file(join(directory, name)), { preview: false });
   }
 }

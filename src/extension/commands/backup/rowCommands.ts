@@ -16,13 +16,13 @@ export function backupRowCommands(sets: BackupSets): Readonly<Record<BackupRowVe
     copyBackupPath: async ({ paths }) => await env.clipboard.writeText(paths.join('\n')),
     openBackupConfiguration: (selection) => openConfigurations(sets, selection),
     removeAbandonedBackup: async ({ paths }) => void (await removePartials(sets, paths)),
-    revealBackup: async (selection) => await commands.executeCommand('revealInExplorer', clicked(selection)),
-    revealBackupInOS: async (selection) => await commands.executeCommand('revealFileInOS', clicked(selection)),
+    revealBackup: async (selection) => await commands.executeCommand('revealInExplorer', firstSelectedUri(selection)),
+    revealBackupInOS: async (selection) => await commands.executeCommand('revealFileInOS', firstSelectedUri(selection)),
   };
 }
 
 /** Returns the URI of the first selected row, because only one location can be revealed at a time. */
-function clicked({ paths: [path] }: Selection): Uri {
+function firstSelectedUri({ paths: [path] }: Selection): Uri {
   if (path === undefined) throw new BackupError('internal', t('The row has no path.'));
   return Uri.file(path);
 }
@@ -49,12 +49,12 @@ async function openConfiguration(
   { name: stream, path }: SelectedStream,
 ): Promise<void> {
   const files = await filesOfStream((await sets.open(source)).source, stream, path);
-  const wanted =
+  const configurationFile =
     files.find(({ kind, bytes }) => kind === 'streamConfiguration' && bytes !== undefined) ??
     files.find(({ kind }) => kind === 'backupJson');
-  if (wanted === undefined)
+  if (configurationFile === undefined)
     throw new BackupError('fileAccess', t('No file in {0} contains the configuration of {1}.', source, stream));
-  await commands.executeCommand('vscode.open', Uri.file(wanted.path), { preview: false });
+  await commands.executeCommand('vscode.open', Uri.file(configurationFile.path), { preview: false });
 }
 
 /**

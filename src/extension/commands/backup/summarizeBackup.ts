@@ -16,34 +16,34 @@ export function isFlawless(result: BackupResult): boolean {
     lossesOf(result).length === 0 &&
     mayLackStreams === undefined &&
     accounts.every(({ error }) => error === undefined) &&
-    streams.every((stream) => stream.outcome !== 'cancelled' && troubleOf(stream).length === 0)
+    streams.every((stream) => stream.outcome !== 'cancelled' && describeProblems(stream).length === 0)
   );
 }
 
 /**
  * Summarizes how much was backed up, then names each stream that has a problem, with the cause.
  *
- * @param asRead Formats a path for display in this workspace.
+ * @param formatPath Formats a path for display in this workspace.
  */
-export function summarizeBackup(result: BackupResult, asRead: (path: string) => string): string {
+export function summarizeBackup(result: BackupResult, formatPath: (path: string) => string): string {
   const { directory, accounts, streams, mayLackStreams = '' } = result;
   const configured = streams.filter(({ outcome }) => outcome === 'configurationOnly');
   const folders = [directory, ...(accounts ?? []).map((account) => account.directory)].flatMap((path) => path ?? []);
   const parts = [
     folders.length === 0 ? '' : whyIncomplete(result),
     ...lossesOf(result),
-    backedUp(result),
+    describeBackedUp(result),
     configured.length > 0 ? t('Saved the configuration of {0}.', countOf(configured.length, 'stream')) : '',
-    keptNothing(result),
-    cancelled(streams),
-    folders.length === 0 ? '' : t('Written to {0}.', joinNames(folders.map(asRead))),
+    describeNothingKept(result),
+    describeCanceled(streams),
+    folders.length === 0 ? '' : t('Written to {0}.', joinNames(folders.map(formatPath))),
     mayLackStreams,
     ...(accounts ?? []).flatMap(({ error }) => error?.message ?? []),
     ...streams
-      .toSorted((a, b) => gravityOf(b) - gravityOf(a))
+      .toSorted((a, b) => severityOf(b) - severityOf(a))
       .flatMap((stream) => {
-        const told = troubleOf(stream);
-        return stream.context === undefined || told.length === 0 ? told : [t('In {0}:', stream.context), ...told];
+        const problems = describeProblems(stream);
+        return stream.context === undefined || problems.length === 0 ? problems : [t('In {0}:', stream.context), ...problems];
       }),
   ];
   return parts.filter((part) => part !== '').join(' ');
@@ -59,33 +59,33 @@ function lossesOf(result: BackupResult): string[] {
 
 function whyIncomplete({ streams, accounts = [] }: BackupResult): string {
   if (streams.some(({ outcome }) => outcome === 'cancelled')) return t('The backup was canceled.');
-  const lacks =
+  const isIncomplete =
     streams.some((stream) => stream.outcome === 'failed' || isPartial(stream)) ||
     accounts.some(({ error }) => error !== undefined);
-  return lacks ? t('The backup is incomplete.') : '';
+  return isIncomplete ? t('The backup is incomplete.') : '';
 }
 
-function backedUp({ streams, seconds }: BackupResult): string {
-  const whole = streams.filter(({ outcome }) => outcome === 'backedUp');
-  if (whole.length === 0) return '';
-  const asked = streams.filter(({ outcome }) => outcome !== 'configurationOnly');
-  const sumOf = (figure: 'messages' | 'bytes') => whole.reduce((sum, stream) => sum + stream[figure], 0);
+function describeBackedUp({ streams, seconds }: BackupResult): string {
+  const succeeded = streams.filter(({ outcome }) => outcome === 'backedUp');
+  if (succeeded.length === 0) return '';
+  const requested = streams.filter(({ outcome }) => outcome !== 'configurationOnly');
+  const sumOf = (figure: 'messages' | 'bytes') => succeeded.reduce((sum, stream) => sum + stream[figure], 0);
   return t(
     'Backed up and verified {0}: {1}, {2}, in {3} s.',
-    streamsOf(whole.length, asked.length),
+    streamsOf(succeeded.length, requested.length),
     countOf(sumOf('messages'), 'message'),
     formatBytes(sumOf('bytes')),
     seconds.toFixed(1),
   );
 }
 
-function keptNothing({ directory, accounts }: BackupResult): string {
+function describeNothingKept({ directory, accounts }: BackupResult): string {
   if (accounts === undefined) return directory === undefined ? t('Nothing was saved.') : '';
   const without = accounts.filter((account) => account.directory === undefined).map(({ context }) => context);
   return without.length === 0 ? '' : t('Nothing was saved for {0}.', joinWithAnd(without));
 }
 
-function cancelled(streams: readonly StreamBackupResult[]): string {
+function describeCanceled(streams: readonly StreamBackupResult[]): string {
   const names = streams.filter(({ outcome }) => outcome === 'cancelled').map(({ name }) => name);
   if (names.length === 0) return '';
   return names.length === 1 ? t('{0} was canceled.', nameOrCount(names)) : t('{0} were canceled.', nameOrCount(names));
@@ -95,11 +95,11 @@ function cancelled(streams: readonly StreamBackupResult[]): string {
  * Returns a sort weight: a stream that was backed up but cannot be restored ranks highest, then a failed stream, then
  * one with only notes.
  */
-function gravityOf({ notRestorable, error }: StreamBackupResult): number {
+function severityOf({ notRestorable, error }: StreamBackupResult): number {
   return notRestorable !== undefined ? 2 : error !== undefined ? 1 : 0;
 }
 
-function troubleOf(stream: StreamBackupResult): string[] {
+function describeProblems(stream: StreamBackupResult): string[] {
   const { name, error, outcome, missingConsumers: missing, notRestorable } = stream;
   return [
     describeComparison(stream),

@@ -1,15 +1,15 @@
 import { isAbsolute } from 'node:path';
-import { BackupError, knownSource, visible, type VerifyProblem, type VerifyResult } from '../../../engine';
+import { BackupError, knownSource, escapeInvisible, type VerifyProblem, type VerifyResult } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { faults, type BackupVerifier } from '../../services/backups/verifier';
-import { inTurn } from '../../services/runs/cancellation';
+import { withoutCancellations, type BackupVerifier } from '../../services/backups/verifier';
+import { runSequentially } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { readToken } from '../options/backupOptions';
 import { chooseBackup } from './chooseBackup';
 import type { Command } from '../options/command';
-import { invalidOption, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { invalidOption, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import type { SelectedSource } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
 
@@ -17,24 +17,24 @@ import { nameOfSource } from '../options/sourceNames';
 export function verifyBackup(verifier: BackupVerifier, sets: BackupSets, notifier: Notifier): Command<'verifyBackup'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['source']);
+      rejectUnknownOptions(options, ['source']);
       const source = requiredText(rawOptions(options), 'source');
       if (!isAbsolute(source)) throw invalidOption('source', t('must be an absolute path'));
       return await verifier.verify(source, readToken(options));
     },
     prompt: async ({ sources }) => {
       const chosen = sources.length === 0 ? await chooseBackup(sets, t('Verify which backup?'), 'data') : undefined;
-      const selected = chosen === undefined ? sources.flatMap(placesOf) : [chosen];
-      await inTurn(new Set(selected), async (source, token) => {
+      const selected = chosen === undefined ? sources.flatMap(pathsOf) : [chosen];
+      await runSequentially(new Set(selected), async (source, token) => {
         const result = await verifier.verify(source, token);
-        tell(result, await nameOfVerified(result), notifier);
+        reportResult(result, await nameOfVerified(result), notifier);
       });
     },
   };
 }
 
 /** Returns the paths to verify. A stream row selects only that stream. */
-function placesOf({ source, streams }: SelectedSource): string[] {
+function pathsOf({ source, streams }: SelectedSource): string[] {
   return streams?.map(({ path = source }) => path) ?? [source];
 }
 
@@ -47,22 +47,22 @@ async function nameOfVerified({ source, archives }: VerifyResult): Promise<strin
   const { path, set } = await knownSource(source);
   if (only === undefined || archives.length > 1 || set === undefined || set.path === path)
     return await nameOfSource(source);
-  return t('{0} in {1}', visible(only.stream), await nameOfSource(set.path));
+  return t('{0} in {1}', escapeInvisible(only.stream), await nameOfSource(set.path));
 }
 
 function problemsOf({ archives, problems }: VerifyResult): VerifyProblem[] {
   return [...archives.flatMap((archive) => archive.problems), ...problems];
 }
 
-function tell(result: VerifyResult, source: string, notifier: Notifier): void {
-  const found = faults(problemsOf(result));
+function reportResult(result: VerifyResult, source: string, notifier: Notifier): void {
+  const found = withoutCancellations(problemsOf(result));
   // Not translated: only the English article is known not to be part of a name.
   const name = source.replace(/^the /, 'The ');
-  const odd = result.archives.flatMap(({ notRestorable }) => notRestorable ?? []);
-  if (result.whole && odd.length > 0) {
-    notifier.warn([describeWhole(name, result), ...odd].join(' '), notifier.showLog());
+  const notRestorableReasons = result.archives.flatMap(({ notRestorable }) => notRestorable ?? []);
+  if (result.whole && notRestorableReasons.length > 0) {
+    notifier.warn([describeIntactBackup(name, result), ...notRestorableReasons].join(' '), notifier.showLog());
   } else if (result.whole) {
-    notifier.info(describeWhole(name, result), notifier.showLog());
+    notifier.info(describeIntactBackup(name, result), notifier.showLog());
   } else if (found[0] !== undefined) {
     const [{ code, file, message }] = [found[0]];
     const more = found.length > 1 ? ` ${t('Not shown: {0}.', countOf(found.length - 1, 'more problem'))}` : '';
@@ -77,17 +77,17 @@ function tell(result: VerifyResult, source: string, notifier: Notifier): void {
  * Describes an intact backup, such as `… is intact: 3 streams, 560 messages`, and lists the streams that were never
  * backed up.
  */
-export function describeWhole(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
+export function describeIntactBackup(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =
     archives.length === 0
       ? t('configuration files only')
       : `${countOf(archives.length, 'stream')}, ${countOf(messages, 'message')}`;
-  const asked = archives.length + notBackedUp.length;
+  const requested = archives.length + notBackedUp.length;
   const lost =
     notBackedUp.length === 0
       ? ''
-      : ` ${t('The backup is incomplete ({0} of {1}). Missing: {2}.', archives.length, countOf(asked, 'stream'), notBackedUp.join(', '))}`;
+      : ` ${t('The backup is incomplete ({0} of {1}). Missing: {2}.', archives.length, countOf(requested, 'stream'), notBackedUp.join(', '))}`;
   const more = gaps.length > 1 ? [t('See the log for details.')] : [];
   return [t('{0} is intact: {1}.', name, figures) + lost, ...gaps.slice(0, 1), ...more].join(' ');
 }

@@ -3,14 +3,14 @@ import type { Comparisons } from '../../services/configuration/comparisons';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { flag, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { flag, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 
 /** Creates the command that opens the configuration differences between two backups as diffs. */
 export function compareBackups(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareBackups'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['left', 'right', 'openDiffs']);
+      rejectUnknownOptions(options, ['left', 'right', 'openDiffs']);
       const raw = rawOptions(options);
       const side = (option: 'left' | 'right') => ({ source: absolutePath(requiredText(raw, option), option) });
       const request = { left: side('left'), right: side('right') };

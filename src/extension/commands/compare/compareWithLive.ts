@@ -1,9 +1,9 @@
 import type { CompareWithLiveResult, LiveComparison, CompareConfigurationRequest } from '../../../engine';
 import type { Comparisons } from '../../services/configuration/comparisons';
-import { checkedStreams, readToken } from '../options/backupOptions';
+import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ComparisonPrompts } from './comparisonPrompts';
-import { flag, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { flag, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
@@ -11,17 +11,17 @@ import type { ContextRequest } from '../../services/runs/contextRequest';
 export function compareWithLive(comparisons: Comparisons, prompts: ComparisonPrompts): Command<'compareWithLive'> {
   return {
     run: async (options) => {
-      const withDiffs = flag(rawOptions(options), 'openDiffs', true);
-      return resultOf(await comparisons.withLive(readLiveComparison(options), readToken(options), withDiffs));
+      const shouldOpenDiffs = flag(rawOptions(options), 'openDiffs', true);
+      return resultOf(await comparisons.withLive(readLiveComparison(options), readToken(options), shouldOpenDiffs));
     },
     prompt: (selection) => prompts.withLive(selection),
   };
 }
 
 function readLiveComparison(options: object): ContextRequest<CompareConfigurationRequest> {
-  refuseOthers(options, ['context', 'source', 'streams', 'openDiffs']);
+  rejectUnknownOptions(options, ['context', 'source', 'streams', 'openDiffs']);
   const raw = rawOptions(options);
-  const streams = checkedStreams(raw);
+  const streams = readStreamsOption(raw);
   return {
     context: requiredText(raw, 'context'),
     source: absolutePath(requiredText(raw, 'source')),

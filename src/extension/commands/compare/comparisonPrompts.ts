@@ -11,15 +11,15 @@ import {
   type CompareConfigurationRequest,
 } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import { isAlike, setTimeOf, sideName, type Comparisons } from '../../services/configuration/comparisons';
+import { hasNoDifference, setTimeOf, sideName, type Comparisons } from '../../services/configuration/comparisons';
 import type { FileContexts } from '../../services/configuration/fileContexts';
 import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { chooseBackup, holds } from '../backup/chooseBackup';
+import { chooseBackup, backupContains } from '../backup/chooseBackup';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { onlyContext, type SelectedSource, type Selection } from '../options/selection';
-import { nameOfSource, tooManySources } from '../options/sourceNames';
+import { nameOfSource, createTooManySourcesError } from '../options/sourceNames';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 /** Prompts the user for the inputs of a comparison and reports its result. */
@@ -37,7 +37,7 @@ export class ComparisonPrompts {
     const [first, ...also] = selection.sources;
     if (also.length > 0 && !areFilesOfOneFolder(selection)) {
       const next = t('Compare one backup at a time with the server, or compare two backups with each other.');
-      throw await tooManySources(pathsOf(selection), next);
+      throw await createTooManySourcesError(pathsOf(selection), next);
     }
     const source = first?.source ?? (await this.sourceFor(selected));
     if (source === undefined) return;
@@ -58,12 +58,12 @@ export class ComparisonPrompts {
     const comparison = await this.comparisons.withLive(request);
     const compared = comparison.pairs.map((pair) => pair.compared);
     const left = await sideName(also.length === 0 ? source : comparison.source.path);
-    this.tell(compared, comparison.problems, left, t('the server of {0}', context));
+    this.reportResult(compared, comparison.problems, left, t('the server of {0}', context));
   }
 
   async ofBackups(selection: Selection): Promise<void> {
     const sides = sidesOf(selection);
-    if (sides.length > 2) throw await tooManySources(pathsOf(selection), t('Select two to compare.'));
+    if (sides.length > 2) throw await createTooManySourcesError(pathsOf(selection), t('Select two to compare.'));
     while (sides.length < 2) {
       const [first] = sides;
       const question =
@@ -74,26 +74,26 @@ export class ComparisonPrompts {
       if (source === undefined) return;
       sides.push({ ...first, source });
     }
-    const [left, right] = await this.byAge(sides);
+    const [left, right] = await this.sortByAge(sides);
     if (left === undefined || right === undefined) return;
     const comparison = await this.comparisons.ofBackups({ left, right });
     const compared = comparison.pairs.map((pair) => pair.compared);
     const [one, other] = [await sideName(left.source), await sideName(right.source)];
-    this.tell(compared, comparison.problems, one, other);
-    this.tellAbsent(compared, 'notInLeft', one);
-    this.tellAbsent(compared, 'notInRight', other);
+    this.reportResult(compared, comparison.problems, one, other);
+    this.reportAbsentStreams(compared, 'notInLeft', one);
+    this.reportAbsentStreams(compared, 'notInRight', other);
   }
 
   /**
    * Sorts the sides oldest first, so that later additions are shown as added. A configuration folder kept in Git is the
    * working copy, so it counts as the newest.
    */
-  private async byAge(sides: readonly Side[]): Promise<Side[]> {
+  private async sortByAge(sides: readonly Side[]): Promise<Side[]> {
     const listed = await this.sets.listAll();
     const timeOf = async ({ source }: Side) => {
       const { set } = await knownSource(source);
       if (set !== undefined) return Date.parse(set.started);
-      const backup = listed.find(({ path }) => holds(path, source));
+      const backup = listed.find(({ path }) => backupContains(path, source));
       return backup?.kind === 'configurationFolder' ? Infinity : (setTimeOf(source) ?? backup?.time ?? 0);
     };
     const dated = await Promise.all(sides.map(async (side) => ({ side, time: await timeOf(side) })));
@@ -105,9 +105,9 @@ export class ComparisonPrompts {
    * is given. If there is none, prompts the user for a backup.
    */
   private async sourceFor(context: string | undefined): Promise<string | undefined> {
-    const said = context === undefined ? openFile() : await this.folderOf(context);
+    const implicitSource = context === undefined ? activeConfigurationFile() : await this.folderOf(context);
     return (
-      said ??
+      implicitSource ??
       (await chooseBackup(
         this.sets,
         context === undefined ? t('Compare which backup with a server?') : t('Compare which backup with {0}?', context),
@@ -124,7 +124,7 @@ export class ComparisonPrompts {
     return undefined;
   }
 
-  private tell(
+  private reportResult(
     compared: ComparedConfiguration<string>[],
     problems: ComparisonProblem[],
     left: string,
@@ -138,24 +138,24 @@ export class ComparisonPrompts {
     if (compared.length === 0) {
       if (first !== undefined) return;
       this.notifier.info(t('Nothing to compare: neither {0} nor {1} contains the selected items.', left, right));
-    } else if (compared.every(isAlike)) {
+    } else if (compared.every(hasNoDifference)) {
       const same = compared.filter(({ state }) => state === 'same');
       if (same.length > 0) {
-        this.notifier.info(t('No difference in configuration: {0} ↔ {1}, {2}.', left, right, countsOf(same)));
+        this.notifier.info(t('No difference in configuration: {0} ↔ {1}, {2}.', left, right, formatCounts(same)));
       }
     }
   }
 
   /** Reports the streams that a backup did not include, which would otherwise appear to be deleted or new. */
-  private tellAbsent(
+  private reportAbsentStreams(
     compared: ComparedConfiguration<BackupState>[],
     state: 'notInLeft' | 'notInRight',
     backup: string,
   ): void {
     const names = [...new Set(compared.filter((each) => each.state === state).map(({ stream }) => stream))];
     if (names.length === 0) return;
-    const told = names.length <= 5 ? joinNames(names) : countOf(names.length, 'stream');
-    this.notifier.info(t('Could not compare {0}: not included in {1}.', told, backup));
+    const streamList = names.length <= 5 ? joinNames(names) : countOf(names.length, 'stream');
+    this.notifier.info(t('Could not compare {0}: not included in {1}.', streamList, backup));
   }
 }
 
@@ -195,14 +195,14 @@ function areFilesOfOneFolder(selection: Selection): boolean {
  * Returns the path of the stream configuration file in the active editor, if any. It is the default source when the
  * command runs from the Command Palette.
  */
-function openFile(): string | undefined {
+function activeConfigurationFile(): string | undefined {
   const uri = window.activeTextEditor?.document.uri;
   if (uri?.scheme !== 'file') return undefined;
   return /^stream_.*\.json$/.test(basename(uri.fsPath)) ? uri.fsPath : undefined;
 }
 
 /** Formats the number of compared items, such as `2 streams and 1 consumer`. */
-function countsOf(compared: ComparedConfiguration<string>[]): string {
+function formatCounts(compared: ComparedConfiguration<string>[]): string {
   const streams = compared.filter(({ kind }) => kind === 'stream').length;
   const consumers = compared.length - streams;
   if (consumers === 0) return countOf(streams, 'stream');

@@ -21,23 +21,23 @@ export function contextChoices(known: readonly KnownContext[]): Choice<string>[]
 
 function choiceOf(context: KnownContext): Choice<string> {
   const { name, isSelected, address, connection, protection } = context;
-  const trouble = troubleOf(context);
-  const guarded = { none: '', protected: t('protected'), readOnly: t('read-only') }[protection];
-  const state = trouble ?? (connection === 'connected' ? t('connected') : '');
+  const unusableReason = unusableReasonOf(context);
+  const protectionLabel = { none: '', protected: t('protected'), readOnly: t('read-only') }[protection];
+  const state = unusableReason ?? (connection === 'connected' ? t('connected') : '');
   return {
     label: name,
-    description: phrase(isSelected ? t('selected') : '', guarded, state, address),
-    iconPath: new ThemeIcon(trouble !== undefined ? 'warning' : protection === 'none' ? 'plug' : 'lock'),
+    description: phrase(isSelected ? t('selected') : '', protectionLabel, state, address),
+    iconPath: new ThemeIcon(unusableReason !== undefined ? 'warning' : protection === 'none' ? 'plug' : 'lock'),
     value: name,
   };
 }
 
 export function isUsable(context: KnownContext): boolean {
-  return troubleOf(context) === undefined;
+  return unusableReasonOf(context) === undefined;
 }
 
 /** Returns the reason why a context cannot be used, based on its last known state. */
-function troubleOf({ address, connection }: KnownContext): string | undefined {
+function unusableReasonOf({ address, connection }: KnownContext): string | undefined {
   if (address === undefined) return t('damaged file');
   if (connection === 'failed') return t('not connected');
   return connection === 'disconnected' ? t('connection lost') : undefined;

@@ -5,7 +5,7 @@ import {
   JetStreamApi,
   messageOf,
   resolveContext,
-  visible,
+  escapeInvisible,
   type ContextFile,
 } from '../../../engine';
 import { viewIds } from '../../ids';
@@ -18,7 +18,7 @@ import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
 
 /** Matches a server's public key. An unnamed server reports the key as its name, which is not useful to show. */
-const serverIdentity = /^N[A-Z2-7]{55}$/;
+const serverPublicKeyPattern = /^N[A-Z2-7]{55}$/;
 
 /** Prompts and notifications for connecting to a context. */
 export class ContextConnection {
@@ -34,17 +34,17 @@ export class ContextConnection {
    * @returns Whether the context may connect.
    */
   async allowPrograms(context: string): Promise<boolean> {
-    return await this.mayRun(context, await this.contexts.programsToAllow(context));
+    return await this.confirmPrograms(context, await this.contexts.programsToAllow(context));
   }
 
-  private async mayRun(context: string, programs: readonly string[]): Promise<boolean> {
+  private async confirmPrograms(context: string, programs: readonly string[]): Promise<boolean> {
     if (programs.length === 0) return true;
     const question =
       programs.length === 1
         ? t('Allow context "{0}" to run a program to read its credentials?', context)
         : t('Allow context "{0}" to run programs to read its credentials?', context);
-    const once = t('You will be asked again only if the programs or their arguments change.');
-    const detail = `${programs.map(visible).join('\n')}\n\n${once}`;
+    const consentNote = t('You will be asked again only if the programs or their arguments change.');
+    const detail = `${programs.map(escapeInvisible).join('\n')}\n\n${consentNote}`;
     if (!(await confirm(question, detail, t('Allow')))) return false;
     await this.contexts.consent.allow(this.contexts.store.path(context), programs);
     return true;
@@ -66,8 +66,8 @@ export class ContextConnection {
   async test(context: string): Promise<void> {
     try {
       if (!(await this.allowPrograms(context))) return;
-      const found = await withViewProgress(viewIds.contexts, () => this.connections.use(context, describeServer));
-      this.notifier.info(t('Context "{0}" works: {1}.', context, found));
+      const serverDescription = await withViewProgress(viewIds.contexts, () => this.connections.use(context, describeServer));
+      this.notifier.info(t('Context "{0}" works: {1}.', context, serverDescription));
     } catch (error) {
       this.notifier.error(t('testing context {0}', context), error, {
         title: t('Retry'),
@@ -81,13 +81,13 @@ export class ContextConnection {
     try {
       const programs = contextPrograms(file);
       const isAllowed = this.contexts.consent.isAllowed(this.contexts.store.path(context), programs);
-      if (!isAllowed && !(await this.mayRun(context, programs))) return;
+      if (!isAllowed && !(await this.confirmPrograms(context, programs))) return;
       const settings = await resolveContext(context, file, { allowPrograms: programs.length > 0 });
       const connection = await connectServer(settings, { purpose: 'transfer' });
-      const found = await JetStreamApi.open(connection)
+      const serverDescription = await JetStreamApi.open(connection)
         .then(describeServer)
         .finally(() => connection.close());
-      this.notifier.info(t('Context "{0}" works with these settings: {1}.', context, found));
+      this.notifier.info(t('Context "{0}" works with these settings: {1}.', context, serverDescription));
     } catch (error) {
       // The form is still open, so the user cannot edit anything else at this point.
       if (!isCancelled(error)) this.notifier.warn(messageOf(error), this.notifier.showLog());
@@ -97,6 +97,6 @@ export class ContextConnection {
 
 async function describeServer(api: JetStreamApi): Promise<string> {
   const { version, serverName } = api.connection.info;
-  const name = serverIdentity.test(serverName) ? '' : ` (${serverName})`;
+  const name = serverPublicKeyPattern.test(serverName) ? '' : ` (${serverName})`;
   return `${t('nats-server {0}', version)}${name}, ${describeAccount(await api.accountInfo())}`;
 }

@@ -1,4 +1,4 @@
-import { formatBytes, visible, type StreamInfo, type StreamListing } from '../../../engine';
+import { formatBytes, escapeInvisible, type StreamInfo, type StreamListing } from '../../../engine';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { countOf } from '../../ui/format';
@@ -17,8 +17,8 @@ export class ContextPrompts {
   /**
    * Chooses a context to connect to, like {@link context}, and also asks for consent to run its credential programs.
    */
-  async contextToUse(...asked: Parameters<ContextPrompts['context']>): Promise<string | undefined> {
-    const context = await this.context(...asked);
+  async contextToUse(...args: Parameters<ContextPrompts['context']>): Promise<string | undefined> {
+    const context = await this.context(...args);
     if (context === undefined || !(await this.connection.allowPrograms(context))) return undefined;
     return context;
   }
@@ -26,22 +26,22 @@ export class ContextPrompts {
   /**
    * Returns the context of the selected tree items, or prompts the user for one.
    *
-   * @param likely Name of the context to preselect. If there is no such context, the first item, which is the selected
+   * @param preselected Name of the context to preselect. If there is no such context, the first item, which is the selected
    * context, is preselected.
    */
   async context(
     known: string | undefined,
     title: string,
     prompt = t('Which context?'),
-    likely?: string,
+    preselected?: string,
   ): Promise<string | undefined> {
     if (known !== undefined) return known;
     const choices = contextChoices(await this.access.known());
-    return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, likely);
+    return choices.length === 1 ? choices[0]?.value : await pickOne(title, prompt, choices, preselected);
   }
 
   /** Returns a different context that appears usable, preferring the selected context. */
-  async another(context: string): Promise<string | undefined> {
+  async findOtherContext(context: string): Promise<string | undefined> {
     const others = (await this.access.known()).filter((each) => each.name !== context && isUsable(each));
     return (others.find(({ isSelected }) => isSelected) ?? others[0])?.name;
   }
@@ -81,5 +81,5 @@ export class ContextPrompts {
 function choiceOf({ config, state }: StreamInfo): Choice<string> {
   const memory = config.storage === 'memory' ? `, ${t('in memory')}` : '';
   const description = `${countOf(state.messages, 'message')}, ${formatBytes(state.bytes)}${memory}`;
-  return { label: visible(config.name), description, value: config.name };
+  return { label: escapeInvisible(config.name), description, value: config.name };
 }

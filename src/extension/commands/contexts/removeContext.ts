@@ -4,12 +4,12 @@ import { confirm } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
-import { optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 
 export function removeContext(editor: ContextEditor, prompts: ContextPrompts): Command<'removeContext'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['name', 'confirm']);
+      rejectUnknownOptions(options, ['name', 'confirm']);
       const name = requiredText(rawOptions(options), 'name');
       if (optionalText(rawOptions(options), 'confirm') !== name) {
         const message = t('Removing context "{0}" requires the option "confirm" with its name.', name);

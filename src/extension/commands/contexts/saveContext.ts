@@ -6,8 +6,8 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import type { Command } from '../options/command';
 import type { ContextConnection } from './contextConnection';
-import { ContextDraft } from './draft';
-import { askContext } from './form';
+import { ContextDraft } from './contextDraft';
+import { promptForContextSettings } from './contextForm';
 import { readContextOptions } from '../options/contextOptions';
 import type { ContextPrompts } from './contextPrompts';
 import { onlyContext } from '../options/selection';
@@ -30,8 +30,8 @@ export function addContext({ contexts, editor, connection, notifier }: ContextTo
     prompt: async () => {
       const { entries, selected } = await contexts.list();
       const draft = new ContextDraft('');
-      const taken = new Set(entries.map((entry) => entry.name));
-      if (!(await askContext(t('Add Context'), draft, testOf(draft, connection), taken))) return;
+      const existingNames = new Set(entries.map((entry) => entry.name));
+      if (!(await promptForContextSettings(t('Add Context'), draft, createConnectionTest(draft, connection), existingNames))) return;
       const { file, kept } = draft.result();
       await editor.save(draft.name, file, { mustBeNew: true, kept });
       // Select the new context if none is selected yet, as is the case for the first one.
@@ -53,8 +53,8 @@ export function editContext({ contexts, editor, prompts, connection, notifier }:
       const entry = (await contexts.list()).entries.find((each) => each.name === name);
       if (entry === undefined) throw new BackupError('contextNotFound', t('Context "{0}" no longer exists.', name));
       if (entry.file === undefined) return void (await commands.executeCommand('vscode.open', Uri.file(entry.path)));
-      const draft = new ContextDraft(name, entry.file, await editor.keptSecrets(name, entry.file));
-      if (!(await askContext(t('Edit Context {0}', name), draft, testOf(draft, connection)))) return;
+      const draft = new ContextDraft(name, entry.file, await editor.storedSecrets(name, entry.file));
+      if (!(await promptForContextSettings(t('Edit Context {0}', name), draft, createConnectionTest(draft, connection)))) return;
       const { file, kept } = draft.result();
       await editor.save(name, file, { kept });
       offerTest(notifier, connection, name);
@@ -62,7 +62,7 @@ export function editContext({ contexts, editor, prompts, connection, notifier }:
   };
 }
 
-function testOf(draft: ContextDraft, connection: ContextConnection): () => Promise<void> {
+function createConnectionTest(draft: ContextDraft, connection: ContextConnection): () => Promise<void> {
   return async () => {
     const { file, kept } = draft.result();
     await connection.testUnsaved(draft.name, { ...file, ...kept });

@@ -2,13 +2,13 @@ import type { ContextEditor } from '../../services/contexts/contextEditor';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from './contextPrompts';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { onlyContext } from '../options/selection';
 
 export function selectContext(editor: ContextEditor, prompts: ContextPrompts): Command<'selectContext'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['name']);
+      rejectUnknownOptions(options, ['name']);
       await editor.select(requiredText(rawOptions(options), 'name'));
     },
     prompt: async (selection) => {

@@ -4,15 +4,15 @@ import { informationUri, liveUri, type LiveConfiguration } from '../../services/
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { checkedNames } from '../options/backupOptions';
-import { optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { readStreamNamesOption } from '../options/backupOptions';
+import { optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { onlyContext, type Selection } from '../options/selection';
 import type { ContextPrompts } from './contextPrompts';
 
 /** Maximum number of editors that one command opens. */
-const mostAtOnce = 10;
+const maxEditors = 10;
 
-type Shown = Pick<LiveConfiguration, 'context' | 'stream' | 'consumer'>;
+type LiveTarget = Pick<LiveConfiguration, 'context' | 'stream' | 'consumer'>;
 
 interface Titles {
   whichContext: string;
@@ -44,38 +44,38 @@ function showLive(
   access: ContextAccess,
   prompts: ContextPrompts,
   titles: Titles,
-  show: (live: Shown) => Promise<void>,
+  show: (live: LiveTarget) => Promise<void>,
 ): Command<'showConfiguration' | 'showInformation'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'stream', 'consumer']);
+      rejectUnknownOptions(options, ['context', 'stream', 'consumer']);
       const raw = rawOptions(options);
       const [context, stream] = [requiredText(raw, 'context'), requiredText(raw, 'stream')];
-      checkedNames(raw, 'stream');
+      readStreamNamesOption(raw, 'stream');
       const consumer = optionalText(raw, 'consumer');
       const live = { context, stream, ...(consumer === undefined ? {} : { consumer }) };
-      await access.assertThere(live);
+      await access.assertExists(live);
       await show(live);
     },
     prompt: async (selection) => {
-      for (const live of await chosen(selection, prompts, titles)) {
-        await access.assertThere(live);
+      for (const live of await chooseTargets(selection, prompts, titles)) {
+        await access.assertExists(live);
         await show(live);
       }
     },
   };
 }
 
-async function chosen(selection: Selection, prompts: ContextPrompts, titles: Titles): Promise<Shown[]> {
+async function chooseTargets(selection: Selection, prompts: ContextPrompts, titles: Titles): Promise<LiveTarget[]> {
   const context = await prompts.contextToUse(onlyContext(selection), titles.whichContext);
   if (context === undefined) return [];
   const streams =
     selection.contexts[0]?.streams ?? (await prompts.streams(context, titles.whichStreams(context))) ?? [];
-  if (streams.length > mostAtOnce) {
+  if (streams.length > maxEditors) {
     const text = t(
       '{0} streams are selected, and each opens in its own editor. Select at most {1}.',
       streams.length,
-      mostAtOnce,
+      maxEditors,
     );
     throw new BackupError('invalidOption', text);
   }

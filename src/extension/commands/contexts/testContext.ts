@@ -1,7 +1,7 @@
 import type { Connections } from '../../services/contexts/connections';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import type { ContextConnection } from './contextConnection';
 import type { ContextPrompts } from './contextPrompts';
 
@@ -13,7 +13,7 @@ export function testContext(
 ): Command<'testContext'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['name']);
+      rejectUnknownOptions(options, ['name']);
       return await connections.use(requiredText(rawOptions(options), 'name'), ({ connection: { info } }) =>
         Promise.resolve({ serverName: info.serverName, serverVersion: info.version }),
       );

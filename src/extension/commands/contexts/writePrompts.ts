@@ -1,7 +1,7 @@
 import type { ContextGuard, WritePermit } from '../../services/contexts/contextGuard';
 import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
-import { typedName } from '../../ui/questions/typedName';
+import { typedNameStep } from '../../ui/questions/typedName';
 
 /** Prompts that precede a write to a context. */
 export class WritePrompts {
@@ -19,14 +19,14 @@ export class WritePrompts {
   /**
    * Obtains a permit to write to a context. For a protected context, the user must type its name.
    *
-   * @param what Description of the operation, such as `Restore 3 streams`.
+   * @param operationTitle Description of the operation, such as `Restore 3 streams`.
    * @returns Undefined if the user cancels.
    * @throws BackupError `readOnlyContext`
    */
-  async permit(context: string, what: string): Promise<WritePermit | undefined> {
+  async permit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
     if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
     const prompt = t('Context {0} is protected. Type its name to confirm.', context);
-    const typed = await askSteps(t('{0} in {1}', what, context), () => [typedName(context, prompt)]);
-    return typed ? this.guard.permit(context, context) : undefined;
+    const isConfirmed = await askSteps(t('{0} in {1}', operationTitle, context), () => [typedNameStep(context, prompt)]);
+    return isConfirmed ? this.guard.permit(context, context) : undefined;
   }
 }

@@ -18,13 +18,13 @@ export class CopyPrompts {
   ) {}
 
   async copy({ contexts }: Selection): Promise<void> {
-    const { from: selected, to: target } = fromAndTo(contexts);
+    const { from: selected, to: target } = splitSourceAndTarget(contexts);
     if (target !== undefined) this.writes.assertWritable(target);
     const from = await this.contexts.contextToUse(selected?.context, t('Copy streams from which context?'));
     if (from === undefined) return;
     const streams = selected?.streams ?? (await this.contexts.streams(from, t('Copy which streams from {0}?', from)));
     if (streams === undefined) return;
-    const other = await this.contexts.another(from);
+    const other = await this.contexts.findOtherContext(from);
     const to = await this.contexts.contextToUse(
       target,
       t('Copy {0} from {1}', nameOrCount(streams), from),
@@ -33,7 +33,7 @@ export class CopyPrompts {
     );
     if (to === undefined) return;
     this.writes.assertWritable(to);
-    await this.read(from, streams, (source) => this.restores.restoreInto(to, [source]));
+    await this.withTemporaryBackup(from, streams, (source) => this.restores.restoreInto(to, [source]));
   }
 
   /**
@@ -45,25 +45,25 @@ export class CopyPrompts {
     { from, to, stream }: { from: string; to: string; stream: string },
     change: Parameters<RestorePrompts['restoreAs']>[2],
   ): Promise<boolean> {
-    const result = await this.read(from, [stream], (source) => this.restores.restoreAs(to, source, change));
+    const result = await this.withTemporaryBackup(from, [stream], (source) => this.restores.restoreAs(to, source, change));
     return result?.streams.every(({ outcome }) => outcome === 'restored') ?? false;
   }
 
-  private async read(
+  private async withTemporaryBackup(
     from: string,
     streams: string[],
     restore: (source: RestoreSource) => Promise<RestoreResult | undefined>,
   ): Promise<RestoreResult | undefined> {
-    return await this.copies.through({ from, streams }, async ({ directory, streams: saved }) => {
-      const lost = saved.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
-      if (directory === undefined || lost !== undefined) throw notReadable(from, lost);
+    return await this.copies.withTemporaryBackup({ from, streams }, async ({ directory, streams: saved }) => {
+      const failedStream = saved.find(({ outcome, error }) => outcome !== 'backedUp' || error !== undefined);
+      if (directory === undefined || failedStream !== undefined) throw createUnreadableError(from, failedStream);
       return await restore({ source: directory, name: t('{0} (current state)', from), streams, passing: true });
     });
   }
 }
 
 /** Splits the selection into the source context with its streams and the context that they were dropped on. */
-function fromAndTo([from, to, ...others]: readonly SelectedContext[]): { from?: SelectedContext; to?: string } {
+function splitSourceAndTarget([from, to, ...others]: readonly SelectedContext[]): { from?: SelectedContext; to?: string } {
   if (others.length > 0 || to?.streams !== undefined) {
     throw new BackupError(
       'invalidOption',
@@ -73,11 +73,11 @@ function fromAndTo([from, to, ...others]: readonly SelectedContext[]): { from?: 
   return { ...(from === undefined ? {} : { from }), ...(to === undefined ? {} : { to: to.context }) };
 }
 
-function notReadable(
+function createUnreadableError(
   from: string,
-  lost?: { name: string; error?: { code: BackupError['code']; message: string } },
+  failedStream?: { name: string; error?: { code: BackupError['code']; message: string } },
 ): Error {
-  const { name = t('The stream'), error } = lost ?? {};
+  const { name = t('The stream'), error } = failedStream ?? {};
   const text = error?.message ?? t('{0} cannot be backed up with its messages.', name);
   return new BackupError(error?.code ?? 'notSupported', t('{0} Nothing was copied from {1}.', text, from));
 }

@@ -1,7 +1,7 @@
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Copies } from '../../services/runs/copies';
 import { t } from '../../ui/l10n';
-import { checkedStreams, readToken } from '../options/backupOptions';
+import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
   flag,
@@ -9,15 +9,15 @@ import {
   optionalText,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
   type RawOptions,
 } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
-import { placementOptions, readNames, readOverrides } from '../options/restoreOptions';
+import { placementOptions, readRenameTo, readOverrides } from '../options/restoreOptions';
 import type { CopyPrompts } from './copyPrompts';
 
-const known = [
+const knownOptions = [
   'from',
   'to',
   'streams',
@@ -35,11 +35,11 @@ const known = [
 export function copyStream(copies: Copies, guard: ContextGuard, prompts: CopyPrompts): Command<'copyStream'> {
   return {
     run: async (options) => {
-      refuseOthers(options, known);
+      rejectUnknownOptions(options, knownOptions);
       const raw = rawOptions(options);
-      const streams = checkedStreams(raw);
+      const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOption('streams', t('is missing'));
-      const renameTo = readNames(raw['renameTo']);
+      const renameTo = readRenameTo(raw['renameTo']);
       const request = {
         from: requiredText(raw, 'from'),
         streams,

@@ -2,11 +2,11 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Promotions } from '../../services/runs/promotions';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalText, optionalTexts, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { optionalText, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import type { PromotionPrompts } from './promotionPrompts';
 
-const known = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeLost', 'confirmContext'];
+const knownOptions = ['context', 'stream', 'as', 'subjects', 'confirm', 'assumeLost', 'confirmContext'];
 
 /** Creates the command that promotes the mirror of a lost stream and guides the user through failback. */
 export function promoteMirror(
@@ -16,19 +16,19 @@ export function promoteMirror(
 ): Command<'promoteMirror'> {
   return {
     run: async (options) => {
-      refuseOthers(options, known);
+      rejectUnknownOptions(options, knownOptions);
       const raw = rawOptions(options);
       const [context, stream] = [requiredText(raw, 'context'), requiredText(raw, 'stream')];
       const [permit, token] = [readPermit(guard, options), readToken(options)];
       const subjects = optionalTexts(raw, 'subjects');
-      const seen = await promotions.look(context, stream, token);
-      const wanted = {
-        as: optionalText(raw, 'as') ?? seen.origin,
+      const mirror = await promotions.inspectMirror(context, stream, token);
+      const request = {
+        as: optionalText(raw, 'as') ?? mirror.origin,
         confirmed: optionalTexts(raw, 'confirm') ?? [],
         assumeLost: optionalTexts(raw, 'assumeLost') ?? [],
         ...(subjects === undefined ? {} : { subjects }),
       };
-      return await promotions.promote(permit, seen, wanted, token);
+      return await promotions.promote(permit, mirror, request, token);
     },
     prompt: (selection) => prompts.promote(selection),
   };

@@ -2,21 +2,21 @@ import {
   BackupError,
   decidePromotion,
   failBackSteps,
-  namesToGoOn,
+  promotedNameChoices,
   promotionSteps,
   relatedStreamName,
   type GuidedStep,
   type RestoreConfigurationResult,
   type SeenMirror,
   type StreamInfo,
-  type WantedPromotion,
+  type MirrorPromotionOptions,
 } from '../../../engine';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import type { PastPromotion, Promotions } from '../../services/runs/promotions';
 import { askSteps, pickOne, type Choice, type Step } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedName } from '../../ui/questions/typedName';
+import { typedNameStep } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
@@ -25,10 +25,10 @@ import type { ConfigurationPrompts } from '../plan/configurationPrompts';
 import { confirmAssumedLost } from '../restore/confirmAssumedLost';
 import { otherSubjectsStep } from '../restore/restoreChanges';
 import type { CopyPrompts } from './copyPrompts';
-import { guide } from './guide';
+import { runGuidedSteps } from './runGuidedSteps';
 
 /** A mirror that can be promoted to replace its origin, or a past promotion. */
-type Chosen = { mirror: string } | { past: PastPromotion };
+type PromotionChoice = { mirror: string } | { past: PastPromotion };
 
 /** Prompts of the commands that the guided steps run. */
 interface StepPrompts {
@@ -56,53 +56,53 @@ export class PromotionPrompts {
     this.writes.assertWritable(context);
     const chosen = await this.choose(context, selection.contexts[0]?.streams);
     if (chosen === undefined) return;
-    if ('past' in chosen) return await this.goBack(chosen.past);
-    const seen = await this.promotions.look(context, chosen.mirror);
+    if ('past' in chosen) return await this.failBack(chosen.past);
+    const seen = await this.promotions.inspectMirror(context, chosen.mirror);
     const as = await askName(seen);
     if (as === undefined) return;
     const run = (step: GuidedStep) => this.run(step, context, seen);
-    await guide(t('Promote {0} in {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
+    await runGuidedSteps(t('Promote {0} in {1}', seen.name, context), promotionSteps(seen, as), run, this.notifier);
   }
 
   /** Prompts for a mirror or a past promotion. If the selected stream is a lost origin, its mirrors are offered. */
-  private async choose(context: string, selected: readonly string[] = []): Promise<Chosen | undefined> {
+  private async choose(context: string, selected: readonly string[] = []): Promise<PromotionChoice | undefined> {
     const [only, ...more] = selected;
     if (more.length > 0) throw new BackupError('invalidOption', t('Several streams are selected. Select one.'));
     const { streams } = await this.contexts.listAll(context);
     const mirrors = streams.filter(({ config }) => config.mirror !== undefined);
-    const isMeant = ({ config: { name, mirror } }: StreamInfo) =>
+    const matchesSelection = ({ config: { name, mirror } }: StreamInfo) =>
       only === undefined || only === name || (mirror?.['name'] === only && mirror?.['external'] === undefined);
     const names = new Set(streams.flatMap(({ config }) => (config.mirror === undefined ? [config.name] : [])));
     const past = this.promotions
       .past(context)
       .filter(({ as }) => names.has(as) && (only === undefined || only === as))
-      .map((each): Choice<Chosen> => {
+      .map((each): Choice<PromotionChoice> => {
         const label = t('Fail back from {0}', each.as);
         return { label, detail: t('It replaced {0}.', each.mirror.origin), value: { past: each } };
       });
-    const present = mirrors.filter(isMeant).map(({ config }): Choice<Chosen> => {
+    const present = mirrors.filter(matchesSelection).map(({ config }): Choice<PromotionChoice> => {
       const description = t('mirrors {0}', relatedStreamName({ kind: 'stream', config }) ?? '');
       return { label: config.name, description, value: { mirror: config.name } };
     });
     const choices = [...present, ...past];
-    if (choices.length === 0) throw noMirror(context, only);
+    if (choices.length === 0) throw createNoMirrorError(context, only);
     if (choices.length === 1) return choices[0]?.value;
     return await pickOne(t('Promote a mirror in {0}', context), t('Which mirror?'), choices);
   }
 
-  private async goBack({ context, as, mirror }: PastPromotion): Promise<void> {
-    let home: string | undefined;
+  private async failBack({ context, as, mirror }: PastPromotion): Promise<void> {
+    let originContext: string | undefined;
     if (mirror.originIs === 'elsewhere') {
       const title = t('Fail back from {0} in {1}', as, context);
-      home = await this.contexts.contextToUse(
+      originContext = await this.contexts.contextToUse(
         undefined,
         title,
         t('Which context connects to the servers of {0}?', mirror.origin),
       );
-      if (home === undefined) return;
+      if (originContext === undefined) return;
     }
-    const run = (step: GuidedStep) => this.run(step, context, mirror, home);
-    await guide(t('Fail back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
+    const run = (step: GuidedStep) => this.run(step, context, mirror, originContext);
+    await runGuidedSteps(t('Fail back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
   }
 
   /**
@@ -114,15 +114,15 @@ export class PromotionPrompts {
     { command, between }: GuidedStep,
     context: string,
     mirror: SeenMirror,
-    home = context,
+    originContext = context,
   ): Promise<boolean> {
     const { backups, configurations, copies } = this.prompts;
     switch (command?.id) {
       case 'promoteMirror':
-        return await this.takePlace(context, mirror, command.options.as);
+        return await this.replaceOrigin(context, mirror, command.options.as);
       case 'copyStream': {
         const [from, to] =
-          between === 'toOrigin' ? [context, home] : between === 'fromOrigin' ? [home, context] : [context, context];
+          between === 'toOrigin' ? [context, originContext] : between === 'fromOrigin' ? [originContext, context] : [context, context];
         const { streams, renameTo, config = {} } = command.options;
         const [stream = ''] = streams;
         return await copies.copyAs({ from, to, stream }, { renameTo, overrides: { config } });
@@ -140,7 +140,7 @@ export class PromotionPrompts {
     }
   }
 
-  private async takePlace(context: string, seen: SeenMirror, as: string): Promise<boolean> {
+  private async replaceOrigin(context: string, seen: SeenMirror, as: string): Promise<boolean> {
     const { name, origin, originIs } = seen;
     let { subjects } = seen;
     const title = t('Promote {0} to replace {1}', name, origin);
@@ -149,37 +149,37 @@ export class PromotionPrompts {
     const confirmed = originIs === 'lost' ? [name, origin] : [name];
     // Throws if the promotion is not possible, before the user is prompted for anything.
     const { way } = decidePromotion(seen, { as, confirmed, subjects: [origin] });
-    const asked: Step[] = [otherSubjectsStep(subjects, (chosen) => (subjects = chosen), askForSubjects(seen))];
+    const steps: Step[] = [otherSubjectsStep(subjects, (chosen) => (subjects = chosen), subjectsPrompt(seen))];
     if (way === 'update') {
       if (originIs === 'lost') {
-        asked.push(
-          typedName(origin, t('{0} will be deleted. No backup will be taken. Type its name to confirm.', origin)),
+        steps.push(
+          typedNameStep(origin, t('{0} will be deleted. No backup will be taken. Type its name to confirm.', origin)),
         );
       }
-      asked.push(
-        typedName(
+      steps.push(
+        typedNameStep(
           name,
           t('{0} will permanently stop mirroring and start accepting messages. Type its name to confirm.', name),
         ),
       );
     }
-    if (!(await askSteps(title, () => asked))) return false;
-    const wanted = { as, subjects, confirmed };
-    const promotion = decidePromotion(seen, wanted);
+    if (!(await askSteps(title, () => steps))) return false;
+    const request = { as, subjects, confirmed };
+    const promotion = decidePromotion(seen, request);
     if (promotion.way === 'copy') {
       const { overrides } = promotion.restore;
-      const ends = { from: context, to: context, stream: name };
-      if (!(await this.prompts.copies.copyAs(ends, { renameTo: as, overrides }))) return false;
+      const endpoints = { from: context, to: context, stream: name };
+      if (!(await this.prompts.copies.copyAs(endpoints, { renameTo: as, overrides }))) return false;
     } else {
       const permit = await this.writes.permit(context, t('Promote {0} to replace {1}', name, origin));
       if (permit === undefined) return false;
-      if (!(await this.promoteInPlace(permit, seen, wanted))) return false;
+      if (!(await this.promoteInPlace(permit, seen, request))) return false;
     }
     const past = { context, as, mirror: { ...seen, subjects } };
     if (as === name || originIs === 'elsewhere') await this.promotions.remember(past);
     if (promotion.way === 'update') {
       const text = t('{0} in {1} is no longer a mirror and now listens on {2}.', name, context, subjects.join(', '));
-      this.notifier.info(text, { title: t('Show Failback Steps'), run: () => this.goBack(past) });
+      this.notifier.info(text, { title: t('Show Failback Steps'), run: () => this.failBack(past) });
     }
     return true;
   }
@@ -188,13 +188,13 @@ export class PromotionPrompts {
    * Promotes a mirror, after asking for confirmation if the cluster does not report its origin as lost. Returns whether
    * it was promoted.
    */
-  private async promoteInPlace(permit: WritePermit, seen: SeenMirror, wanted: WantedPromotion): Promise<boolean> {
+  private async promoteInPlace(permit: WritePermit, seen: SeenMirror, request: MirrorPromotionOptions): Promise<boolean> {
     try {
-      await this.promotions.promote(permit, seen, wanted);
+      await this.promotions.promote(permit, seen, request);
     } catch (error) {
       if (!(error instanceof BackupError) || error.option !== 'assumeLost') throw error;
       if (!(await confirmAssumedLost(permit.context, [seen.origin]))) return false;
-      await this.promotions.promote(permit, seen, { ...wanted, assumeLost: [seen.origin] });
+      await this.promotions.promote(permit, seen, { ...request, assumeLost: [seen.origin] });
     }
     return true;
   }
@@ -205,7 +205,7 @@ function isApplied(result: RestoreConfigurationResult | undefined): boolean {
 }
 
 /** Returns the prompt for the subjects. It is possible that no reachable server knows the subjects of a lost stream. */
-function askForSubjects({ origin, subjectsAreKnown }: SeenMirror): string {
+function subjectsPrompt({ origin, subjectsAreKnown }: SeenMirror): string {
   return subjectsAreKnown
     ? t('The configured subjects of {0}, separated by commas.', origin)
     : t(
@@ -217,7 +217,7 @@ function askForSubjects({ origin, subjectsAreKnown }: SeenMirror): string {
 /** Prompts for the name of the promoted stream. The first choice is the least disruptive for clients. */
 async function askName(seen: SeenMirror): Promise<string | undefined> {
   const { name, origin, originIs } = seen;
-  const names = originIs === 'there' ? [origin] : namesToGoOn(seen);
+  const names = originIs === 'there' ? [origin] : promotedNameChoices(seen);
   if (names.length === 1) return names[0];
   const choices = names.flatMap((as): Choice<string>[] => {
     const { text = '', why = '' } =
@@ -227,7 +227,7 @@ async function askName(seen: SeenMirror): Promise<string | undefined> {
   return await pickOne(t('Promote {0}', name), t('{0} is lost. How do you want to continue?', origin), choices);
 }
 
-function noMirror(context: string, stream: string | undefined): BackupError {
+function createNoMirrorError(context: string, stream: string | undefined): BackupError {
   const text =
     stream === undefined
       ? t('There are no mirrors in {0}.', context)

@@ -1,5 +1,5 @@
 import { window } from 'vscode';
-import { BackupError, visible, type StoredMessage } from '../../../engine';
+import { BackupError, escapeInvisible, type StoredMessage } from '../../../engine';
 import type { ShownMessages } from '../../services/documents/messagePages';
 import { pickOne } from '../../ui/questions/ask';
 import { describeTime, phrase } from '../../ui/format';
@@ -11,7 +11,7 @@ export async function chooseMessage(shown: ShownMessages): Promise<StoredMessage
   if (messages.length === 0) throw new BackupError('invalidOption', t('There are no messages to delete on this page.'));
   const choices = messages.map(({ seq, subject, time }) => ({
     label: String(seq),
-    description: phrase(visible(subject), describeTime(Date.parse(time))),
+    description: phrase(escapeInvisible(subject), describeTime(Date.parse(time))),
     value: String(seq),
   }));
   const title = t('Delete Message from {0}', shown.of.stream);

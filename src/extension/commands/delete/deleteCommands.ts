@@ -4,17 +4,17 @@ import type { MessagePages } from '../../services/documents/messagePages';
 import type { Removals } from '../../services/runs/removals';
 import { t } from '../../ui/l10n';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { checkedNames, readToken } from '../options/backupOptions';
+import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readSubject, toSequence } from '../options/messageOptions';
-import { flag, optionalTexts, rawOptions, refuseOthers, requiredText, type RawOptions } from '../options/readOptions';
+import { flag, optionalTexts, rawOptions, rejectUnknownOptions, requiredText, type RawOptions } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext, type Selection } from '../options/selection';
 import { chooseMessage } from './chooseMessage';
-import type { DeletePrompts, Wanted } from './deletePrompts';
+import type { DeletePrompts, RequestedDeletion } from './deletePrompts';
 import { titleOfRemoval } from './removalTexts';
 
-type DeleteVerb = 'deleteStream' | 'purgeStream' | 'deleteConsumer' | 'deleteMessage';
+type DeleteCommandName = 'deleteStream' | 'purgeStream' | 'deleteConsumer' | 'deleteMessage';
 
 interface Prompts {
   contexts: ContextPrompts;
@@ -30,16 +30,16 @@ export function deleteCommands(
   guard: ContextGuard,
   pages: MessagePages,
   ui: Prompts,
-): { readonly [V in DeleteVerb]: Command<V> } {
+): { readonly [V in DeleteCommandName]: Command<V> } {
   const run =
-    (own: readonly string[], read: (raw: RawOptions) => Omit<Wanted, 'context'>) => async (options: object) => {
-      refuseOthers(options, ['context', ...own, 'backup', 'confirm', 'confirmContext']);
+    (commandOptions: readonly string[], read: (raw: RawOptions) => Omit<RequestedDeletion, 'context'>) => async (options: object) => {
+      rejectUnknownOptions(options, ['context', ...commandOptions, 'backup', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
-      const wanted = read(raw);
+      const request = read(raw);
       const permit = readPermit(guard, options);
-      assertConfirmed(raw, wanted);
+      assertConfirmed(raw, request);
       const backUpFirst = flag(raw, 'backup', true);
-      return await removals.remove(permit, { ...wanted, backUpFirst }, readToken(options));
+      return await removals.remove(permit, { ...request, backUpFirst }, readToken(options));
     };
   return {
     deleteStream: {
@@ -101,7 +101,7 @@ async function promptForMessage({ messages }: Selection, pages: MessagePages, ui
 }
 
 /** @throws BackupError `confirmationRequired` unless `confirm` names everything that will be deleted. */
-function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<Wanted, 'context'>): void {
+function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<RequestedDeletion, 'context'>): void {
   const confirmed = optionalTexts(raw, 'confirm') ?? [];
   const names = removal.kind === 'consumer' ? [removal.consumer] : streams;
   const missing = names.find((name) => !confirmed.includes(name));
@@ -111,13 +111,13 @@ function assertConfirmed(raw: RawOptions, { streams, removal }: Omit<Wanted, 'co
 }
 
 function streamsOf(raw: RawOptions): string[] {
-  const streams = checkedNames(raw, 'streams');
+  const streams = readStreamNamesOption(raw, 'streams');
   if (streams === undefined)
     throw new BackupError('invalidOption', t('The option "{0}" is missing.', 'streams'), { option: 'streams' });
   return [...new Set(streams)];
 }
 
 function streamOf(raw: RawOptions): string {
-  checkedNames(raw, 'stream');
+  readStreamNamesOption(raw, 'stream');
   return requiredText(raw, 'stream');
 }

@@ -3,12 +3,12 @@ import type { Removals } from '../../services/runs/removals';
 import { askSteps, pickOne, type TextStep } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNames } from '../../ui/questions/typedName';
+import { typedNameSteps } from '../../ui/questions/typedName';
 import type { WritePrompts } from '../contexts/writePrompts';
-import { planWarnings, titleOfRemoval, whatGoes, whatWent } from './removalTexts';
+import { planWarnings, titleOfRemoval, describePendingRemoval, summarizeRemoval } from './removalTexts';
 
 /** A deletion that the user requested. */
-export interface Wanted {
+export interface RequestedDeletion {
   context: string;
   streams: string[];
   removal: Removal;
@@ -27,8 +27,8 @@ export class DeletePrompts {
    *
    * @returns Whether anything was deleted.
    */
-  async remove(wanted: Wanted): Promise<boolean> {
-    const { context, streams, removal } = wanted;
+  async remove(deletion: RequestedDeletion): Promise<boolean> {
+    const { context, streams, removal } = deletion;
     this.writes.assertWritable(context);
     const title = titleOfRemoval(removal);
     const backUpFirst = await pickOne(title, t('Back up first?'), [
@@ -41,28 +41,28 @@ export class DeletePrompts {
     ]);
     if (backUpFirst === undefined) return false;
     const plan = await this.removals.plan(context, { streams, removal, backUpFirst });
-    if (!(await askSteps(title, () => confirmation(wanted, backUpFirst, plan)))) return false;
+    if (!(await askSteps(title, () => confirmationSteps(deletion, backUpFirst, plan)))) return false;
     const permit = await this.writes.permit(context, title);
     if (permit === undefined) return false;
     const result = await this.removals.remove(permit, { streams, removal, backUpFirst, server: plan.server });
     const removed = result.streams.filter(({ outcome }) => outcome === 'removed').length;
     const hasWarnings = result.streams.some(({ warnings }) => warnings !== undefined);
     if (removed === streams.length && !hasWarnings)
-      this.notifier.info(whatWent(removal, result), this.notifier.showLog());
-    else this.notifier.warn(whatWent(removal, result), this.notifier.showLog());
+      this.notifier.info(summarizeRemoval(removal, result), this.notifier.showLog());
+    else this.notifier.warn(summarizeRemoval(removal, result), this.notifier.showLog());
     return removed > 0;
   }
 }
 
-function confirmation({ context, streams, removal }: Wanted, backUpFirst: boolean, plan: RemovalPlan): TextStep[] {
-  const warning = (of: readonly string[]) =>
+function confirmationSteps({ context, streams, removal }: RequestedDeletion, backUpFirst: boolean, plan: RemovalPlan): TextStep[] {
+  const warning = (streamNames: readonly string[]) =>
     [
-      whatGoes(removal, of, context),
+      describePendingRemoval(removal, streamNames, context),
       ...(backUpFirst ? [] : [t('No backup will be taken.')]),
-      ...planWarnings(plan, of),
+      ...planWarnings(plan, streamNames),
     ].join(' ');
   const isConsumer = removal.kind === 'consumer';
-  return typedNames(
+  return typedNameSteps(
     isConsumer ? [removal.consumer] : streams,
     (name) => `${warning(isConsumer ? streams : [name])} ${t('Type {0} to confirm.', name)}`,
     warning(streams),

@@ -17,7 +17,7 @@ export function titleOfRemoval({ kind }: Removal): string {
 }
 
 /** Describes what will be deleted, for the user to confirm. */
-export function whatGoes(removal: Removal, streams: readonly string[], context: string): string {
+export function describePendingRemoval(removal: Removal, streams: readonly string[], context: string): string {
   const names = namesOf(streams);
   switch (removal.kind) {
     case 'stream':
@@ -53,14 +53,14 @@ export function planWarnings({ warnings }: RemovalPlan, streams: readonly string
  * Summarizes what was deleted, why the rest was not, and where to find the backups of everything that was or may have
  * been deleted.
  */
-export function whatWent(removal: Removal, { streams }: RemoveResult): string {
+export function summarizeRemoval(removal: Removal, { streams }: RemoveResult): string {
   const removed = streams.filter(({ outcome }) => outcome === 'removed');
   const messages = removed.reduce((sum, each) => sum + (each.messages ?? 0), 0);
   const unknown = streams.filter(({ outcome }) => outcome === 'unknown');
   const folders = [...removed, ...unknown].flatMap(({ savedIn }) => savedIn ?? []);
   const names = removed.map(({ name }) => name);
   return [
-    ...(removed.length === 0 ? [] : [deleted(removal, names, messages)]),
+    ...(removed.length === 0 ? [] : [describeCompletedRemoval(removal, names, messages)]),
     ...streams.flatMap(({ warnings = [] }) => warnings),
     ...streams.flatMap(({ error }) => error?.message ?? []),
     ...(folders.length === 0 ? [] : [t('The original data was backed up to {0}.', namesOf(folders))]),
@@ -71,7 +71,7 @@ export function whatWent(removal: Removal, { streams }: RemoveResult): string {
  * Describes a completed deletion. Never reports "all messages", because messages that arrived after the backup are
  * kept.
  */
-function deleted(removal: Removal, streams: readonly string[], messages: number): string {
+function describeCompletedRemoval(removal: Removal, streams: readonly string[], messages: number): string {
   const names = namesOf(streams);
   switch (removal.kind) {
     case 'stream':
@@ -86,6 +86,6 @@ function deleted(removal: Removal, streams: readonly string[], messages: number)
 }
 
 function namesOf(names: readonly string[]): string {
-  const most = 10;
-  return names.length > most ? firstNames(names, most) : joinNames(names);
+  const maxNames = 10;
+  return names.length > maxNames ? firstNames(names, maxNames) : joinNames(names);
 }

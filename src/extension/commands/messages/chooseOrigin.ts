@@ -1,4 +1,4 @@
-import { BackupError, inspectSource, visible } from '../../../engine';
+import { BackupError, inspectSource, escapeInvisible } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { MessageOrigin } from '../../services/documents/messagePages';
 import { pickOne } from '../../ui/questions/ask';
@@ -15,19 +15,19 @@ export async function chooseOrigin(
   prompts: ContextPrompts,
   sets: BackupSets,
 ): Promise<MessageOrigin | undefined> {
-  if (backup !== undefined) return await inBackup(backup.source, backup.streams?.[0]?.name);
-  if (live !== undefined) return await onServer(prompts, live.context, live.streams?.[0]);
+  if (backup !== undefined) return await chooseBackupStream(backup.source, backup.streams?.[0]?.name);
+  if (live !== undefined) return await chooseLiveStream(prompts, live.context, live.streams?.[0]);
   const isLive = await pickOne(t('Show Messages'), t('Where is the stream?'), [
     { label: t('On a server'), value: true },
     { label: t('In a backup'), value: false },
   ]);
   if (isLive === undefined) return undefined;
-  if (isLive) return await onServer(prompts);
+  if (isLive) return await chooseLiveStream(prompts);
   const source = await chooseBackup(sets, t('Show messages from which backup?'), 'data');
-  return source === undefined ? undefined : await inBackup(source);
+  return source === undefined ? undefined : await chooseBackupStream(source);
 }
 
-async function onServer(prompts: ContextPrompts, known?: string, stream?: string): Promise<MessageOrigin | undefined> {
+async function chooseLiveStream(prompts: ContextPrompts, known?: string, stream?: string): Promise<MessageOrigin | undefined> {
   const context = await prompts.contextToUse(known, t('Show Messages'));
   if (context === undefined) return undefined;
   stream ??= await pickStream(
@@ -37,7 +37,7 @@ async function onServer(prompts: ContextPrompts, known?: string, stream?: string
   return stream === undefined ? undefined : { context, stream };
 }
 
-async function inBackup(source: string, stream?: string): Promise<MessageOrigin | undefined> {
+async function chooseBackupStream(source: string, stream?: string): Promise<MessageOrigin | undefined> {
   stream ??= await pickStream(
     (await inspectSource(source)).streams.map(({ name }) => name),
     t('{0} contains no messages. Choose a backup that includes data.', source),
@@ -45,9 +45,9 @@ async function inBackup(source: string, stream?: string): Promise<MessageOrigin 
   return stream === undefined ? undefined : { source, stream };
 }
 
-/** @param none Error message to use if there are no streams to pick from. */
-async function pickStream(names: readonly string[], none: string): Promise<string | undefined> {
-  if (names.length === 0) throw new BackupError('streamNotFound', none);
-  const choices = names.map((name) => ({ label: visible(name), value: name }));
+/** @param emptyMessage Error message to use if there are no streams to pick from. */
+async function pickStream(names: readonly string[], emptyMessage: string): Promise<string | undefined> {
+  if (names.length === 0) throw new BackupError('streamNotFound', emptyMessage);
+  const choices = names.map((name) => ({ label: escapeInvisible(name), value: name }));
   return names.length === 1 ? names[0] : await pickOne(t('Show Messages'), t('Which stream?'), choices);
 }

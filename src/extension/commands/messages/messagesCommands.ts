@@ -4,19 +4,19 @@ import type { MessagePages, ShownMessages } from '../../services/documents/messa
 import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';
-import { typedPlace } from './typedPlace';
+import { parseMessagePosition } from './parseMessagePosition';
 
 /** Creates the commands that navigate, filter and format a messages document. */
 export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesVerb, RowCommand>> {
-  const turn = async (shown: ShownMessages, place: Omit<MessageQuery, 'limit' | 'subject'>) => {
+  const turn = async (shown: ShownMessages, position: Omit<MessageQuery, 'limit' | 'subject'>) => {
     const { subject, limit } = shown.query;
-    const query = { limit, ...(subject === undefined ? {} : { subject }), ...place };
-    await pages.turn(shown, query);
+    const query = { limit, ...(subject === undefined ? {} : { subject }), ...position };
+    await pages.showPage(shown, query);
   };
   const onPage =
-    (act: (shown: ShownMessages) => Promise<void>): RowCommand =>
+    (action: (shown: ShownMessages) => Promise<void>): RowCommand =>
     async (selection) => {
-      await act(pages.shown(selection.messages));
+      await action(pages.shown(selection.messages));
     };
   return {
     showOlderMessages: onPage(async (shown) => {
@@ -40,15 +40,15 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
       if (subject === undefined) return;
       const { limit } = shown.query;
       const query = { limit, ...(subject === '' ? {} : { subject }) };
-      await pages.turn(shown, query);
+      await pages.showPage(shown, query);
     }),
     goToMessage: onPage(async (shown) => {
-      const place = await askText(t('Go to Message'), {
+      const position = await askText(t('Go to Message'), {
         prompt: t('Enter a sequence number such as 1200, or a time such as 2026-12-23 10:00'),
         value: '',
-        validate: (text) => (typedPlace(text) === undefined ? t('Enter a valid sequence number or time.') : undefined),
+        validate: (text) => (parseMessagePosition(text) === undefined ? t('Enter a valid sequence number or time.') : undefined),
       });
-      const found = place === undefined ? undefined : typedPlace(place);
+      const found = position === undefined ? undefined : parseMessagePosition(position);
       if (found !== undefined) await turn(shown, found);
     }),
     toggleMessageBytes: onPage(async (shown) => {
@@ -62,7 +62,7 @@ async function askText(
   title: string,
   step: { prompt: string; value: string; validate: (text: string) => string | undefined },
 ): Promise<string | undefined> {
-  let answer: string | undefined;
-  await askSteps(title, () => [{ kind: 'text', ...step, apply: (text) => (answer = text) }]);
-  return answer;
+  let enteredText: string | undefined;
+  await askSteps(title, () => [{ kind: 'text', ...step, apply: (text) => (enteredText = text) }]);
+  return enteredText;
 }

@@ -2,7 +2,7 @@ import { workspace, type Disposable } from 'vscode';
 import {
   describeOperation,
   resolutionsOf,
-  visible,
+  escapeInvisible,
   type Resolution,
   type ResolutionPlan,
   type ResolutionResult,
@@ -14,9 +14,9 @@ import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { operationLabel } from '../../ui/operationLabel';
 import { askSteps, confirm, pickOne } from '../../ui/questions/ask';
-import { typedName } from '../../ui/questions/typedName';
+import { typedNameStep } from '../../ui/questions/typedName';
 import { WritePrompts } from '../contexts/writePrompts';
-import { whatWent } from '../delete/removalTexts';
+import { summarizeRemoval } from '../delete/removalTexts';
 import type { Selection } from '../options/selection';
 import { summarizeRestore } from '../restore/summarizeRestore';
 import { resolutionChoice, resolutionDialog } from './resolutionTexts';
@@ -75,7 +75,7 @@ export class OperationPrompts {
 
   private async dismiss(operation: UnfinishedOperation): Promise<void> {
     const question = t('Dismiss the unfinished operation on stream {0}?', operation.stream);
-    const detail = `${visible(describeOperation(operation))}\n\n${t('Its backups can then be pruned like any other.')}`;
+    const detail = `${escapeInvisible(describeOperation(operation))}\n\n${t('Its backups can then be pruned like any other.')}`;
     if (await confirm(question, detail, t('Dismiss'))) await this.operations.dismiss(operation);
   }
 
@@ -88,8 +88,8 @@ export class OperationPrompts {
     if (!(await confirm(question, detail, button))) return;
     const permit = await this.writes.permit(context, title);
     if (permit === undefined) return;
-    const typed = typedName(stream, t('Stream {0} will be deleted. Type its name to confirm.', visible(stream)));
-    if (plan.deletesStream && !(await askSteps(title, () => [typed]))) return;
+    const confirmationStep = typedNameStep(stream, t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream)));
+    if (plan.deletesStream && !(await askSteps(title, () => [confirmationStep]))) return;
     this.report(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
   }
 
@@ -98,7 +98,7 @@ export class OperationPrompts {
     const text = restore
       ? summarizeRestore(context, restore, (path) => workspace.asRelativePath(path))
       : removal
-        ? whatWent({ kind: 'stream' }, removal)
+        ? summarizeRemoval({ kind: 'stream' }, removal)
         : original
           ? t('Stream {0} has its original subjects and messages.', stream)
           : t('The deletion of stream {0} is complete.', stream);

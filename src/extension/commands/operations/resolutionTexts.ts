@@ -1,5 +1,5 @@
 import { workspace } from 'vscode';
-import { visible, type Resolution, type ResolutionPlan, type UnfinishedOperation } from '../../../engine';
+import { escapeInvisible, type Resolution, type ResolutionPlan, type UnfinishedOperation } from '../../../engine';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
@@ -22,7 +22,7 @@ export function resolutionDialog(plan: ResolutionPlan, resolution: Resolution) {
     : t('Finish the operation on stream {0} in {1}?', stream, context);
   const deleteButton = restore === undefined ? t('Delete') : t('Delete and Replace');
   const button = deletesStream ? deleteButton : isRollback ? t('Roll Back') : t('Finish');
-  return { question, detail: [describeWork(plan), ...warnings].map(visible).join('\n\n'), button };
+  return { question, detail: [describeWork(plan), ...warnings].map(escapeInvisible).join('\n\n'), button };
 }
 
 function describeWork({ original, restore, deletesStream }: ResolutionPlan): string {

@@ -6,25 +6,25 @@ import {
   optionalText,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
-const bytes = { min: 1, max: 1024 * 1024 * 1024 };
+const byteBounds = { min: 1, max: 1024 * 1024 * 1024 };
 
 /** Reads the options of both backup commands. Options that only the other command supports are rejected first. */
 export function readBackupOptions(
   options: object,
-  known: readonly string[],
+  knownOptions: readonly string[],
   backupFolder: (directory?: string) => string,
 ): ContextRequest<BackupRequest> {
-  refuseOthers(options, known);
+  rejectUnknownOptions(options, knownOptions);
   const raw = rawOptions(options);
-  const streams = checkedStreams(raw);
-  const chunkSize = optionalInteger(raw, 'chunkSize', bytes);
-  const windowSize = optionalInteger(raw, 'windowSize', bytes);
+  const streams = readStreamsOption(raw);
+  const chunkSize = optionalInteger(raw, 'chunkSize', byteBounds);
+  const windowSize = optionalInteger(raw, 'windowSize', byteBounds);
   return {
     context: requiredText(raw, 'context'),
     backupFolder: backupFolder(optionalText(raw, 'directory')),
@@ -43,8 +43,8 @@ export function readBackupOptions(
  *
  * @throws BackupError `invalidOption`
  */
-export function checkedStreams(raw: RawOptions): string[] | undefined {
-  return checkedNames(raw, 'streams');
+export function readStreamsOption(raw: RawOptions): string[] | undefined {
+  return readStreamNamesOption(raw, 'streams');
 }
 
 /**
@@ -52,7 +52,7 @@ export function checkedStreams(raw: RawOptions): string[] | undefined {
  *
  * @throws BackupError `invalidOption`
  */
-export function checkedNames(raw: RawOptions, option: string): string[] | undefined {
+export function readStreamNamesOption(raw: RawOptions, option: string): string[] | undefined {
   const streams = optionalTexts(raw, option);
   checkStreamNames(streams, option);
   return streams;

@@ -14,7 +14,7 @@ export interface Command<V extends Verb> {
   /**
    * Runs the command interactively: prompts for whatever the selection does not specify and reports the result. The
    * resolved value is ignored. The method is called again from the start when the user returns to an earlier prompt.
-   * See `withWayBack`.
+   * See `withBackNavigation`.
    */
   prompt(selection: Selection): Promise<unknown>;
 }

@@ -7,14 +7,14 @@ import {
 } from '../../../engine';
 import type { Configurations } from '../../services/configuration/configurations';
 import { t } from '../../ui/l10n';
-import { checkedStreams } from './backupOptions';
+import { readStreamsOption } from './backupOptions';
 import {
   flag,
   invalidOption,
   optionalText,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
 } from './readOptions';
 import { absolutePath } from './restoreOptions';
@@ -25,11 +25,11 @@ export function readConfigurationBackup(
   options: object,
   configurations: Configurations,
 ): ContextRequest<BackupConfigurationRequest> {
-  refuseOthers(options, ['context', 'directory', 'streams', 'removeGone']);
+  rejectUnknownOptions(options, ['context', 'directory', 'streams', 'removeGone']);
   const raw = rawOptions(options);
   const context = requiredText(raw, 'context');
   const directory = optionalText(raw, 'directory');
-  const streams = checkedStreams(raw);
+  const streams = readStreamsOption(raw);
   return {
     context,
     directory: directory === undefined ? configurations.folderOf(context) : absolutePath(directory, 'directory'),
@@ -57,9 +57,9 @@ export function readConfigurationRequest(options: object): {
   dryRun: boolean;
 } {
   const confirmations = ['confirm', 'confirmContext'];
-  refuseOthers(options, ['context', 'source', 'updateStreams', 'dryRun', 'streams', 'file', ...confirmations]);
+  rejectUnknownOptions(options, ['context', 'source', 'updateStreams', 'dryRun', 'streams', 'file', ...confirmations]);
   const raw = rawOptions(options);
-  const streams = checkedStreams(raw);
+  const streams = readStreamsOption(raw);
   const file = optionalText(raw, 'file');
   const request: ContextRequest<ConfigurationRequest & ApplyRequest> = {
     context: requiredText(raw, 'context'),

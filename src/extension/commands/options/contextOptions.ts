@@ -1,6 +1,6 @@
 import { emptyContextFile, type ContextFile, type JsonValue } from '../../../engine';
 import { t } from '../../ui/l10n';
-import { invalidOption, rawOptions, refuseOthers, requiredText } from './readOptions';
+import { invalidOption, rawOptions, rejectUnknownOptions, requiredText } from './readOptions';
 
 /** Fields of a context file that are accepted as options. The additional option `name` is the context name. */
 const fields = Object.keys(emptyContextFile);
@@ -14,23 +14,23 @@ const fields = Object.keys(emptyContextFile);
 export function readContextOptions(options: object): { name: string; given: ContextFile } {
   const raw = rawOptions(options);
   // Here, "token" is a context field. A cancellation token is not needed and fails the type check.
-  refuseOthers(options, ['name', ...fields]);
+  rejectUnknownOptions(options, ['name', ...fields]);
   const name = requiredText(raw, 'name');
   const given: ContextFile = {};
   for (const field of fields) {
     const value = raw[field];
-    if (value !== undefined) given[field] = checked(field, value);
+    if (value !== undefined) given[field] = validateField(field, value);
   }
   return { name, given };
 }
 
-function checked(field: string, value: unknown): JsonValue {
+function validateField(field: string, value: unknown): JsonValue {
   if (field === 'windows_ca_certs_match') {
     if (value === null || (Array.isArray(value) && value.every((each) => typeof each === 'string'))) return value;
     throw invalidOption(field, t('must be a list of strings'));
   }
-  const wanted = typeof emptyContextFile[field];
-  if (typeof value !== wanted)
-    throw invalidOption(field, wanted === 'boolean' ? t('must be true or false') : t('must be a string'));
+  const expectedType = typeof emptyContextFile[field];
+  if (typeof value !== expectedType)
+    throw invalidOption(field, expectedType === 'boolean' ? t('must be true or false') : t('must be a string'));
   return value as JsonValue;
 }

@@ -12,13 +12,13 @@ export function rawOptions(options: object): RawOptions {
 /**
  * Rejects options that the command does not support, so that a misspelled option is not silently ignored.
  *
- * @param known The command's options. `token` is always accepted.
+ * @param knownOptions The command's options. `token` is always accepted.
  * @throws BackupError `invalidOption`
  */
-export function refuseOthers(options: object, known: readonly string[]): void {
+export function rejectUnknownOptions(options: object, knownOptions: readonly string[]): void {
   for (const [option, value] of Object.entries(options)) {
-    if (value === undefined || option === 'token' || known.includes(option)) continue;
-    throw invalidOption(option, t('is not supported. Supported options: {0}', known.join(', ')));
+    if (value === undefined || option === 'token' || knownOptions.includes(option)) continue;
+    throw invalidOption(option, t('is not supported. Supported options: {0}', knownOptions.join(', ')));
   }
 }
 
@@ -38,8 +38,8 @@ export function optionalText(options: RawOptions, option: string): string | unde
 }
 
 /** @throws BackupError `invalidOption` unless the option is a Boolean, null or undefined. */
-export function flag(options: RawOptions, option: string, otherwise: boolean): boolean {
-  const value = options[option] ?? otherwise;
+export function flag(options: RawOptions, option: string, defaultValue: boolean): boolean {
+  const value = options[option] ?? defaultValue;
   if (typeof value !== 'boolean') throw invalidOption(option, t('must be true or false'));
   return value;
 }

@@ -2,7 +2,7 @@ import { isAbsolute, join } from 'node:path';
 import { workspace } from 'vscode';
 import { isObject, type JsonObject, type RestoreOverrides, type RestoreRequest } from '../../../engine';
 import { t } from '../../ui/l10n';
-import { checkedStreams } from './backupOptions';
+import { readStreamsOption } from './backupOptions';
 import {
   flag,
   invalidOption,
@@ -10,14 +10,14 @@ import {
   optionalText,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
   type RawOptions,
 } from './readOptions';
 import type { ContextRequest } from '../../services/runs/contextRequest';
 
 export const placementOptions = ['replicas', 'cluster', 'tags'];
-const known = [
+const knownOptions = [
   'context',
   'source',
   'streams',
@@ -33,10 +33,10 @@ const known = [
 
 /** Reads the options of `jetstream.restoreStream`. */
 export function readRestoreOptions(options: object): ContextRequest<RestoreRequest> {
-  refuseOthers(options, known);
+  rejectUnknownOptions(options, knownOptions);
   const raw = rawOptions(options);
-  const streams = checkedStreams(raw);
-  const renameTo = readNames(raw['renameTo']);
+  const streams = readStreamsOption(raw);
+  const renameTo = readRenameTo(raw['renameTo']);
   return {
     context: requiredText(raw, 'context'),
     source: absolutePath(requiredText(raw, 'source')),
@@ -51,10 +51,10 @@ export function readRestoreOptions(options: object): ContextRequest<RestoreReque
 }
 
 /** Reads the `renameTo` option. The new stream names are validated later, when the backup is read. */
-export function readNames(value: unknown): RestoreRequest['renameTo'] {
+export function readRenameTo(value: unknown): RestoreRequest['renameTo'] {
   if (value === undefined || (typeof value === 'string' && value !== '')) return value;
-  const isNames = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
-  if (isNames) return value as Record<string, string>;
+  const isNameMap = isObject(value) && Object.values(value).every((each) => typeof each === 'string');
+  if (isNameMap) return value as Record<string, string>;
   throw invalidOption('renameTo', t('must be a name, or an object that maps each old stream name to its new name'));
 }
 

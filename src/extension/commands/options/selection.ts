@@ -78,8 +78,8 @@ export function selectionOf(args: readonly unknown[]): Selection {
   }
   const target = toTarget(clicked);
   if (target === undefined) return nothingSelected;
-  const isPart = Array.isArray(selected) && selected.some((each) => isSame(each, clicked));
-  const others = isPart ? selected.filter((each) => !isSame(each, clicked)) : [];
+  const isClickedSelected = Array.isArray(selected) && selected.some((each) => isSame(each, clicked));
+  const others = isClickedSelected ? selected.filter((each) => !isSame(each, clicked)) : [];
   const targets = [target, ...others.flatMap((each) => toTarget(each) ?? [])];
   const consumer = targets.length === 1 ? target.consumer : undefined;
   return {
@@ -150,25 +150,25 @@ function groupsOf(
 }
 
 /** A VS Code `Uri`, detected by its shape because this file also runs in tests without VS Code. */
-interface Address {
+interface UriLike {
   scheme: string;
   fsPath: string;
   toString(): string;
 }
 
-function isAddress(value: object): value is Address {
+function isUriLike(value: object): value is UriLike {
   return 'scheme' in value && 'fsPath' in value;
 }
 
 function isSame(one: unknown, other: unknown): boolean {
   if (one === other) return true;
   if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false;
-  return isAddress(one) && isAddress(other) && one.toString() === other.toString();
+  return isUriLike(one) && isUriLike(other) && one.toString() === other.toString();
 }
 
 function toTarget(value: unknown): CommandTarget | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
-  if (!isAddress(value)) return value;
+  if (!isUriLike(value)) return value;
   if (value.scheme === uriSchemes.draft) return { draft: value.toString() };
   if (value.scheme === uriSchemes.messages) return { messages: value.toString() };
   return value.scheme === uriSchemes.plan ? { plan: value.toString() } : { source: value.fsPath };

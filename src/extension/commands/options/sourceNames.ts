@@ -12,10 +12,10 @@ export async function nameOfSource(path: string): Promise<string> {
 /**
  * Creates the error that lists the selected backups, for a command that cannot accept that many.
  *
- * @param next What the user should do instead.
+ * @param advice What the user should do instead.
  */
-export async function tooManySources(paths: readonly string[], next: string): Promise<BackupError> {
+export async function createTooManySourcesError(paths: readonly string[], advice: string): Promise<BackupError> {
   const names = await Promise.all(paths.slice(0, 5).map(nameOfSource));
   const listed = andMore(names.join('; '), paths.length - names.length);
-  return new BackupError('invalidOption', t('Too many backups are selected: {0}. {1}', listed, next));
+  return new BackupError('invalidOption', t('Too many backups are selected: {0}. {1}', listed, advice));
 }

@@ -4,18 +4,18 @@ import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Drafts } from '../../services/documents/drafts';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { checkedStreams, readToken } from '../options/backupOptions';
+import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { flag, invalidOption, optionalTexts, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { flag, invalidOption, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext } from '../options/selection';
-import { beginningOfChange } from './changeText';
-import type { PlanDraft } from './planChange';
+import { buildChangeTemplate } from './changeTemplate';
+import type { DraftPlanner } from './planChange';
 import type { ConfigurationPrompts } from './configurationPrompts';
 
 /** The streams that a draft changes. */
-type ChangeOfStreams = { context: string; streams: string[] };
+type StreamChangeTarget = { context: string; streams: string[] };
 
 /**
  * Creates the command that applies one change to several streams, using a document with the fields to change and then a
@@ -29,9 +29,9 @@ export function changeStreams(
 ): Command<'changeStreams'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
+      rejectUnknownOptions(options, ['context', 'streams', 'change', 'dryRun', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
-      const streams = checkedStreams(raw);
+      const streams = readStreamsOption(raw);
       if (streams === undefined) throw invalidOption('streams', t('is missing'));
       const request = { context: requiredText(raw, 'context'), streams, change: readChange(raw['change']) };
       const [dryRun, confirmed] = [flag(raw, 'dryRun', false), optionalTexts(raw, 'confirm') ?? []];
@@ -50,20 +50,20 @@ export function changeStreams(
       const configs = chosen?.toSorted().flatMap((name) => listed.get(name) ?? []) ?? [];
       if (configs.length === 0) return;
       const streams = configs.map(({ name }) => name);
-      await drafts.begin(beginningOfChange(context, configs), {
+      await drafts.begin(buildChangeTemplate(context, configs), {
         kind: 'change',
         name: t('Change {0} in {1}', countOf(configs.length, 'stream'), context),
         title: t('Preview Changes to {0} in {1}', countOf(configs.length, 'Stream'), context),
-        request: { context, streams } satisfies ChangeOfStreams,
+        request: { context, streams } satisfies StreamChangeTarget,
       });
     },
   };
 }
 
 /** Returns the callback that plans the stream change described in a draft. */
-export function planChangeOfStreams(prompts: ConfigurationPrompts): PlanDraft {
+export function createStreamChangePlanner(prompts: ConfigurationPrompts): DraftPlanner {
   return async (request, change, isLatest) => {
-    const result = await prompts.reviewChange({ ...(request as ChangeOfStreams), change }, isLatest);
+    const result = await prompts.reviewChange({ ...(request as StreamChangeTarget), change }, isLatest);
     return result !== undefined && result.failed.length === 0;
   };
 }

@@ -74,14 +74,14 @@ export class ConfigurationPrompts {
   /**
    * Creates, shows and applies a plan that changes several streams.
    *
-   * @param isWanted Returns whether the plan should still be shown after it has been created.
+   * @param shouldShow Returns whether the plan should still be shown after it has been created.
    */
   async reviewChange(
     request: ContextRequest<StreamChangeRequest>,
-    isWanted = () => true,
+    shouldShow = () => true,
   ): Promise<RestoreConfigurationResult | undefined> {
     const plan = await this.configurations.planChange(request);
-    return isWanted() ? await this.decide(plan) : undefined;
+    return shouldShow() ? await this.decide(plan) : undefined;
   }
 
   /** Creates a plan that undoes an applied plan. Nothing is sent until the user approves the new plan too. */
@@ -103,12 +103,12 @@ export class ConfigurationPrompts {
         this.notifier.warn(t('Nothing to apply: no configuration for the requested items was found in {0}.', source));
       return undefined;
     }
-    const { page, decision } = await this.pages.open(withSomethingToApply(plan));
+    const { page, decision } = await this.pages.open(enableUpdatesIfNoCreations(plan));
     let decided = await decision;
     while (decided !== 'cancel') {
-      const wanted = decided === 'applyCreations' ? creationsOf(page.plan) : page.plan;
-      const allowed = await this.allow(wanted, source);
-      const result = allowed && (await this.apply(allowed.permit, allowed.request, wanted, page));
+      const chosenPlan = decided === 'applyCreations' ? creationsOf(page.plan) : page.plan;
+      const allowed = await this.confirmPlan(chosenPlan, source);
+      const result = allowed && (await this.apply(allowed.permit, allowed.request, chosenPlan, page));
       if (result !== undefined && result.applied.length > 0) return result;
       decided = await this.pages.decideAgain(page, result);
     }
@@ -119,16 +119,16 @@ export class ConfigurationPrompts {
    * Obtains all confirmations required to apply a plan. Returns undefined if the user cancels or the write is not
    * allowed.
    */
-  private async allow(
+  private async confirmPlan(
     plan: ConfigurationPlan,
     source: string,
   ): Promise<{ permit: WritePermit; request: Parameters<Configurations['apply']>[1] } | undefined> {
     try {
       this.writes.assertWritable(plan.context);
       const confirmed = await this.deletions.confirm(plan, source);
-      const place = confirmed && (await this.undoPlace(plan));
-      const permit = place && (await this.writes.permit(plan.context, t('Change configuration')));
-      return permit && { permit, request: { confirmed, ...place } };
+      const undoLocation = confirmed && (await this.chooseUndoFolder(plan));
+      const permit = undoLocation && (await this.writes.permit(plan.context, t('Change configuration')));
+      return permit && { permit, request: { confirmed, ...undoLocation } };
     } catch (error) {
       this.notifier.error(t('applying a plan'), error);
       return undefined;
@@ -139,8 +139,8 @@ export class ConfigurationPrompts {
    * Prompts for a folder in which to save the current configuration, but only if none is available. Returns undefined
    * if the user cancels.
    */
-  private async undoPlace(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
-    if (!(await this.configurations.lacksUndoPlace(plan))) return {};
+  private async chooseUndoFolder(plan: ConfigurationPlan): Promise<{ backupFolder?: string } | undefined> {
+    if (!(await this.configurations.needsUndoFolder(plan))) return {};
     const title = t('Select a folder to save the current configuration of {0}', plan.context);
     const choice = { canSelectFiles: false, canSelectFolders: true, openLabel: t('Save Here') };
     const backupFolder = await showOpenDialog({ title, ...choice });
@@ -166,11 +166,11 @@ export class ConfigurationPrompts {
       return undefined;
     }
     if (result.applied.length > 0) this.pages.finish(page, result);
-    this.tell(permit.context, result, page);
+    this.reportResult(permit.context, result, page);
     return result;
   }
 
-  private tell(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
+  private reportResult(context: string, result: RestoreConfigurationResult, page: PlanPage): void {
     const actions: Action[] = [
       ...(result.saved === undefined || result.applied.length === 0
         ? []
@@ -203,7 +203,7 @@ function undoTitle({ applied }: RestoreConfigurationResult): string {
 }
 
 /** Enables updates if the plan creates nothing, because updating is then the only thing the user can have intended. */
-function withSomethingToApply(plan: ConfigurationPlan): ConfigurationPlan {
+function enableUpdatesIfNoCreations(plan: ConfigurationPlan): ConfigurationPlan {
   const creates = plan.items.some(({ change }) => change.action === 'create');
   return creates ? plan : withUpdates(plan, true);
 }

@@ -16,20 +16,20 @@ export class ConfigurationSources {
 
   /** Prompts for a source for a context. Returns undefined if the user cancels. */
   async choose(context: string, question: string): Promise<string | undefined> {
-    const kept = await this.keptFolder(context);
+    const folderChoices = await this.configurationFolderChoices(context);
     const listed = await this.sets.listAll();
-    const choices = [...kept, ...listed.flatMap((backup) => choiceOf(backup, context))];
-    if (choices.length === 0) return await chooseAny(question);
+    const choices = [...folderChoices, ...listed.flatMap((backup) => choiceOf(backup, context))];
+    if (choices.length === 0) return await browseForSource(question);
     const other: Choice<string> = { label: t('Choose a Folder or File…'), value: '' };
     const chosen = await pickOne(t('Configuration'), question, [...choices, other]);
-    return chosen === '' ? await chooseAny(question) : chosen;
+    return chosen === '' ? await browseForSource(question) : chosen;
   }
 
   /**
    * Returns the choice for the context's configuration folder, which is next to its dated backup sets, if the folder
    * exists.
    */
-  private async keptFolder(context: string): Promise<Choice<string>[]> {
+  private async configurationFolderChoices(context: string): Promise<Choice<string>[]> {
     if (workspace.workspaceFolders === undefined) return [];
     const path = this.configurations.folderOf(context);
     const found = await stat(path).catch(() => undefined);
@@ -59,7 +59,7 @@ function choiceOf(backup: ListedBackup, context: string): Choice<string>[] {
   ];
 }
 
-async function chooseAny(title: string): Promise<string | undefined> {
+async function browseForSource(title: string): Promise<string | undefined> {
   const options = { title, openLabel: t('Choose'), canSelectFiles: true, canSelectFolders: true };
   return await showOpenDialog(options);
 }

@@ -1,14 +1,14 @@
-import { visible, type ConfigurationPlan } from '../../../engine';
+import { escapeInvisible, type ConfigurationPlan } from '../../../engine';
 import { askSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { lossByStream, type StreamLoss } from '../../ui/lossByStream';
-import { typedNames } from '../../ui/questions/typedName';
+import { typedNameSteps } from '../../ui/questions/typedName';
 import type { BackupPrompts } from '../backup/backupPrompts';
 
 /** Maximum number of streams listed in the dialog. The plan document shows all of them. */
-const mostListed = 10;
+const maxListedStreams = 10;
 
 /**
  * Asks the user to confirm a change that deletes messages, by typing the names of the affected streams or their number.
@@ -24,23 +24,23 @@ export class DeletionPrompts {
    */
   async confirm(plan: ConfigurationPlan, source: string): Promise<string[] | undefined> {
     const updates = plan.items.map(({ change }) => change).filter(({ action }) => action === 'update');
-    const atStake = lossByStream(updates);
-    if (atStake.length === 0) return [];
-    if (!(await this.warn(plan.context, source, atStake))) return undefined;
-    const steps = confirmationsOf(atStake);
+    const streamsAtRisk = lossByStream(updates);
+    if (streamsAtRisk.length === 0) return [];
+    if (!(await this.warn(plan.context, source, streamsAtRisk))) return undefined;
+    const steps = confirmationSteps(streamsAtRisk);
     return (await askSteps(t('Changes that delete messages in {0}', plan.context), () => steps))
-      ? atStake.map(({ stream }) => stream)
+      ? streamsAtRisk.map(({ stream }) => stream)
       : undefined;
   }
 
-  private async warn(context: string, source: string, atStake: readonly StreamLoss[]): Promise<boolean> {
+  private async warn(context: string, source: string, streamsAtRisk: readonly StreamLoss[]): Promise<boolean> {
     const backUp = t('Back Up First');
-    const goOn = t('Delete Messages…');
-    const listed = atStake.slice(0, mostListed);
-    const lines = listed.map((loss) => visible(`${loss.stream}: ${describe(loss)}. ${reasonsOf(loss)}`));
-    const others = atStake.slice(mostListed);
+    const proceed = t('Delete Messages…');
+    const listed = streamsAtRisk.slice(0, maxListedStreams);
+    const lines = listed.map((loss) => escapeInvisible(`${loss.stream}: ${describeLoss(loss)}. ${reasonsOf(loss)}`));
+    const others = streamsAtRisk.slice(maxListedStreams);
     if (others.length > 0)
-      lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describe(sumOf(others))));
+      lines.push(t('… and {0}: {1}', countOf(others.length, 'more stream'), describeLoss(sumOf(others))));
     const question = t('Applying this plan will delete messages in {0}.', context);
     const detail = [
       t('From {0}:', source),
@@ -48,10 +48,10 @@ export class DeletionPrompts {
       '',
       t('Undo restores the configuration, but not the deleted messages.'),
     ].join('\n');
-    const answer = await showModal('warning', question, detail, backUp, goOn);
-    if (answer === goOn) return true;
+    const answer = await showModal('warning', question, detail, backUp, proceed);
+    if (answer === proceed) return true;
     if (answer !== backUp) return false;
-    const streams = atStake.map(({ stream }) => stream);
+    const streams = streamsAtRisk.map(({ stream }) => stream);
     const result = await this.backups.backUp({ context, streams, data: true });
     return (
       result?.streams.every(
@@ -63,12 +63,12 @@ export class DeletionPrompts {
 }
 
 /** Builds the steps in which the user types the confirmation. */
-function confirmationsOf(atStake: readonly StreamLoss[]): Step[] {
-  const losses = new Map(atStake.map((loss) => [loss.stream, describe(loss)]));
+function confirmationSteps(streamsAtRisk: readonly StreamLoss[]): Step[] {
+  const losses = new Map(streamsAtRisk.map((loss) => [loss.stream, describeLoss(loss)]));
   const promptOf = (stream: string) =>
-    t('{0} will lose {1}. Type the name of the stream to confirm.', visible(stream), losses.get(stream) ?? '');
-  const all = t('{0} will lose {1}.', countOf(atStake.length, 'stream'), describe(sumOf(atStake)));
-  return typedNames([...losses.keys()], promptOf, all);
+    t('{0} will lose {1}. Type the name of the stream to confirm.', escapeInvisible(stream), losses.get(stream) ?? '');
+  const all = t('{0} will lose {1}.', countOf(streamsAtRisk.length, 'stream'), describeLoss(sumOf(streamsAtRisk)));
+  return typedNameSteps([...losses.keys()], promptOf, all);
 }
 
 function sumOf(losses: readonly StreamLoss[]): Pick<StreamLoss, 'messages' | 'exact'> {
@@ -85,7 +85,7 @@ function reasonsOf({ reasons }: StreamLoss): string {
   return [...reasons.slice(0, 3), ...more].join('; ');
 }
 
-function describe({ messages, exact }: Pick<StreamLoss, 'messages' | 'exact'>): string {
+function describeLoss({ messages, exact }: Pick<StreamLoss, 'messages' | 'exact'>): string {
   const count = countOf(messages, 'message');
   return exact ? count : t('about {0}', count);
 }

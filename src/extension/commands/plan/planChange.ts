@@ -19,7 +19,7 @@ import type { RowCommand } from '../options/command';
  * this plan must not be offered.
  * @returns Whether the plan was applied, in which case the draft is no longer needed.
  */
-export type PlanDraft = (request: JsonObject, content: JsonObject, isLatest: () => boolean) => Promise<boolean>;
+export type DraftPlanner = (request: JsonObject, content: JsonObject, isLatest: () => boolean) => Promise<boolean>;
 
 /**
  * Creates the command that turns any kind of draft into a plan. It runs on *Save*, from the CodeLens above the draft,
@@ -27,7 +27,7 @@ export type PlanDraft = (request: JsonObject, content: JsonObject, isLatest: () 
  */
 export function planChange(
   drafts: Pick<Drafts, 'find' | 'close'>,
-  planners: Readonly<Record<DraftKind, PlanDraft>>,
+  planners: Readonly<Record<DraftKind, DraftPlanner>>,
 ): RowCommand {
   const latest = new Map<string, symbol>();
   return async ({ draft }) => {
@@ -59,11 +59,11 @@ async function readDraft(uri: Uri): Promise<JsonObject> {
   } catch (error) {
     if (!(error instanceof JsoncSyntaxError || error instanceof RepeatedNameError)) throw error;
     const { line, character } = document.positionAt(error.offset);
-    const place = t('line {0}, column {1}', line + 1, character + 1);
+    const location = t('line {0}, column {1}', line + 1, character + 1);
     const text =
       error instanceof RepeatedNameError
-        ? t('The document has {0} ({1}). Fix it, then try again.', error.what, place)
-        : t('The document is not valid JSON ({0}). Fix it, then try again.', place);
+        ? t('The document has {0} ({1}). Fix it, then try again.', error.what, location)
+        : t('The document is not valid JSON ({0}). Fix it, then try again.', location);
     throw new BackupError('invalidOption', text, { cause: error });
   }
   if (isObject(content)) return content;

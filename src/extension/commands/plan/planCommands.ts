@@ -10,9 +10,9 @@ import type { Selection } from '../options/selection';
 /** Creates the commands that act on a plan document. */
 export function planCommands(pages: PlanPages, prompts: ConfigurationPrompts): Readonly<Record<PlanVerb, RowCommand>> {
   const onPage =
-    (act: (page: PlanPage) => unknown): RowCommand =>
+    (action: (page: PlanPage) => unknown): RowCommand =>
     async (selection) => {
-      await act(pageOf(pages, selection));
+      await action(pageOf(pages, selection));
     };
   return {
     applyPlan: onPage((page) => pages.decide(page, 'apply')),

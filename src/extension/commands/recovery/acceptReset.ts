@@ -1,4 +1,4 @@
-import { BackupError, visible, type SavedStream } from '../../../engine';
+import { BackupError, escapeInvisible, type SavedStream } from '../../../engine';
 import type { Resets } from '../../services/recovery/resets';
 import { countOf, describeTime, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -8,7 +8,7 @@ import { confirm, pickMany } from '../../ui/questions/ask';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { invalidOption, optionalTexts, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { invalidOption, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { onlyContext } from '../options/selection';
 
 /** Maximum number of streams that the confirmation describes. */
@@ -18,7 +18,7 @@ const maxDescribed = 10;
 export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: Notifier): Command<'acceptReset'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'streams']);
+      rejectUnknownOptions(options, ['context', 'streams']);
       const raw = rawOptions(options);
       const streams = optionalTexts(raw, 'streams');
       if (streams === undefined) throw invalidOption('streams', t('is missing'));
@@ -34,7 +34,7 @@ export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: 
       const found = open.streams.filter(({ name }) => selected?.includes(name) ?? true);
       if (found.length === 0) return notifier.info(t('There is no open reset to accept in {0}.', context));
       const choices = found.map((stream) => ({
-        label: visible(stream.name),
+        label: escapeInvisible(stream.name),
         detail: describeReset(stream),
         value: stream,
       }));
@@ -60,7 +60,7 @@ export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: 
 }
 
 function describeAcceptance(streams: readonly SavedStream[]): string {
-  const lines = streams.slice(0, maxDescribed).map((stream) => `${visible(stream.name)}: ${describeReset(stream)}`);
+  const lines = streams.slice(0, maxDescribed).map((stream) => `${escapeInvisible(stream.name)}: ${describeReset(stream)}`);
   const more = streams.length > maxDescribed ? [t('And {0} more.', streams.length - maxDescribed)] : [];
   const effect = t(
     'Nothing is deleted now. The loss is no longer reported, and a prune can remove the backups from before the reset.',

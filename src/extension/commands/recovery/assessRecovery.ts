@@ -7,7 +7,7 @@ import { commands } from 'vscode';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalText, optionalTexts, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { optionalText, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { onlyContext } from '../options/selection';
 
 /**
@@ -17,7 +17,7 @@ import { onlyContext } from '../options/selection';
 export function assessRecovery(recoveries: Recoveries, contexts: ContextPrompts): Command<'assessRecovery'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'systemContext', 'without']);
+      rejectUnknownOptions(options, ['context', 'systemContext', 'without']);
       const raw = rawOptions(options);
       const [context, system] = [requiredText(raw, 'context'), optionalText(raw, 'systemContext')];
       const without = optionalTexts(raw, 'without') ?? [];

@@ -1,4 +1,4 @@
-import { describeLeftByRestore, visible, type CleanedUpStream } from '../../../engine';
+import { describeLeftByRestore, escapeInvisible, type CleanedUpStream } from '../../../engine';
 import { viewIds } from '../../ids';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Recoveries } from '../../services/recovery/recoveries';
@@ -8,17 +8,17 @@ import { countOf, joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { typedNames } from '../../ui/questions/typedName';
+import { typedNameSteps } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalTexts, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext, type Selection } from '../options/selection';
 
 /** Maximum number of streams that a prompt names. */
-const mostNamed = 10;
+const maxNamed = 10;
 
 /** The prompts and notifications that the cleanup uses. */
 interface CleanUpPrompts {
@@ -39,7 +39,7 @@ export function cleanUpRestore(
 ): Command<'cleanUpRestore'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'streams', 'confirm', 'confirmContext']);
+      rejectUnknownOptions(options, ['context', 'streams', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
       const [streams, confirmed] = [optionalTexts(raw, 'streams'), optionalTexts(raw, 'confirm')];
       const token = readToken(options);
@@ -47,7 +47,7 @@ export function cleanUpRestore(
       return await cleanUps.cleanUp(readPermit(guard, options), streams, confirmed, token);
     },
     prompt: async (selection) => {
-      const context = await cleanUpAsked(selection, cleanUps, prompts);
+      const context = await promptAndCleanUp(selection, cleanUps, prompts);
       if (context === undefined || recoveries.shown?.context !== context) return;
       await withViewProgress(viewIds.recovery, () => recoveries.show(context));
     },
@@ -59,7 +59,7 @@ export function cleanUpRestore(
  *
  * @returns The context if a cleanup was attempted, otherwise undefined.
  */
-async function cleanUpAsked(
+async function promptAndCleanUp(
   selection: Selection,
   cleanUps: RestoreCleanUps,
   prompts: CleanUpPrompts,
@@ -95,13 +95,13 @@ function nothingFound(context: string, streams: readonly string[] | undefined): 
       )
     : t(
         'No leftovers of a failed restore were found for {0} in {1}, or the restore is still in progress. Nothing was changed.',
-        streams.map(visible).join(', '),
+        streams.map(escapeInvisible).join(', '),
         context,
       );
 }
 
 async function choose(context: string, found: readonly CleanedUpStream[]): Promise<CleanedUpStream[] | undefined> {
-  const choices = found.map((stream) => ({ label: visible(stream.name), description: seen(stream), value: stream }));
+  const choices = found.map((stream) => ({ label: escapeInvisible(stream.name), description: describeLeftoverStream(stream), value: stream }));
   return await pickMany(t('Leftovers of failed restores in {0}', context), t('Select the streams to delete'), choices);
 }
 
@@ -111,9 +111,9 @@ async function choose(context: string, found: readonly CleanedUpStream[]): Promi
  * @returns Whether the user confirmed.
  */
 async function confirmed(context: string, streams: readonly CleanedUpStream[]): Promise<boolean> {
-  const all = new Map(streams.map((stream) => [stream.name, seen(stream)]));
+  const all = new Map(streams.map((stream) => [stream.name, describeLeftoverStream(stream)]));
   const promptOf = (name: string) => t('{0} Type its name to delete it.', all.get(name) ?? '');
-  const steps = typedNames([...all.keys()], promptOf, t('{0} will be deleted.', firstOf([...all.keys()])));
+  const steps = typedNameSteps([...all.keys()], promptOf, t('{0} will be deleted.', listFirstNames([...all.keys()])));
   return await askSteps(t('Delete the leftovers of failed restores in {0}', context), () => steps);
 }
 
@@ -121,18 +121,18 @@ async function confirmed(context: string, streams: readonly CleanedUpStream[]): 
  * Lists the first few stream names. The user may not have seen them elsewhere, because selected rows can be scrolled
  * out of view.
  */
-function firstOf(names: readonly string[]): string {
-  const more = names.length > mostNamed ? [countOf(names.length - mostNamed, 'more stream')] : [];
-  return joinNames([...names.slice(0, mostNamed).map(visible), ...more]);
+function listFirstNames(names: readonly string[]): string {
+  const more = names.length > maxNamed ? [countOf(names.length - maxNamed, 'more stream')] : [];
+  return joinNames([...names.slice(0, maxNamed).map(escapeInvisible), ...more]);
 }
 
-function seen({ name, left }: CleanedUpStream): string {
-  return left === undefined ? '' : describeLeftByRestore(visible(name), left);
+function describeLeftoverStream({ name, left }: CleanedUpStream): string {
+  return left === undefined ? '' : describeLeftByRestore(escapeInvisible(name), left);
 }
 
 function describeCleanedUp({ name, outcome, error }: CleanedUpStream): string {
   if (error !== undefined) return error.message;
   if (outcome === 'removed')
-    return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', visible(name));
-  return t('{0} was not deleted because it has changed since it was checked.', visible(name));
+    return t('Deleted the leftovers of a failed restore of {0}. The name is available again.', escapeInvisible(name));
+  return t('{0} was not deleted because it has changed since it was checked.', escapeInvisible(name));
 }

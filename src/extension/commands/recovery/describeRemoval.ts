@@ -1,10 +1,10 @@
-import { visible, type ReplicaOutcome, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
+import { escapeInvisible, type ReplicaOutcome, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
 import { andMore, countOf, describeAge } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 
 /** Maximum number of streams that a dialog lists. The rest are only counted. */
-const mostListed = 12;
+const maxListed = 12;
 
 const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string>> = {
   everything: (stream) => t('{0} is stored only on this server', stream),
@@ -13,9 +13,9 @@ const losses: Readonly<Record<StreamAtStake['loses'], (stream: string) => string
 };
 
 /** Returns a sentence that names the streams that may lose messages if the server is removed. */
-export function describeAtStake({ peer, atStake }: ServerRemovalPlan): string {
+export function describeStreamsAtRisk({ peer, atStake }: ServerRemovalPlan): string {
   if (atStake.length === 0) return t('No visible stream will lose messages when {0} is removed.', peer);
-  const names = atStake.slice(0, mostListed).map(({ name }) => name);
+  const names = atStake.slice(0, maxListed).map(({ name }) => name);
   const which = andMore(names.join(', '), atStake.length - names.length);
   return t('When {0} is removed, {1} may lose messages: {2}.', peer, countOf(atStake.length, 'stream'), which);
 }
@@ -28,15 +28,15 @@ export function removalDetail(
   { peer, atStake, shrunk, before, after, notSeen, caveat }: ServerRemovalPlan,
   now: number,
 ): string {
-  const of = new Set(atStake.map(({ context }) => context)).size > 1;
-  const lines = atStake.slice(0, mostListed).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
+  const hasSeveralContexts = new Set(atStake.map(({ context }) => context)).size > 1;
+  const lines = atStake.slice(0, maxListed).map(({ context, name, loses, lastVerifiedBackup: backup }) => {
     const saved =
       backup === undefined ? t('no verified backup') : t('backup {0}', describeAge(Date.parse(backup.takenAt), now));
-    return `• ${losses[loses](of ? t('{0} in {1}', name, context) : name)}; ${saved}`;
+    return `• ${losses[loses](hasSeveralContexts ? t('{0} in {1}', name, context) : name)}; ${saved}`;
   });
   return [
     ...lines,
-    ...(atStake.length > mostListed ? [t('• and {0} more', atStake.length - mostListed)] : []),
+    ...(atStake.length > maxListed ? [t('• and {0} more', atStake.length - maxListed)] : []),
     ...(atStake.length > 0
       ? [
           t(
@@ -45,7 +45,7 @@ export function removalDetail(
         ]
       : []),
     ...(shrunk.length > 0
-      ? [t('{0} will have one fewer replica, because no other server can host it.', listed(shrunk))]
+      ? [t('{0} will have one fewer replica, because no other server can host it.', listStreamNames(shrunk))]
       : []),
     t(
       'Servers online: {1} of {0}. Without {2}, a quorum requires {3} of {4}.',
@@ -58,7 +58,7 @@ export function removalDetail(
     ...notSeen,
     ...(caveat === undefined ? [] : [caveat]),
   ]
-    .map(visible)
+    .map(escapeInvisible)
     .join('\n');
 }
 
@@ -66,7 +66,7 @@ export function removalDetail(
 function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
   const current = outcomes.filter(({ outcome }) => outcome === 'current');
   const rest = outcomes.filter(({ outcome }) => outcome !== 'current');
-  const told = rest.slice(0, 3).map(({ name, why, error }) => error?.message ?? `${name}: ${why}`);
+  const reasons = rest.slice(0, 3).map(({ name, why, error }) => error?.message ?? `${name}: ${why}`);
   const [only] = current;
   const done =
     only === undefined
@@ -75,19 +75,19 @@ function summarizeReplicas(outcomes: readonly ReplicaOutcome[]): string {
         ? t('{0} has {1} and is fully up to date.', only.name, countOf(only.replicas, 'replica'))
         : t('All replicas of {0} are current.', countOf(current.length, 'stream'));
   const more = rest.length > 3 ? t('Not shown: {0}.', countOf(rest.length - 3, 'more stream')) : '';
-  return [done, ...told, more].filter((part) => part !== '').join(' ');
+  return [done, ...reasons, more].filter((part) => part !== '').join(' ');
 }
 
 /**
  * Reports the outcome of a replica change. If any stream is not current, the notification is a warning with a link to
  * the log.
  */
-export function tellReplicas(notifier: Notifier, outcomes: readonly ReplicaOutcome[], before = ''): void {
+export function reportReplicaOutcomes(notifier: Notifier, outcomes: readonly ReplicaOutcome[], before = ''): void {
   const summary = `${before} ${summarizeReplicas(outcomes)}`.trim();
   if (outcomes.every(({ outcome }) => outcome === 'current')) notifier.info(summary);
   else notifier.warn(summary, notifier.showLog());
 }
 
-function listed(names: readonly string[]): string {
+function listStreamNames(names: readonly string[]): string {
   return names.length > 3 ? t('Each of {0}', countOf(names.length, 'stream')) : names.join(', ');
 }

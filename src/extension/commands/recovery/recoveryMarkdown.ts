@@ -1,4 +1,4 @@
-import { visible, type RecoveryReport, type StreamRecovery } from '../../../engine';
+import { escapeInvisible, type RecoveryReport, type StreamRecovery } from '../../../engine';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';
@@ -10,12 +10,12 @@ import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';
 export function recoveryMarkdown(report: RecoveryReport, supposed: readonly string[]): string {
   const { context, at, serverVersion, streams, servers, quorumOfMeta: meta, notKnown, onlyInBackups = [] } = report;
   const lines = [
-    `# ${t('Recovery report for {0}', text(context))}`,
+    `# ${t('Recovery report for {0}', escapeMarkdown(context))}`,
     '',
     t('Assessed at {0}, nats-server {1}. {2}.', at, serverVersion, countVerdicts(streams) || t('No streams')),
     ...(supposed.length === 0
       ? []
-      : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(supposed.map(text)))]),
+      : ['', t('**This report simulates the loss of {0}.**', joinWithAnd(supposed.map(escapeMarkdown)))]),
     ...(meta === undefined
       ? []
       : ['', meta.held ? t('The meta group has a quorum.') : t('The meta group has no quorum.')]),
@@ -27,8 +27,8 @@ export function recoveryMarkdown(report: RecoveryReport, supposed: readonly stri
     `| ${t('Server')} | ${t('State')} |`,
     '| --- | --- |',
     ...servers.map(({ name, online, offlineSince }) => {
-      const away = offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince);
-      return `| ${text(name)} | ${online ? t('online') : away} |`;
+      const offlineText = offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince);
+      return `| ${escapeMarkdown(name)} | ${online ? t('online') : offlineText} |`;
     }),
     ...(onlyInBackups.length === 0
       ? []
@@ -36,9 +36,9 @@ export function recoveryMarkdown(report: RecoveryReport, supposed: readonly stri
           '',
           t('Deleted or lost streams that still exist in backups:'),
           '',
-          ...onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt } }) => `- ${text(name)}, ${takenAt}`),
+          ...onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt } }) => `- ${escapeMarkdown(name)}, ${takenAt}`),
         ]),
-    ...notKnown.flatMap((each) => ['', text(each)]),
+    ...notKnown.flatMap((each) => ['', escapeMarkdown(each)]),
     '',
   ];
   // A report is shared across time zones, so its times stay in UTC.
@@ -47,10 +47,10 @@ export function recoveryMarkdown(report: RecoveryReport, supposed: readonly stri
 
 function rowOf({ name, verdict, current, replicas, lastVerifiedBackup, why }: StreamRecovery): string {
   const backup = lastVerifiedBackup?.takenAt ?? t('none');
-  return `| ${text(name)} | ${verdictText[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${text(why)} |`;
+  return `| ${escapeMarkdown(name)} | ${verdictText[verdict]} | ${t('{0} of {1}', current, replicas)} | ${backup} | ${escapeMarkdown(why)} |`;
 }
 
 /** Escapes Markdown syntax, because names come from servers and must appear as plain text in a table. */
-function text(value: string): string {
-  return visible(value).replace(/[\\|*_`[\]<>#]/g, '\\$&');
+function escapeMarkdown(value: string): string {
+  return escapeInvisible(value).replace(/[\\|*_`[\]<>#]/g, '\\$&');
 }

@@ -23,10 +23,10 @@ export function recoveryRowCommands(
     },
     supposeLoss: async () => {
       const { report, context } = shownOf(recoveries);
-      if (report.servers.length === 1) return await recoveries.suppose(report.servers.map(({ name }) => name));
+      if (report.servers.length === 1) return await recoveries.simulateLoss(report.servers.map(({ name }) => name));
       const online = report.servers.filter((server) => server.online).map(({ name }) => ({ label: name, value: name }));
       const lost = await pickMany(t('Simulate server loss in {0}', context), t('Which servers?'), online);
-      if (lost !== undefined) await recoveries.suppose(lost);
+      if (lost !== undefined) await recoveries.simulateLoss(lost);
     },
     sortRecovery: async () => {
       const order = await pickOne(t('Sort streams'), t('Sort by'), [
@@ -40,7 +40,7 @@ export function recoveryRowCommands(
       ]);
       if (order !== undefined) recoveries.sortBy(order);
     },
-    endSupposition: () => recoveries.suppose([]),
+    endSupposition: () => recoveries.simulateLoss([]),
     openRecoveryReport: async () => {
       const { report, context, supposed } = shownOf(recoveries);
       const form = await pickOne(t('Recovery report for {0}', context), t('Select a format'), [

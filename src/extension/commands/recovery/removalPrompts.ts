@@ -1,14 +1,14 @@
 import {
   BackupError,
   planStreamRemoval,
-  visible,
+  escapeInvisible,
   type RecoveryReport,
   type ReplicaOutcome,
   type ServerRemovalPlan,
 } from '../../../engine';
 import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
-import { othersAtStake, type Peers } from '../../services/recovery/peers';
+import { otherContextsAtRisk, type Peers } from '../../services/recovery/peers';
 import type { Recoveries } from '../../services/recovery/recoveries';
 import { askSteps, confirm, pickOne, type Choice, type TextStep } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
@@ -16,13 +16,13 @@ import { nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withViewProgress } from '../../ui/progress';
-import { typedName } from '../../ui/questions/typedName';
+import { typedNameStep } from '../../ui/questions/typedName';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { onlyContext, type Selection } from '../options/selection';
 import type { RestorePrompts } from '../restore/restorePrompts';
-import { describeAtStake, removalDetail, tellReplicas } from './describeRemoval';
-import { restorable } from './restorable';
+import { describeStreamsAtRisk, removalDetail, reportReplicaOutcomes } from './describeRemoval';
+import { findRestorableSources } from './findRestorableSources';
 import type { SystemContexts } from './systemContexts';
 
 /** Prompts the user before a server is removed from streams or from the cluster. */
@@ -43,7 +43,7 @@ export class RemovalPrompts {
     if (context === undefined) return;
     this.writes.assertWritable(context);
     const selected = selection.contexts[0]?.streams;
-    const report = await this.lookAt(context, selection.server);
+    const report = await this.assess(context, selection.server);
     if (report === undefined) return;
     const peer = selection.server ?? (await choosePeer(report, selected));
     if (peer === undefined) return;
@@ -57,12 +57,12 @@ export class RemovalPrompts {
    * Assesses the context. If no offline server is found, tries again with a system context, because a server that no
    * stream lists is otherwise unknown. Returns undefined if the user cancels.
    */
-  private async lookAt(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
-    const look = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
-    const report = await look();
+  private async assess(context: string, server: string | undefined): Promise<RecoveryReport | undefined> {
+    const inspect = () => withViewProgress(viewIds.recovery, () => this.recoveries.assess(context));
+    const report = await inspect();
     const isKnown = server !== undefined || report.servers.some(({ online }) => !online);
     if (isKnown || report.allServers) return report;
-    return (await this.systems.find(context)) === undefined ? undefined : await look();
+    return (await this.systems.find(context)) === undefined ? undefined : await inspect();
   }
 
   private async removeFromStreams(report: RecoveryReport, peer: string, names: readonly string[]): Promise<void> {
@@ -79,13 +79,13 @@ export class RemovalPrompts {
       ...streams.flatMap(({ cautions }) => cautions),
       ...refused.map(({ message }) => message),
     ];
-    if (!(await confirm(t('Remove {0} from {1}?', peer, what), detail.map(visible).join('\n'), t('Remove Peer…'))))
+    if (!(await confirm(t('Remove {0} from {1}?', peer, what), detail.map(escapeInvisible).join('\n'), t('Remove Peer…'))))
       return;
-    const step = typedName(peer, t('Type the name of the server to confirm.'));
+    const step = typedNameStep(peer, t('Type the name of the server to confirm.'));
     if (!(await askSteps(t('Remove {0} from {1}', peer, what), () => [step]))) return;
     const permit = await this.writes.permit(context, t('Remove {0} from {1}', peer, what));
     if (permit === undefined) return;
-    this.tell((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
+    this.reportResult((await this.peers.removeFromStreams(permit, { peer, streams })).streams, peer);
   }
 
   private async removeServer(context: string, peer: string): Promise<void> {
@@ -94,18 +94,18 @@ export class RemovalPrompts {
     this.writes.assertWritable(system);
     const others = await this.systems.chooseOthers(context, system);
     if (others === undefined) return;
-    const look = (earlier: { confirmed?: ServerRemovalPlan } = {}) =>
+    const inspect = (earlier: { confirmed?: ServerRemovalPlan } = {}) =>
       withViewProgress(viewIds.recovery, () => this.peers.planServer({ context, system, peer, others, ...earlier }));
-    const plan = await look();
-    const written = [context, system, ...othersAtStake(context, plan)];
+    const plan = await inspect();
+    const written = [context, system, ...otherContextsAtRisk(context, plan)];
     for (const each of written) this.writes.assertWritable(each);
     const [remove, first] = [t('Remove {0}…', peer), t('Restore Them First…')];
-    const saved = restorable(context, plan);
+    const saved = findRestorableSources(context, plan);
     const buttons = saved.length === 0 ? [remove] : [first, remove];
-    const question = t('Remove {0} from the cluster? {1}', peer, describeAtStake(plan));
+    const question = t('Remove {0} from the cluster? {1}', peer, describeStreamsAtRisk(plan));
     const answer = await showModal('warning', question, removalDetail(plan, Date.now()), ...buttons);
     if (answer === first) await this.restores.restoreProposed(context, saved);
-    if (answer !== remove || !(await typed(plan))) return;
+    if (answer !== remove || !(await confirmByTyping(plan))) return;
     const permits: WritePermit[] = [];
     for (const each of written) {
       const permit = await this.writes.permit(each, t('Remove {0}', peer));
@@ -115,13 +115,13 @@ export class RemovalPrompts {
     const [own, ofSystem, ...ofOthers] = permits;
     if (own === undefined || ofSystem === undefined) return;
     // Plan again, because reading and typing can take minutes, during which another server may be lost.
-    const now = await look({ confirmed: plan });
-    this.tell((await this.peers.removeServer(own, ofSystem, ofOthers, now)).streams, peer);
+    const now = await inspect({ confirmed: plan });
+    this.reportResult((await this.peers.removeServer(own, ofSystem, ofOthers, now)).streams, peer);
   }
 
-  private tell(outcomes: readonly ReplicaOutcome[], peer: string): void {
+  private reportResult(outcomes: readonly ReplicaOutcome[], peer: string): void {
     const isDone = outcomes.length === 0 || outcomes.some(({ outcome }) => outcome !== 'failed');
-    tellReplicas(this.notifier, outcomes, isDone ? t('{0} was removed.', peer) : '');
+    reportReplicaOutcomes(this.notifier, outcomes, isDone ? t('{0} was removed.', peer) : '');
   }
 }
 
@@ -129,14 +129,14 @@ export class RemovalPrompts {
 async function choosePeer(report: RecoveryReport, streams: readonly string[] | undefined): Promise<string | undefined> {
   const among = report.streams.filter(({ name }) => streams?.includes(name) ?? true).flatMap(({ peers }) => peers);
   const isOfThese = (server: string) => streams === undefined || among.some((peer) => peer.server === server);
-  const gone = report.servers.filter(({ name, online }) => !online && isOfThese(name));
-  const [only] = gone;
+  const offline = report.servers.filter(({ name, online }) => !online && isOfThese(name));
+  const [only] = offline;
   if (only === undefined) {
     const text = t('All servers of {0} are online. Stop a server before you remove it.', report.context);
     throw new BackupError('notSupported', text);
   }
-  if (gone.length === 1) return only.name;
-  const choices = gone.map(({ name, offlineSince }) => ({
+  if (offline.length === 1) return only.name;
+  const choices = offline.map(({ name, offlineSince }) => ({
     ...{ label: name, value: name },
     description: offlineSince === undefined ? t('offline') : t('offline since {0}', offlineSince),
   }));
@@ -149,14 +149,14 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
     .filter(({ peers }) => peers.some(({ server }) => server === peer))
     .map(({ name }) => name);
   const planned = planStreamRemoval(report, { streams: held, peer });
-  const free = planned.flatMap(({ name, error }) => (error === undefined ? [name] : []));
+  const removable = planned.flatMap(({ name, error }) => (error === undefined ? [name] : []));
   const choices: Choice<string[] | 'all'>[] = [
     {
-      label: t('Remove it from {0}', nameOrCount(free)),
+      label: t('Remove it from {0}', nameOrCount(removable)),
       detail: t(
         'Another server replaces it. Streams stored only on this server are unchanged, in case it comes back online.',
       ),
-      value: free,
+      value: removable,
     },
     {
       label: t('Remove it from the cluster…'),
@@ -169,20 +169,20 @@ async function chooseStreams(report: RecoveryReport, peer: string): Promise<stri
   return await pickOne(
     t('{0} is offline', peer),
     t('What do you want to do?'),
-    free.length === 0 ? choices.slice(1) : choices,
+    removable.length === 0 ? choices.slice(1) : choices,
   );
 }
 
 /** Prompts the user to type the server's name and, if messages may be lost, the number of affected streams. */
-async function typed(plan: ServerRemovalPlan): Promise<boolean> {
+async function confirmByTyping(plan: ServerRemovalPlan): Promise<boolean> {
   const { peer, atStake } = plan;
   const number = String(atStake.length);
   const count: TextStep = {
     kind: 'text',
     prompt: t('How many streams may lose messages? Type the number to confirm.'),
-    validate: (text) => (text === number ? undefined : t('The number does not match. {0}', describeAtStake(plan))),
+    validate: (text) => (text === number ? undefined : t('The number does not match. {0}', describeStreamsAtRisk(plan))),
     apply: () => undefined,
   };
-  const name = typedName(peer, t('Type the name of the server to confirm.'));
+  const name = typedNameStep(peer, t('Type the name of the server to confirm.'));
   return await askSteps(t('Remove {0} from the cluster', peer), () => (atStake.length === 0 ? [name] : [name, count]));
 }

@@ -1,8 +1,8 @@
 import { BackupError, type RemovePeerResult } from '../../../engine';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
-import { othersAtStake, type Peers } from '../../services/recovery/peers';
+import { otherContextsAtRisk, type Peers } from '../../services/recovery/peers';
 import { t } from '../../ui/l10n';
-import { checkedNames, readToken } from '../options/backupOptions';
+import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
   flag,
@@ -10,14 +10,14 @@ import {
   optionalText,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
 } from '../options/readOptions';
 import { permitOf, readPermit } from '../options/readPermit';
-import { describeAtStake } from './describeRemoval';
+import { describeStreamsAtRisk } from './describeRemoval';
 import type { RemovalPrompts } from './removalPrompts';
 
-const known = [
+const knownOptions = [
   ...['context', 'peer', 'confirm', 'stream', 'atStake', 'contexts', 'unseen', 'force'],
   ...['systemContext', 'confirmContext'],
 ];
@@ -26,7 +26,7 @@ const known = [
 export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPrompts): Command<'removePeer'> {
   return {
     run: async (options) => {
-      refuseOthers(options, known);
+      rejectUnknownOptions(options, knownOptions);
       const raw = rawOptions(options);
       const [context, peer] = [requiredText(raw, 'context'), requiredText(raw, 'peer')];
       if (optionalText(raw, 'confirm') !== peer) {
@@ -40,16 +40,16 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
         readToken(options),
       ];
       const common = { context, peer, force, ...(system === undefined ? {} : { system }) };
-      const streams = checkedNames(raw, 'stream');
+      const streams = readStreamNamesOption(raw, 'stream');
       if (streams !== undefined) {
         const planned = await peers.planStreams({ ...common, streams }, token);
         return await peers.removeFromStreams(permit, { peer, streams: planned }, token);
       }
       const systemPermit = permitOf(guard, options, peers.systemOf(context, system));
-      const agreed = optionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
+      const confirmedCount = optionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
       const plan = await peers.planServer({ ...common, others: optionalTexts(raw, 'contexts') ?? [] }, token);
-      if (plan.atStake.length !== agreed) {
-        const text = t('{0} To confirm, set the option "atStake" to {1}.', describeAtStake(plan), plan.atStake.length);
+      if (plan.atStake.length !== confirmedCount) {
+        const text = t('{0} To confirm, set the option "atStake" to {1}.', describeStreamsAtRisk(plan), plan.atStake.length);
         throw new BackupError('confirmationRequired', text, { option: 'atStake' });
       }
       if (plan.notSeen.length > 0 && !flag(raw, 'unseen', false)) {
@@ -59,7 +59,7 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
         );
         throw new BackupError('confirmationRequired', text, { option: 'unseen' });
       }
-      const others = othersAtStake(context, plan).map((other) => permitOf(guard, options, other));
+      const others = otherContextsAtRisk(context, plan).map((other) => permitOf(guard, options, other));
       return await peers.removeServer(permit, systemPermit, others, plan, token);
     },
     prompt: (selection): Promise<RemovePeerResult | undefined> => prompts.remove(selection),

@@ -6,22 +6,22 @@ import { askSteps, pickOne } from '../../ui/questions/ask';
 import { nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedName } from '../../ui/questions/typedName';
-import { checkedNames, readToken } from '../options/backupOptions';
+import { typedNameStep } from '../../ui/questions/typedName';
+import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
   invalidOption,
   optionalInteger,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredText,
 } from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { ConfigurationPrompts } from '../plan/configurationPrompts';
-import { tellReplicas } from './describeRemoval';
+import { reportReplicaOutcomes } from './describeRemoval';
 
 /**
  * Creates the command that changes the replica count of streams. It applies a plan, like any configuration change, and
@@ -35,9 +35,9 @@ export function scaleReplicas(
 ): Command<'scaleReplicas'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'stream', 'replicas', 'confirm', 'confirmContext']);
+      rejectUnknownOptions(options, ['context', 'stream', 'replicas', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
-      const streams = checkedNames(raw, 'stream');
+      const streams = readStreamNamesOption(raw, 'stream');
       const replicas = optionalInteger(raw, 'replicas', { min: 1, max: 5 });
       if (streams === undefined) throw invalidOption('stream', t('is missing'));
       if (replicas === undefined) throw invalidOption('replicas', t('is missing'));
@@ -85,12 +85,12 @@ export function scaleReplicas(
         { label: '3', detail: t('Stays available if one server is lost.'), value: 3 },
         { label: '5', detail: t('Stays available if two servers are lost.'), value: 5 },
       ]);
-      if (replicas === undefined || !(await agreed(context, streams, replicas, ui.contexts))) return;
+      if (replicas === undefined || !(await confirmScaleDown(context, streams, replicas, ui.contexts))) return;
       const result = await ui.plans.reviewChange({ context, streams, change: { num_replicas: replicas } });
       const changed = appliedTo(result);
       if (changed.length === 0) return;
       const { streams: outcomes } = await peers.awaitReplicas(context, changed);
-      tellReplicas(ui.notifier, outcomes);
+      reportReplicaOutcomes(ui.notifier, outcomes);
     },
   };
 }
@@ -103,7 +103,7 @@ function appliedTo(result: RestoreConfigurationResult | undefined): string[] {
  * Requires typed confirmation if streams lose replicas: the stream's name, or the number of streams if there are
  * several.
  */
-async function agreed(
+async function confirmScaleDown(
   context: string,
   streams: readonly string[],
   replicas: number,
@@ -117,8 +117,8 @@ async function agreed(
   if (first === undefined) return true;
   const step =
     fewer.length === 1
-      ? typedName(first.name, t('The replica count of {0} will be reduced. Type its name to confirm.', first.name))
-      : typedName(
+      ? typedNameStep(first.name, t('The replica count of {0} will be reduced. Type its name to confirm.', first.name))
+      : typedNameStep(
           String(fewer.length),
           t('The replica count of {0} streams will be reduced. Type the number of streams to confirm.', fewer.length),
         );

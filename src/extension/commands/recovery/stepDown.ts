@@ -4,9 +4,9 @@ import type { Peers } from '../../services/recovery/peers';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { confirm } from '../../ui/questions/ask';
-import { checkedNames, readToken } from '../options/backupOptions';
+import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { invalidOption, optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { invalidOption, optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { permitOf, readPermit } from '../options/readPermit';
 import { onlyContext } from '../options/selection';
 import type { ContextPrompts } from '../contexts/contextPrompts';
@@ -21,14 +21,14 @@ export function stepDown(
 ): Command<'stepDown'> {
   return {
     run: async (options) => {
-      refuseOthers(options, [
+      rejectUnknownOptions(options, [
         ...['context', 'stream', 'consumer', 'peer', 'confirm'],
         ...['systemContext', 'confirmContext'],
       ]);
       const raw = rawOptions(options);
       const [context, stream] = [requiredText(raw, 'context'), optionalText(raw, 'stream')];
       const consumer = optionalText(raw, 'consumer');
-      checkedNames(raw, 'stream');
+      readStreamNamesOption(raw, 'stream');
       if (consumer !== undefined && stream === undefined)
         throw invalidOption('stream', t('is required when "consumer" is set'));
       const preferred = optionalText(raw, 'peer');
@@ -50,16 +50,16 @@ export function stepDown(
       if (others.length > 0)
         throw new BackupError('invalidOption', t('Select a single stream. Each stream has its own leader.'));
       const { consumer } = selection;
-      const of = stream === undefined ? await ui.systems.find(context) : context;
-      if (of === undefined) return;
-      ui.writes.assertWritable(of);
-      const led = consumer ?? stream ?? t('the meta group');
-      const group = t('{0} in {1}', led, context);
+      const targetContext = stream === undefined ? await ui.systems.find(context) : context;
+      if (targetContext === undefined) return;
+      ui.writes.assertWritable(targetContext);
+      const groupName = consumer ?? stream ?? t('the meta group');
+      const group = t('{0} in {1}', groupName, context);
       const detail = t(
         'A new leader will be elected. No messages are accepted or delivered during the election, which usually takes less than a second.',
       );
       if (!(await confirm(t('Step down the leader of {0}?', group), detail, t('Step Down Leader')))) return;
-      const permit = await ui.writes.permit(of, t('Step down the leader of {0}', led));
+      const permit = await ui.writes.permit(targetContext, t('Step down the leader of {0}', groupName));
       if (permit === undefined) return;
       const request = { ...(stream === undefined ? {} : { stream }), ...(consumer === undefined ? {} : { consumer }) };
       const { from, to } = await peers.stepDown(permit, { context, ...request });

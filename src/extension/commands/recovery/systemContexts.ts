@@ -5,7 +5,7 @@ import type { Settings } from '../../services/settings';
 import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import { withViewProgress } from '../../ui/progress';
-import { endWayBack } from '../../ui/questions/wayBack';
+import { endBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 
 /** Determines a cluster's system account context, and which other contexts have streams in that cluster. */
@@ -33,7 +33,7 @@ export class SystemContexts {
     await this.verify(context, system);
     await this.settings.setSystemContext(context, system);
     // Disable the Back button, because the saved choice would not be prompted for again.
-    endWayBack();
+    endBackNavigation();
     return system;
   }
 

@@ -1,4 +1,4 @@
-import { BackupError, formatBytes, inspectSource, onNoDisk, type SourceStream } from '../../../engine';
+import { BackupError, formatBytes, inspectSource, v2NotExtractableReason, type SourceStream } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames, joinWithAnd, phrase } from '../../ui/format';
@@ -65,7 +65,7 @@ async function chooseSources(
   };
   const source = first?.source ?? (await pick());
   if (source === undefined) return undefined;
-  if (others.length > 0) return withoutDoubles(await Promise.all(sources.map(readSelected)));
+  if (others.length > 0) return rejectDuplicates(await Promise.all(sources.map(readSelected)));
   const name = await nameOfSource(source);
   const { streams, problem } = await inspectSource(source);
   if (streams.length === 0) {
@@ -73,7 +73,7 @@ async function chooseSources(
     throw problem ?? new BackupError('notABackup', text);
   }
   const selected = first === undefined ? into?.streams : first.streams?.map((stream) => stream.name);
-  if (first === undefined) assertHeld(selected ?? [], streams, name);
+  if (first === undefined) assertContainsStreams(selected ?? [], streams, name);
   const chosen = selected ?? (await chooseStreams(name, streams, purpose));
   return chosen && [{ source, name, streams: chosen }];
 }
@@ -92,21 +92,21 @@ export async function chooseExtractSources(
 ): Promise<RestoreSource[] | undefined> {
   const chosen = await chooseRestoreSources(selection, sets, purpose);
   if (chosen === undefined) return undefined;
-  const wanted = await Promise.all(
+  const requested = await Promise.all(
     chosen.map(async ({ source, streams }) =>
       (await inspectSource(source)).streams.filter(({ name }) => streams.includes(name)),
     ),
   );
-  const [first, ...others] = wanted.flat();
+  const [first, ...others] = requested.flat();
   if (first === undefined || [first, ...others].some(({ manifestEntry }) => manifestEntry?.format !== 'v2'))
     return chosen;
-  throw new BackupError('notSupported', t('Stream {0}: {1}', first.name, onNoDisk));
+  throw new BackupError('notSupported', t('Stream {0}: {1}', first.name, v2NotExtractableReason));
 }
 
 /** Throws if the backup lacks a requested stream, so that a different stream is never restored in its place. */
-function assertHeld(wanted: readonly string[], streams: readonly SourceStream[], backup: string): void {
+function assertContainsStreams(requested: readonly string[], streams: readonly SourceStream[], backup: string): void {
   const held = new Set(streams.map(({ name }) => name));
-  const missing = wanted.filter((name) => !held.has(name));
+  const missing = requested.filter((name) => !held.has(name));
   if (missing.length === 0) return;
   const text = t('There is no data for {0} in {1}. Choose another backup.', joinNames(missing), backup);
   throw new BackupError('streamNotFound', text);
@@ -123,7 +123,7 @@ async function readSelected({ source, streams }: Selection['sources'][number]): 
 }
 
 /** Throws if a stream is selected in more than one backup, because the choice is ambiguous. */
-function withoutDoubles(chosen: RestoreSource[]): RestoreSource[] {
+function rejectDuplicates(chosen: RestoreSource[]): RestoreSource[] {
   const found = new Map<string, string>();
   for (const { name, streams } of chosen) {
     for (const stream of streams) {
@@ -148,18 +148,18 @@ async function chooseStreams(
   if (names.length <= 1) return names;
   const choices = streams.map((stream) => ({
     label: stream.name,
-    description: stream.problem?.message ?? describeHeld(stream),
+    description: stream.problem?.message ?? describeContents(stream),
     value: stream.name,
   }));
-  const whole = streams.filter(({ problem }) => problem === undefined).map(({ name }) => name);
-  const picked = await pickMany(questions[purpose].whichStreams(from), t('Which streams?'), choices, whole);
+  const intact = streams.filter(({ problem }) => problem === undefined).map(({ name }) => name);
+  const picked = await pickMany(questions[purpose].whichStreams(from), t('Which streams?'), choices, intact);
   return picked && [...new Set(picked)];
 }
 
 /**
  * Describes a stream's size from the manifest if there is one, because the archive size says little about the stream.
  */
-function describeHeld({ manifestEntry, archiveBytes }: SourceStream): string {
+function describeContents({ manifestEntry, archiveBytes }: SourceStream): string {
   if (manifestEntry === undefined) return t('{0} archive', formatBytes(archiveBytes));
   return phrase(countOf(manifestEntry.messages, 'message'), formatBytes(manifestEntry.bytes));
 }

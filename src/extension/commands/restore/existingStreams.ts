@@ -11,14 +11,14 @@ import type { RestoreSource } from './restoreSource';
  * How to handle existing streams: leave them unchanged, update their configuration from the backup, or replace them. A
  * single stream can also be restored under a new name (`beside`).
  */
-type ThenExisting = 'leave' | 'update' | 'replace' | 'beside';
+type ExistingStreamAction = 'leave' | 'update' | 'replace' | 'beside';
 
 /** The user's decision about the streams of a backup that already exist on the server. */
 export interface ExistingChoice extends RestoreSource {
   missing: string[];
   existing: string[];
   /** How to handle the existing streams. */
-  then: ThenExisting;
+  then: ExistingStreamAction;
 }
 
 /** Prompts the user about existing streams before a restore. */
@@ -104,7 +104,7 @@ function lostChoices(lost: readonly string[]): Choice<Answer>[] {
   ];
 }
 
-type Answer = ThenExisting | 'compare';
+type Answer = ExistingStreamAction | 'compare';
 
 function choicesOf(
   { passing }: RestoreSource,

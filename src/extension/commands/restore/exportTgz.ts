@@ -4,21 +4,21 @@ import type { Extractions } from '../../services/backups/extractions';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
-import { checkedStreams, readToken } from '../options/backupOptions';
+import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import { chooseExtractSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
-import { extractInTurn } from './extractInTurn';
+import { extractSequentially } from './extractSequentially';
 
 /** Creates the command that exports streams from a backup as archives for a stopped server's data directory. */
 export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: Notifier): Command<'exportTgz'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['source', 'target', 'streams']);
+      rejectUnknownOptions(options, ['source', 'target', 'streams']);
       const raw = rawOptions(options);
-      const streams = checkedStreams(raw);
+      const streams = readStreamsOption(raw);
       const request = {
         source: absolutePath(requiredText(raw, 'source')),
         target: absolutePath(requiredText(raw, 'target'), 'target'),
@@ -37,7 +37,7 @@ export function exportTgz(extractions: Extractions, sets: BackupSets, notifier: 
         one: (stream: string) => t('{0} was exported to {1}.', stream, target),
         several: (streams: string) => t('{0} were exported to {1}.', streams, target),
       };
-      await extractInTurn('exportTgz', sources, extract, done, notifier);
+      await extractSequentially('exportTgz', sources, extract, done, notifier);
     },
   };
 }

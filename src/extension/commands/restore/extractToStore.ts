@@ -1,22 +1,22 @@
 import type { CancellationToken } from 'vscode';
-import { findStore, stoppedWord, whoUses, type ServerStore } from '../../../engine';
+import { findStore, stoppedWord, findFolderUsers, type ServerStore } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { Extractions } from '../../services/backups/extractions';
 import { askSteps, pickOne } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedName } from '../../ui/questions/typedName';
+import { typedNameStep } from '../../ui/questions/typedName';
 import { chooseFolder } from '../backup/chooseBackup';
-import { checkedStreams, readToken } from '../options/backupOptions';
+import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { optionalText, rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { optionalText, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { absolutePath, readConfig } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { chooseExtractSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
-import { extractInTurn } from './extractInTurn';
+import { extractSequentially } from './extractSequentially';
 
-const known = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
+const knownOptions = ['source', 'storeDirectory', 'account', 'streams', 'config', 'serverVersion', 'confirm'];
 const title = t('Extract to Server Data Directory');
 
 /** Creates the command that extracts streams from a backup into a stopped server's data directory. */
@@ -27,9 +27,9 @@ export function extractToStore(
 ): Command<'extractToStore'> {
   return {
     run: async (options) => {
-      refuseOthers(options, known);
+      rejectUnknownOptions(options, knownOptions);
       const raw = rawOptions(options);
-      const streams = checkedStreams(raw);
+      const streams = readStreamsOption(raw);
       const config = readConfig(raw['config']);
       const serverVersion = optionalText(raw, 'serverVersion');
       const confirm = optionalText(raw, 'confirm');
@@ -63,14 +63,14 @@ async function promptFor(
   if (storeDirectory === undefined) return;
   const store = await findStore(storeDirectory);
   const account = await chooseAccount(store);
-  if (account === undefined || !(await isStopped(store))) return;
+  if (account === undefined || !(await confirmStopped(store))) return;
   const extract = ({ source, streams }: RestoreSource, token: CancellationToken) =>
     extractions.extractToStore({ source, streams, storeDirectory, account, confirm: stoppedWord }, token);
   const done = {
     one: (stream: string) => t('{0} was extracted to {1}. Start the server to use it.', stream, store.path),
     several: (streams: string) => t('{0} were extracted to {1}. Start the server to use them.', streams, store.path),
   };
-  await extractInTurn('extractToStore', sources, extract, done, notifier);
+  await extractSequentially('extractToStore', sources, extract, done, notifier);
 }
 
 /**
@@ -98,9 +98,9 @@ async function chooseAccount({ accounts }: ServerStore): Promise<string | undefi
  * Asks the user to confirm that the server is stopped, but only if the operating system cannot establish it. The
  * extraction itself reports a directory that is in use.
  */
-async function isStopped({ path }: ServerStore): Promise<boolean> {
-  const { openBy, doubt } = await whoUses(path);
+async function confirmStopped({ path }: ServerStore): Promise<boolean> {
+  const { openBy, doubt } = await findFolderUsers(path);
   if (doubt === undefined || openBy.length > 0) return true;
   const prompt = t('{0} Make sure that no server is using {1}, then type "{2}".', doubt, path, stoppedWord);
-  return await askSteps(title, () => [typedName(stoppedWord, prompt)]);
+  return await askSteps(title, () => [typedNameStep(stoppedWord, prompt)]);
 }

@@ -1,7 +1,7 @@
 import {
   canonicalStreamConfig,
   entityNameProblem,
-  visible,
+  escapeInvisible,
   type JsonObject,
   type PlannedStream,
   type RestoreOverrides,
@@ -18,7 +18,7 @@ import type { Notifier } from '../../ui/notify';
 import { commands } from 'vscode';
 import { commandId } from '../../ids';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import type { PlanDraft } from '../plan/planChange';
+import type { DraftPlanner } from '../plan/planChange';
 import type { ExistingChoice } from './existingStreams';
 import { changeOf, withOutputs } from './restoreDraft';
 
@@ -33,7 +33,7 @@ export interface RestoreChange {
 
 export const unchanged: RestoreChange = { overrides: {} };
 
-type What = 'name' | 'placement' | 'configuration' | 'disableOutputs';
+type ChangeKind = 'name' | 'placement' | 'configuration' | 'disableOutputs';
 
 /** The target and contents of a restore that the user can still change. */
 export interface ChangeableRestore {
@@ -68,7 +68,7 @@ export class RestoreChanges {
   async ask(restore: ChangeableRestore): Promise<RestoreChange | undefined> {
     const [only, ...others] = restore.streams;
     const single = only !== undefined && others.length === 0 ? only : undefined;
-    const what = await pickOne<What>(t('Restore into {0}', restore.context), t('What do you want to change?'), [
+    const what = await pickOne<ChangeKind>(t('Restore into {0}', restore.context), t('What do you want to change?'), [
       ...(single === undefined ? [] : [nameChoice]),
       placementChoice,
       ...(restore.streams.some(({ outputs }) => outputs === 'active') ? [disableOutputsChoice] : []),
@@ -96,26 +96,26 @@ export class RestoreChanges {
     const taken = new Set((await this.contexts.listStreams(context)).map((stream) => stream.config.name));
     const subjects = config.subjects ?? [];
     let name = change.renameTo ?? freeName(config.name, taken);
-    let wanted: string[] | undefined = subjects;
+    let newSubjects: string[] | undefined = subjects;
     let other = false;
     const steps = (): Step[] => [
       {
         kind: 'text',
-        prompt: t('New name for {0} in {1}', visible(config.name), context),
+        prompt: t('New name for {0} in {1}', escapeInvisible(config.name), context),
         value: name,
         validate: (text) => nameProblem(text, taken),
         apply: (text) => (name = text),
       },
       ...(subjects.length === 0 ? [] : [subjectsStep(name, subjects, taken.has(config.name), choose)]),
-      ...(other ? [otherSubjectsStep(subjects, (texts) => (wanted = texts))] : []),
+      ...(other ? [otherSubjectsStep(subjects, (texts) => (newSubjects = texts))] : []),
     ];
     function choose(chosen: string[] | undefined): void {
       other = chosen === undefined;
-      wanted = chosen;
+      newSubjects = chosen;
     }
-    if (!(await askSteps(t('Restore {0} under a new name', visible(config.name)), steps))) return undefined;
-    const isSame = wanted === undefined || wanted === subjects;
-    const changed = isSame ? {} : { subjects: wanted };
+    if (!(await askSteps(t('Restore {0} under a new name', escapeInvisible(config.name)), steps))) return undefined;
+    const isSame = newSubjects === undefined || newSubjects === subjects;
+    const changed = isSame ? {} : { subjects: newSubjects };
     const { overrides } = change;
     return { ...change, renameTo: name, overrides: { ...overrides, config: { ...overrides.config, ...changed } } };
   }
@@ -130,7 +130,7 @@ export class RestoreChanges {
     const replicas: Step = {
       kind: 'pick',
       prompt: t('How many replicas? The backup has {0}.', before),
-      choices: [1, 2, 3, 4, 5].map((value) => ({ label: String(value), detail: survives(value), value })),
+      choices: [1, 2, 3, 4, 5].map((value) => ({ label: String(value), detail: describeFaultTolerance(value), value })),
       active: overrides.replicas ?? backedUp[0]?.num_replicas ?? 1,
       apply: (value: number) => (overrides.replicas = value),
     };
@@ -169,13 +169,13 @@ export class RestoreChanges {
     const { name } = backedUp;
     const draft: Draft = {
       kind: 'restore',
-      name: t('Restore {0} into {1}', visible(name), context),
-      title: t('Preview Restore of {0} into {1}', visible(name), context),
+      name: t('Restore {0} into {1}', escapeInvisible(name), context),
+      title: t('Preview Restore of {0} into {1}', escapeInvisible(name), context),
       request: { context, choices, change, backedUp } satisfies EditedRestore as unknown as JsonObject,
     };
     await this.drafts.begin(canonicalStreamConfig(config), draft, async (right) => {
       const left = backupUri({ source, stream: name }, t('backup'));
-      await openDiffs([{ name: visible(name), left, right }], {
+      await openDiffs([{ name: escapeInvisible(name), left, right }], {
         left: t('backup'),
         right: t('to be restored into {0}', context),
       });
@@ -183,7 +183,7 @@ export class RestoreChanges {
       this.notifier.info(
         t(
           'Edit the configuration of {0} on the right, then save it to see the restore plan. Nothing is sent until then.',
-          visible(name),
+          escapeInvisible(name),
         ),
         { title: t('Preview Restore'), run },
       );
@@ -199,7 +199,7 @@ export function planEditedRestore(
     change: RestoreChange,
     isWanted: () => boolean,
   ) => Promise<RestoreResult | undefined>,
-): PlanDraft {
+): DraftPlanner {
   return async (request, edited, isLatest) => {
     const { context, choices, change, backedUp } = request as unknown as EditedRestore;
     const result = await restore(context, choices, { ...change, ...changeOf(backedUp, edited) }, isLatest);
@@ -207,25 +207,25 @@ export function planEditedRestore(
   };
 }
 
-const nameChoice: Choice<What> = {
+const nameChoice: Choice<ChangeKind> = {
   label: t('Name…'),
   detail: t('Lets you restore a copy next to the existing stream to inspect older data.'),
   value: 'name',
 };
 
-const placementChoice: Choice<What> = {
+const placementChoice: Choice<ChangeKind> = {
   label: t('Replicas and placement…'),
   detail: t('Sets the number of replicas and the servers that host them.'),
   value: 'placement',
 };
 
-const disableOutputsChoice: Choice<What> = {
+const disableOutputsChoice: Choice<ChangeKind> = {
   label: t('Disable outputs'),
   detail: t('Push consumers, republish and message schedules of the copy will not reach any application.'),
   value: 'disableOutputs',
 };
 
-const configurationChoice: Choice<What> = {
+const configurationChoice: Choice<ChangeKind> = {
   label: t('Edit configuration…'),
   detail: t('Edit limits, subjects and other settings side by side with those in the backup.'),
   value: 'configuration',
@@ -290,7 +290,7 @@ function tagsOf(configs: readonly StreamConfig[]): string[] {
   return [...new Set(configs.flatMap(({ placement }) => placement?.tags ?? []))].sort();
 }
 
-function survives(replicas: number): string {
+function describeFaultTolerance(replicas: number): string {
   const lost = replicas - (Math.floor(replicas / 2) + 1);
   if (lost === 0) return t('Unavailable if any of its servers goes down.');
   return lost === 1

@@ -3,7 +3,7 @@ import {
   describeKnownServer,
   inspectSource,
   knownSource,
-  visible,
+  escapeInvisible,
   type PlannedStream,
   type RestorePlan,
   type RestoreResult,
@@ -18,13 +18,13 @@ import { showModal } from '../../ui/questions/dialogs';
 import { countOf, joinNames, joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
-import { typedNames } from '../../ui/questions/typedName';
-import { withWayBack } from '../../ui/questions/wayBack';
+import { typedNameSteps } from '../../ui/questions/typedName';
+import { withBackNavigation } from '../../ui/questions/backNavigation';
 import type { ContextPrompts } from '../contexts/contextPrompts';
 import type { WritePrompts } from '../contexts/writePrompts';
 import { confirmAssumedLost } from './confirmAssumedLost';
 import type { ExistingChoice, ExistingStreams } from './existingStreams';
-import { restoreQuestion, type RestorePart } from './question';
+import { restoreQuestion, type RestorePart } from './restoreQuestion';
 import { chooseRestoreSources } from './chooseSources';
 import type { RestoreSource } from './restoreSource';
 import { summarizeRestore } from './summarizeRestore';
@@ -145,8 +145,8 @@ export class RestorePrompts {
     if (answer === 'change') {
       const { source } = first.request;
       const streams = parts.flatMap(({ streams: ofPart }) => ofPart);
-      const wanted = await withWayBack(() => this.changes.ask({ context, source, streams, change, choices }));
-      return wanted === undefined ? undefined : await this.restoreFrom(context, choices, wanted);
+      const newChange = await withBackNavigation(() => this.changes.ask({ context, source, streams, change, choices }));
+      return newChange === undefined ? undefined : await this.restoreFrom(context, choices, newChange);
     }
     if (answer === undefined) return undefined;
     const plan = { ...first.plan, streams: parts.flatMap(({ streams }) => streams) };
@@ -156,7 +156,7 @@ export class RestorePrompts {
     if (!(await confirmReplaced(context, plan.streams))) return undefined;
     const request = { ...first.request, cleanUp: planned.flatMap(({ request: { cleanUp } }) => cleanUp) };
     const result = await this.transfers.restore(permit, request, plan);
-    await this.tell(context, joinNames(choices.map(({ name }) => name)), result);
+    await this.reportResult(context, joinNames(choices.map(({ name }) => name)), result);
     return result;
   }
 
@@ -188,16 +188,16 @@ export class RestorePrompts {
     return planned;
   }
 
-  private async tell(context: string, from: string, result: RestoreResult): Promise<void> {
+  private async reportResult(context: string, from: string, result: RestoreResult): Promise<void> {
     const restored = result.streams.filter((stream) => stream.outcome === 'restored');
-    const trouble = [
+    const problemStreams = [
       ...result.streams.filter((stream) => stream.error !== undefined || stream.differences.length > 0),
       ...restored.filter((stream) => stream.compared === 'notCompared' || stream.replaced?.warnings !== undefined),
     ];
     const page = restored.length === 0 ? undefined : this.pages.open(context, from, result);
     const show = page === undefined ? [] : [{ title: t('Show Result'), run: async () => this.pages.show(await page) }];
     const summary = summarizeRestore(context, result, (path) => workspace.asRelativePath(path));
-    if (trouble.length === 0) this.notifier.info(summary, ...show, this.notifier.showLog());
+    if (problemStreams.length === 0) this.notifier.info(summary, ...show, this.notifier.showLog());
     else this.notifier.warn(summary, ...show, this.notifier.showLog());
     // The outcome of the restore has already been reported, even if the result document fails to open.
     await page?.catch((error: unknown) => this.notifier.error(t('showing the result of a restore'), error));
@@ -211,7 +211,7 @@ async function decide(
   { server, caution }: RestorePlan,
 ): Promise<'restore' | 'change' | 'keepOutputs' | undefined> {
   const { text, detail: from, restorable, deletes } = restoreQuestion(context, parts);
-  const into = t('Target: {0}.', visible(describeKnownServer(server)));
+  const into = t('Target: {0}.', escapeInvisible(describeKnownServer(server)));
   const detail = [from, caution === undefined ? into : `${into} ${caution}`].join('\n\n');
   const [restoreIt, change] = [deletes ? t('Delete and Replace') : t('Restore'), t('Change…')];
   const keepOutputs = t('Keep Outputs Active…');
@@ -249,9 +249,9 @@ async function confirmReplaced(context: string, streams: readonly PlannedStream[
   const isUnsaved = (name: string) => streams.some((each) => each.name === name && each.unanswered === true);
   const promptOf = (name: string) =>
     isUnsaved(name)
-      ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', visible(name))
-      : t('{0} will be deleted and replaced. Type its name to confirm.', visible(name));
-  const steps = typedNames(
+      ? t('{0} will be deleted without a backup and replaced. Type its name to confirm.', escapeInvisible(name))
+      : t('{0} will be deleted and replaced. Type its name to confirm.', escapeInvisible(name));
+  const steps = typedNameSteps(
     replaced,
     promptOf,
     t('{0} will be deleted and replaced.', countOf(replaced.length, 'stream')),

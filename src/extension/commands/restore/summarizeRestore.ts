@@ -1,33 +1,33 @@
-import { describeLeft, type ReplacedStream, type RestoreResult, type StreamRestoreResult } from '../../../engine';
+import { describeLeftBehind, type ReplacedStream, type RestoreResult, type StreamRestoreResult } from '../../../engine';
 import { countOf, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Formats a path for display in this workspace. */
-type AsRead = (path: string) => string;
+type PathFormatter = (path: string) => string;
 
 /**
  * Summarizes how much was restored, then names each stream that failed or differs, with the cause and the most severe
  * first.
  */
-export function summarizeRestore(context: string, result: RestoreResult, asRead: AsRead): string {
+export function summarizeRestore(context: string, result: RestoreResult, formatPath: PathFormatter): string {
   const { streams } = result;
   const cancelled = streams.filter(({ outcome }) => outcome === 'cancelled');
   // If several streams were canceled, only their count is reported.
   const hasCause = (stream: StreamRestoreResult) => stream.outcome !== 'cancelled' || cancelled.length === 1;
-  const whatWasThere = ({ restoredAs, replaced }: StreamRestoreResult) =>
-    replaced === undefined ? '' : describeReplaced(restoredAs, replaced, asRead);
+  const describeOriginal = ({ restoredAs, replaced }: StreamRestoreResult) =>
+    replaced === undefined ? '' : describeReplaced(restoredAs, replaced, formatPath);
   const parts = [
     ...outcomeOf(context, result),
-    ...streams.filter(mayBeLost).map(whatWasThere),
+    ...streams.filter(mayBeLost).map(describeOriginal),
     ...streams.flatMap(({ replaced }) => replaced?.warnings ?? []),
     cancelled.length > 1 ? t('{0} were canceled.', countOf(cancelled.length, 'stream')) : '',
     ...streams
-      .toSorted((a, b) => gravityOf(b) - gravityOf(a))
+      .toSorted((a, b) => severityOf(b) - severityOf(a))
       .flatMap((stream) => [
         ...(stream.outcome === 'restored' ? comparisonOf(stream) : []),
         hasCause(stream) ? (stream.error?.message ?? '') : '',
-        mayBeLost(stream) ? '' : whatWasThere(stream),
-        isLeftBehind(stream) ? describeLeft(stream.restoredAs, stream.leftBehind) : '',
+        mayBeLost(stream) ? '' : describeOriginal(stream),
+        isLeftBehind(stream) ? describeLeftBehind(stream.restoredAs, stream.leftBehind) : '',
       ]),
   ];
   return parts.filter((part) => part !== '').join(' ');
@@ -63,7 +63,7 @@ function mayBeLost({ replaced }: StreamRestoreResult): boolean {
 /**
  * Returns a sort weight: leftovers that need the user's action rank highest, then failures and differences, then notes.
  */
-function gravityOf(stream: StreamRestoreResult): number {
+function severityOf(stream: StreamRestoreResult): number {
   if (isLeftBehind(stream)) return 2;
   return stream.outcome === 'failed' || stream.differences.length > 0 ? 1 : 0;
 }
@@ -89,9 +89,9 @@ function comparisonOf(stream: StreamRestoreResult): string[] {
   ];
 }
 
-function describeReplaced(stream: string, replaced: ReplacedStream, asRead: AsRead): string {
+function describeReplaced(stream: string, replaced: ReplacedStream, formatPath: PathFormatter): string {
   const { now } = replaced;
-  const savedIn = replaced.savedIn === undefined ? '' : asRead(replaced.savedIn);
+  const savedIn = replaced.savedIn === undefined ? '' : formatPath(replaced.savedIn);
   switch (now) {
     case 'asItWas':
       return t('{0} is unchanged.', stream);

@@ -4,7 +4,7 @@ import type { Transfers } from '../../services/runs/transfers';
 import {
   isRetentionRule,
   maxRetentionCount,
-  mostHours,
+  maxIntervalHours,
   readSchedules,
   writeSchedule,
 } from '../../services/schedules/scheduleSetting';
@@ -18,7 +18,7 @@ import {
   invalidOption,
   optionalText,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   requiredInteger,
   requiredText,
   type RawOptions,
@@ -35,10 +35,10 @@ export function scheduleBackups(
 ): Command<'scheduleBackups'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['context', 'hours', 'directory', 'data', 'timeOfDay', 'retention']);
+      rejectUnknownOptions(options, ['context', 'hours', 'directory', 'data', 'timeOfDay', 'retention']);
       const raw = rawOptions(options);
       const context = requiredText(raw, 'context');
-      const hours = requiredInteger(raw, 'hours', { min: 0, max: mostHours });
+      const hours = requiredInteger(raw, 'hours', { min: 0, max: maxIntervalHours });
       if (hours === 0) return await writeSchedule(context);
       const optional = { ...readTimeOfDay(raw, hours), ...readRetention(raw) };
       // Reject an unknown context here, instead of failing at every backup.
@@ -56,7 +56,7 @@ export function scheduleBackups(
       if (hours === undefined || (await contextPrompts.contextToUse(context, '')) === undefined) return;
       const time = canHaveTimeOfDay(hours) ? await askTimeOfDay(title, hours, before?.timeOfDay) : {};
       if (time === undefined) return;
-      const data = await backupPrompts.withData([context]);
+      const data = await backupPrompts.promptForData([context]);
       if (data === undefined) return;
       const kept = await askRetention(title, before?.retention);
       if (kept === undefined) return;

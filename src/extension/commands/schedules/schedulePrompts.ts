@@ -1,5 +1,5 @@
 import { isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
-import { isHours, mostHours } from '../../services/schedules/scheduleSetting';
+import { isHours, maxIntervalHours } from '../../services/schedules/scheduleSetting';
 import { t } from '../../ui/l10n';
 import { askSteps, pickOne } from '../../ui/questions/ask';
 import { describeHours, describeRetention } from '../../ui/scheduleText';
@@ -30,7 +30,7 @@ async function typeHours(title: string): Promise<number | undefined> {
     {
       kind: 'text',
       prompt: t('Hours between backups'),
-      validate: (text) => (isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', mostHours)),
+      validate: (text) => (isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours)),
       apply: (text) => (hours = Number(text)),
     },
   ]);

@@ -2,46 +2,46 @@ import { resolve } from 'node:path';
 import { formatBytes, type CopyBackupResult } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
-import { inTurn } from '../../services/runs/cancellation';
+import { runSequentially } from '../../services/runs/cancellation';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { chooseFolder } from '../backup/chooseBackup';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import { nameOfSource } from '../options/sourceNames';
-import { chosenSets } from './chosenSets';
+import { chooseSets } from './chooseSets';
 
 /** Creates the command that copies backup sets to another folder and verifies the copies. */
 export function copyBackup(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'copyBackup'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['source', 'target']);
+      rejectUnknownOptions(options, ['source', 'target']);
       const raw = rawOptions(options);
       const source = resolve(absolutePath(requiredText(raw, 'source')));
       const target = resolve(absolutePath(requiredText(raw, 'target'), 'target'));
       return await keeper.copy(source, target, await nameOfSource(source), readToken(options));
     },
     prompt: async (selection) => {
-      const chosen = await chosenSets(selection, sets, t('Copy which backup?'));
+      const chosen = await chooseSets(selection, sets, t('Copy which backup?'));
       if (chosen === undefined) return;
       const target = await chooseFolder(t('Select the destination folder'), t('Copy Here'));
       if (target === undefined) return;
       const copies: CopyBackupResult[] = [];
       try {
-        await inTurn(chosen, async (source, token) => {
+        await runSequentially(chosen, async (source, token) => {
           copies.push(await keeper.copy(source, target, await nameOfSource(source), token));
         });
       } finally {
-        tell(copies, target, sets, notifier);
+        reportCopies(copies, target, sets, notifier);
       }
     },
   };
 }
 
-function tell(copies: readonly CopyBackupResult[], target: string, sets: BackupSets, notifier: Notifier): void {
+function reportCopies(copies: readonly CopyBackupResult[], target: string, sets: BackupSets, notifier: Notifier): void {
   const [first] = copies;
   if (first === undefined) return;
   const bytes = formatBytes(copies.reduce((sum, copy) => sum + copy.bytes, 0));

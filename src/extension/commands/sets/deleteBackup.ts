@@ -1,34 +1,34 @@
 import { basename, resolve } from 'node:path';
-import { BackupError, formatBytes, fromPlainError, visible, type RemovedSet, type SetAtStake } from '../../../engine';
+import { BackupError, formatBytes, fromPlainError, escapeInvisible, type RemovedSet, type SetDeletionImpact } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { askSteps, confirm } from '../../ui/questions/ask';
 import { countOf, describeAge, describeTime, joinNames, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { withWaiting } from '../../ui/progress';
-import { typedName } from '../../ui/questions/typedName';
+import { typedNameStep } from '../../ui/questions/typedName';
 import { removePartials } from '../backup/rowCommands';
 import type { Command } from '../options/command';
-import { flag, invalidOption, optionalTexts, rawOptions, refuseOthers } from '../options/readOptions';
+import { flag, invalidOption, optionalTexts, rawOptions, rejectUnknownOptions } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
 import { nameOfSource } from '../options/sourceNames';
-import { chosenSets, isNamed } from './chosenSets';
+import { chooseSets, isSetConfirmed } from './chooseSets';
 
 /** Maximum numbers of sets and streams that the dialog lists. */
-const [mostSets, mostStreams] = [10, 50];
+const [maxSets, maxStreams] = [10, 50];
 
 /** Creates the command that deletes entire backup sets. */
 export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'deleteBackup'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['source', 'confirm', 'forGood']);
+      rejectUnknownOptions(options, ['source', 'confirm', 'forGood']);
       const raw = rawOptions(options);
       const sources = optionalTexts(raw, 'source');
       if (sources === undefined) throw invalidOption('source', t('is missing'));
       const directories = sources.map((source) => resolve(absolutePath(source)));
       const confirmed = optionalTexts(raw, 'confirm') ?? [];
-      const missing = directories.filter((directory) => !isNamed(confirmed, directory));
+      const missing = directories.filter((directory) => !isSetConfirmed(confirmed, directory));
       if (missing.length > 0) {
         const names = joinNames(missing.map((directory) => `"${basename(directory)}"`));
         const text = t(
@@ -40,16 +40,16 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
       return await keeper.remove(directories, flag(raw, 'forGood', false));
     },
     prompt: async (selection) => {
-      if (await removedPartials(selection, sets)) return;
-      const chosen = await chosenSets(selection, sets, t('Delete which backup?'));
+      if (await handlePartials(selection, sets)) return;
+      const chosen = await chooseSets(selection, sets, t('Delete which backup?'));
       if (chosen === undefined) return;
-      const stake = await withWaiting(t('Checking what would be deleted'), keeper.lookAt(chosen));
+      const impact = await withWaiting(t('Checking what would be deleted'), keeper.assessDeletion(chosen));
       const question =
         chosen.length === 1
           ? t('Delete {0}?', await nameOfSource(chosen.join('')))
           : t('Delete {0} backups?', chosen.length);
-      if (!(await confirm(question, describeStake(stake, Date.now()), t('Delete')))) return;
-      await removeAsked(keeper, chosen);
+      if (!(await confirm(question, describeDeletionImpact(impact, Date.now()), t('Delete')))) return;
+      await removeConfirmed(keeper, chosen);
     },
   };
 }
@@ -58,7 +58,7 @@ export function deleteBackup(keeper: SetKeeper, sets: BackupSets): Command<'dele
  * Handles a selection of abandoned partial backups, because the Delete key applies to whichever row has the focus.
  * Returns whether there were any.
  */
-async function removedPartials({ sources, paths }: Selection, sets: BackupSets): Promise<boolean> {
+async function handlePartials({ sources, paths }: Selection, sets: BackupSets): Promise<boolean> {
   return sources.length === 0 && paths.length > 0 && (await removePartials(sets, paths));
 }
 
@@ -67,11 +67,11 @@ async function removedPartials({ sources, paths }: Selection, sets: BackupSets):
  *
  * @throws BackupError The first failure, after every set was attempted.
  */
-async function removeAsked(keeper: SetKeeper, directories: readonly string[]): Promise<void> {
+async function removeConfirmed(keeper: SetKeeper, directories: readonly string[]): Promise<void> {
   const { sets } = await keeper.remove(directories, false);
-  const staying = sets.filter(({ error }) => error?.code === 'confirmationRequired').map(({ directory }) => directory);
-  const others = sets.filter(({ directory }) => !staying.includes(directory));
-  const again = staying.length > 0 && (await agreedForGood(staying)) ? await keeper.remove(staying, true) : undefined;
+  const kept = sets.filter(({ error }) => error?.code === 'confirmationRequired').map(({ directory }) => directory);
+  const others = sets.filter(({ directory }) => !kept.includes(directory));
+  const again = kept.length > 0 && (await confirmPermanentDeletion(kept)) ? await keeper.remove(kept, true) : undefined;
   throwFailures([...others, ...(again?.sets ?? [])]);
 }
 
@@ -85,7 +85,7 @@ export function throwFailures(sets: readonly Pick<RemovedSet, 'error'>[]): void 
 }
 
 /** Asks the user to confirm a permanent deletion by typing a word. */
-export async function agreedForGood(directories: readonly string[]): Promise<boolean> {
+export async function confirmPermanentDeletion(directories: readonly string[]): Promise<boolean> {
   const question =
     directories.length === 1
       ? t('Permanently delete this backup?')
@@ -95,15 +95,15 @@ export async function agreedForGood(directories: readonly string[]): Promise<boo
       ? t('The backup cannot be moved to the trash, so the deletion cannot be undone.')
       : t('The backups cannot be moved to the trash, so the deletion cannot be undone.');
   const word = t('delete');
-  return await askSteps(question, () => [typedName(word, `${detail} ${t('Type {0} to confirm.', word)}`)]);
+  return await askSteps(question, () => [typedNameStep(word, `${detail} ${t('Type {0} to confirm.', word)}`)]);
 }
 
 /**
  * Returns the confirmation text: each set with its statistics, and the streams that would have no verified backup left.
  */
-export function describeStake(sets: readonly SetAtStake[], now: number): string {
-  const lines = sets.slice(0, mostSets).map((set) => describeSet(set, now));
-  const more = sets.length > mostSets ? [t('And {0} more.', sets.length - mostSets)] : [];
+export function describeDeletionImpact(sets: readonly SetDeletionImpact[], now: number): string {
+  const lines = sets.slice(0, maxSets).map((set) => describeSet(set, now));
+  const more = sets.length > maxSets ? [t('And {0} more.', sets.length - maxSets)] : [];
   const [last, beforeReset] = [listStreams(sets, 'lastOf'), listStreams(sets, 'beforeResetOf')];
   const lastWarning =
     sets.length === 1
@@ -121,22 +121,22 @@ export function describeStake(sets: readonly SetAtStake[], now: number): string 
   ].join('\n');
 }
 
-function listStreams(sets: readonly SetAtStake[], list: 'lastOf' | 'beforeResetOf'): string {
-  const streams = [...new Set(sets.flatMap((set) => set[list]))].sort().map(visible);
-  const rest = streams.length > mostStreams ? [countOf(streams.length - mostStreams, 'more stream')] : [];
-  return joinNames([...streams.slice(0, mostStreams), ...rest]);
+function listStreams(sets: readonly SetDeletionImpact[], list: 'lastOf' | 'beforeResetOf'): string {
+  const streams = [...new Set(sets.flatMap((set) => set[list]))].sort().map(escapeInvisible);
+  const rest = streams.length > maxStreams ? [countOf(streams.length - maxStreams, 'more stream')] : [];
+  return joinNames([...streams.slice(0, maxStreams), ...rest]);
 }
 
-function describeSet({ directory, summary, bytes }: SetAtStake, now: number): string {
-  if (summary === undefined) return t('{0}: damaged, contents unknown', visible(directory));
+function describeSet({ directory, summary, bytes }: SetDeletionImpact, now: number): string {
+  if (summary === undefined) return t('{0}: damaged, contents unknown', escapeInvisible(directory));
   const { context, started, outcomes, messages } = summary;
   const time = Date.parse(started);
   const streams = countOf(outcomes.backedUp + outcomes.configurationOnly, 'stream');
   const held = outcomes.backedUp === 0 ? t('configuration of {0}', streams) : streams;
-  const figures = phrase(
+  const statistics = phrase(
     held,
     outcomes.backedUp === 0 ? '' : countOf(messages, 'message'),
     t('{0} on disk', formatBytes(bytes)),
   );
-  return `${visible(context)}, ${describeTime(time)} (${describeAge(time, now)}): ${figures}`;
+  return `${escapeInvisible(context)}, ${describeTime(time)} (${describeAge(time, now)}): ${statistics}`;
 }

@@ -1,13 +1,13 @@
 import { basename, resolve } from 'node:path';
 import { formatBytes, isSetFolderName, knownSource, type PrunedSet, type RetentionRule } from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
-import type { PruneAsked, SetKeeper } from '../../services/backups/setKeeper';
+import type { PruneParameters, SetKeeper } from '../../services/backups/setKeeper';
 import { pickMany, type Choice } from '../../ui/questions/ask';
 import { countOf, describeAge, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';
 import { withWaiting } from '../../ui/progress';
-import { holds } from '../backup/chooseBackup';
+import { backupContains } from '../backup/chooseBackup';
 import { readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import {
@@ -17,82 +17,82 @@ import {
   optionalText,
   optionalTexts,
   rawOptions,
-  refuseOthers,
+  rejectUnknownOptions,
   type RawOptions,
 } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import type { Selection } from '../options/selection';
-import { isNamed } from './chosenSets';
-import { agreedForGood, throwFailures } from './deleteBackup';
+import { isSetConfirmed } from './chooseSets';
+import { confirmPermanentDeletion, throwFailures } from './deleteBackup';
 import { askRule } from './retentionRule';
-import { withWayBack } from '../../ui/questions/wayBack';
+import { withBackNavigation } from '../../ui/questions/backNavigation';
 
-const numbers = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
+const ruleOptions = ['keepLast', 'daily', 'weekly', 'monthly'] as const satisfies readonly (keyof RetentionRule)[];
 const bounds = { min: 1, max: 9999 };
 
 /** Creates the command that removes the backup sets that a retention rule does not keep. */
 export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Notifier): Command<'pruneBackups'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['folder', 'context', ...numbers, 'dryRun', 'confirm', 'forGood']);
+      rejectUnknownOptions(options, ['folder', 'context', ...ruleOptions, 'dryRun', 'confirm', 'forGood']);
       const raw = rawOptions(options);
       const folder = optionalText(raw, 'folder');
       const context = optionalText(raw, 'context');
-      const asked: PruneAsked = {
+      const request: PruneParameters = {
         folders: folder === undefined ? ownFolders(sets) : [resolve(absolutePath(folder, 'folder'))],
         ...(context === undefined ? {} : { context }),
         rule: readNumbers(raw),
       };
       const confirmed = flag(raw, 'dryRun', false) ? [] : (optionalTexts(raw, 'confirm') ?? []);
-      const isConfirmed = (directory: string) => isNamed(confirmed, directory);
+      const isConfirmed = (directory: string) => isSetConfirmed(confirmed, directory);
       const forGood = flag(raw, 'forGood', false);
-      return await keeper.prune(asked, isConfirmed, () => forGood, readToken(options));
+      return await keeper.prune(request, isConfirmed, () => forGood, readToken(options));
     },
     prompt: async (selection) => {
-      const where = await placeOf(selection, sets);
+      const where = await scopeOf(selection, sets);
       const title = where.context === undefined ? t('Prune backups') : t('Prune the backups of {0}', where.context);
       const rule = await askRule(title);
       if (rule === undefined) return;
       const planned = await withWaiting(t('Scanning backups'), keeper.plan({ ...where, rule }));
-      const going = planned.filter(({ action }) => action === 'remove');
-      if (going.length === 0) {
+      const toRemove = planned.filter(({ action }) => action === 'remove');
+      if (toRemove.length === 0) {
         notifier.info(t('Nothing to prune. Kept {0}.', countOf(planned.length, 'backup')));
         return;
       }
-      const staying = planned.filter(({ action }) => action === 'keep');
+      const toKeep = planned.filter(({ action }) => action === 'keep');
       const question = t(
         'The selected backups will be deleted ({0} of {1}). Deselect any that you want to keep.',
-        going.length,
+        toRemove.length,
         countOf(planned.length, 'backup'),
       );
-      const choices = [...going, ...staying].map((set) => choiceOf(set, Date.now()));
-      const directories = going.map(({ directory }) => directory);
+      const choices = [...toRemove, ...toKeep].map((set) => choiceOf(set, Date.now()));
+      const directories = toRemove.map(({ directory }) => directory);
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
       let agreed: Promise<boolean | undefined> | undefined;
-      const mayDelete = async () => (await (agreed ??= withWayBack(() => agreedForGood(chosen)))) === true;
+      const mayDelete = async () => (await (agreed ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
       const { sets: pruned } = await keeper.prune(
         { ...where, rule },
         (directory) => chosen.includes(directory),
         mayDelete,
       );
-      const gone = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
+      const deletedCount = pruned.filter(({ outcome = 'failed' }) => outcome !== 'failed').length;
       const spared = pruned.filter(({ action, directory }) => action === 'keep' && chosen.includes(directory)).length;
-      const summary = t('Deleted {0} and kept {1}.', countOf(gone, 'backup'), pruned.length - gone);
+      const summary = t('Deleted {0} and kept {1}.', countOf(deletedCount, 'backup'), pruned.length - deletedCount);
       if (spared > 0) {
         const text = t(
           'Kept {0} that you selected, because a newer backup is damaged or no longer exists.',
           countOf(spared, 'backup'),
         );
         notifier.warn(`${text} ${summary}`, notifier.showLog());
-      } else if (gone > 0) notifier.info(summary);
+      } else if (deletedCount > 0) notifier.info(summary);
       throwFailures(pruned.filter(({ error }) => error?.code !== 'confirmationRequired'));
     },
   };
 }
 
 function readNumbers(raw: RawOptions): RetentionRule {
-  const given = numbers.flatMap((name) => {
+  const given = ruleOptions.flatMap((name) => {
     const value = optionalInteger(raw, name, bounds);
     return value === undefined ? [] : [[name, value] as const];
   });
@@ -115,10 +115,10 @@ function ownFolders(sets: BackupSets): string[] {
  * Returns the scope to prune. A backup row selects its context's sets in the same folder, and a folder row selects all
  * sets in it.
  */
-async function placeOf({ sources, paths }: Selection, sets: BackupSets): Promise<Omit<PruneAsked, 'rule'>> {
+async function scopeOf({ sources, paths }: Selection, sets: BackupSets): Promise<Omit<PruneParameters, 'rule'>> {
   const [source] = sources;
   const path = source?.source ?? paths[0];
-  const folder = path === undefined ? undefined : sets.folders().find((each) => holds(each.path, path));
+  const folder = path === undefined ? undefined : sets.folders().find((each) => backupContains(each.path, path));
   if (path === undefined || folder === undefined) return { folders: ownFolders(sets) };
   const context = source === undefined ? undefined : (await knownSource(path)).set?.context;
   return { folders: [folder.path], ...(context === undefined ? {} : { context }) };
@@ -127,11 +127,11 @@ async function placeOf({ sources, paths }: Selection, sets: BackupSets): Promise
 function choiceOf({ directory, context, started, bytes, action, why }: PrunedSet, now: number): Choice<string> {
   const time = Date.parse(started);
   const name = isSetFolderName(basename(directory)) ? '' : basename(directory);
-  const stays = action === 'keep';
+  const isKept = action === 'keep';
   return {
     label: describeTime(time),
     description: phrase(
-      stays ? t('kept') : '',
+      isKept ? t('kept') : '',
       name,
       context,
       describeAge(time, now),
@@ -139,6 +139,6 @@ function choiceOf({ directory, context, started, bytes, action, why }: PrunedSet
     ),
     detail: why,
     value: directory,
-    ...(stays ? { fixed: true } : {}),
+    ...(isKept ? { fixed: true } : {}),
   };
 }

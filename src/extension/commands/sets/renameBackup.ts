@@ -5,21 +5,21 @@ import type { SetKeeper } from '../../services/backups/setKeeper';
 import { askSteps } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Command } from '../options/command';
-import { rawOptions, refuseOthers, requiredText } from '../options/readOptions';
+import { rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
 import { absolutePath } from '../options/restoreOptions';
 import { nameOfSource } from '../options/sourceNames';
-import { chosenSets } from './chosenSets';
+import { chooseSets } from './chooseSets';
 
 /** Creates the command that gives a backup set a custom name. */
 export function renameBackup(keeper: SetKeeper, sets: BackupSets): Command<'renameBackup'> {
   return {
     run: async (options) => {
-      refuseOthers(options, ['source', 'name']);
+      rejectUnknownOptions(options, ['source', 'name']);
       const raw = rawOptions(options);
       return await keeper.rename(resolve(absolutePath(requiredText(raw, 'source'))), requiredText(raw, 'name'));
     },
     prompt: async (selection) => {
-      const chosen = await chosenSets(selection, sets, t('Rename which backup?'));
+      const chosen = await chooseSets(selection, sets, t('Rename which backup?'));
       const [path, ...others] = chosen ?? [];
       if (path === undefined) return;
       if (others.length > 0) throw new BackupError('invalidOption', t('Select one backup to rename.'));

@@ -15,7 +15,7 @@ const words: Readonly<Record<(typeof kinds)[number], string>> = {
 // Not translated: the user types a rule with these keywords.
 const examples = { year: 'last 3, daily 7, weekly 4, monthly 12', week: 'last 3, daily 7' };
 
-const usual: readonly Choice<RetentionRule>[] = [
+const presets: readonly Choice<RetentionRule>[] = [
   {
     label: t('Daily for a week, weekly for a month, monthly for a year'),
     description: examples.year,
@@ -33,7 +33,7 @@ export async function askRule(title: string): Promise<RetentionRule | undefined>
   const which: Step = {
     kind: 'pick',
     prompt: t('Which backups of each stream do you want to keep?'),
-    choices: [...usual, other],
+    choices: [...presets, other],
     apply: (value: RetentionRule | undefined) => {
       isOther = value === undefined;
       rule = value;

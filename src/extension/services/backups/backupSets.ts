@@ -6,8 +6,8 @@ import {
   findBackups,
   inParallel,
   inspectSource,
-  KnownSummaries,
-  OneAtATime,
+  SetSummaryCache,
+  CoalescingRunner,
   type BackupSource,
   type Catalog,
   type FoundBackup,
@@ -23,7 +23,7 @@ import { Conditions, placeOf } from './conditions';
 import { mayConcern } from '../isWithin';
 import { SetChecks } from './setChecks';
 import { SetOutlines } from './setOutlines';
-import { filesAtOnce, Verifications, type Condition } from './verifications';
+import { maxConcurrentFileChecks, Verifications, type Condition } from './verifications';
 
 /** A folder that is searched for backups. */
 export interface BackupFolder {
@@ -65,11 +65,11 @@ export class BackupSets implements Disposable {
   private readonly emitter = new EventEmitter<void>();
   /** Fires when the folders or their contents may have changed. */
   readonly onDidChange: Event<void> = this.emitter.event;
-  private readonly shows = new EventEmitter<string>();
+  private readonly revealEmitter = new EventEmitter<string>();
   /** Fires with a path that the view should reveal. */
-  readonly onDidAskToShow: Event<string> = this.shows.event;
+  readonly onDidAskToShow: Event<string> = this.revealEmitter.event;
   readonly verifications = new Verifications();
-  private readonly summaries = new KnownSummaries();
+  private readonly summaries = new SetSummaryCache();
   private readonly outlines = new SetOutlines(this.summaries);
   readonly catalog = new CatalogReader(this.summaries);
   private readonly owned = new Disposables();
@@ -80,10 +80,10 @@ export class BackupSets implements Disposable {
    * Problems found by inspecting a backup, by path. A problem is shown until the next inspection, even on a collapsed
    * row.
    */
-  private readonly troubles = new Map<string, string>();
+  private readonly problemsByPath = new Map<string, string>();
   /** Paths of the backups with problems that may have been fixed since. */
-  private readonly doubted = new Set<string>();
-  private readonly secondLooks = new OneAtATime();
+  private readonly pendingRechecks = new Set<string>();
+  private readonly recheckRunner = new CoalescingRunner();
   /** Cached contents of intact sets that were inspected. An entry is valid while the set's files are unchanged. */
   private readonly contents = new WeakMap<SetChanges, BackupSource>();
   private lists = new Map<string, Promise<ListedBackup[]>>();
@@ -98,13 +98,13 @@ export class BackupSets implements Disposable {
       this.watch.onDidChange((paths) => {
         this.checks.forget(paths);
         this.refresh();
-        this.lookAgain(paths);
+        this.recheckProblems(paths);
       }),
     );
     this.owned.add(
       this.checks.onDidChange(() => {
         this.refresh();
-        this.lookAgain();
+        this.recheckProblems();
       }),
     );
     this.owned.add(opened.onDidChange(refresh));
@@ -160,7 +160,7 @@ export class BackupSets implements Disposable {
    */
   async open(path: string): Promise<OpenedBackup> {
     const opened = await this.inspect(path);
-    this.learn(opened.source.path, opened.whole ?? firstTrouble(opened.conditions));
+    this.recordProblem(opened.source.path, opened.whole ?? firstDamageReason(opened.conditions));
     return opened;
   }
 
@@ -203,7 +203,7 @@ export class BackupSets implements Disposable {
 
   /** Asks the view to reveal the row of a backup or folder. */
   show(path: string): void {
-    this.shows.fire(path);
+    this.revealEmitter.fire(path);
   }
 
   async closeFolder(path: string): Promise<void> {
@@ -225,17 +225,17 @@ export class BackupSets implements Disposable {
   }
 
   dispose(): void {
-    this.doubted.clear();
+    this.pendingRechecks.clear();
     this.owned.dispose();
     this.emitter.dispose();
-    this.shows.dispose();
+    this.revealEmitter.dispose();
   }
 
   private async inspect(path: string): Promise<OpenedBackup> {
     const { source, changes } = await this.contentOf(path);
     if (changes === undefined && !source.isOutline) for (const { folder } of source.streams) this.watch.visit(folder);
     const conditions = new Map(
-      await inParallel(source.streams, filesAtOnce, async (stream) => {
+      await inParallel(source.streams, maxConcurrentFileChecks, async (stream) => {
         return [placeOf(stream), await this.conditions.ofStream(source, stream)] as const;
       }),
     );
@@ -255,13 +255,13 @@ export class BackupSets implements Disposable {
     if (last !== undefined && known !== undefined) return { source: known, changes: last };
     // Check the files before reading the set, so that the next check detects concurrent writes. If the check fails, the
     // read below reports why.
-    const looked = this.checks.follows(path) ? await this.checks.look(path).catch(() => undefined) : undefined;
+    const checked = this.checks.follows(path) ? await this.checks.check(path).catch(() => undefined) : undefined;
     const source = await inspectSource(path);
     if (source.kind !== 'set' || source.manifest === undefined) return { source };
     // Do not cache a set that has problems, because a problem can disappear without any file being modified.
-    const isSound = source.streams.every(({ problem }) => problem === undefined);
-    if (looked !== undefined && isSound) this.contents.set(looked, source);
-    return { source, changes: looked ?? (await this.checks.look(source.path)) };
+    const isIntact = source.streams.every(({ problem }) => problem === undefined);
+    if (checked !== undefined && isIntact) this.contents.set(checked, source);
+    return { source, changes: checked ?? (await this.checks.check(source.path)) };
   }
 
   private async search(folder: string): Promise<ListedBackup[]> {
@@ -294,16 +294,16 @@ export class BackupSets implements Disposable {
   }
 
   private async conditionOfWhole(found: FoundBackup): Promise<Condition> {
-    const trouble = this.troubles.get(found.path);
-    if (trouble !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: trouble };
+    const problemText = this.problemsByPath.get(found.path);
+    if (problemText !== undefined && found.kind !== 'damaged') return { state: 'damaged', reason: problemText };
     return await this.conditions.ofWhole(found);
   }
 
   /** Records a problem that only an inspection finds, so that the set's own row shows it too. */
-  private learn(path: string, trouble: string | undefined): void {
-    if (this.troubles.get(path) === trouble) return;
-    if (trouble === undefined) this.troubles.delete(path);
-    else this.troubles.set(path, trouble);
+  private recordProblem(path: string, problemText: string | undefined): void {
+    if (this.problemsByPath.get(path) === problemText) return;
+    if (problemText === undefined) this.problemsByPath.delete(path);
+    else this.problemsByPath.set(path, problemText);
     this.refresh();
   }
 
@@ -312,15 +312,15 @@ export class BackupSets implements Disposable {
    *
    * @param paths Paths that changed. If omitted, any backup may have changed.
    */
-  private lookAgain(paths?: readonly string[]): void {
-    for (const backup of this.troubles.keys()) {
-      if (paths === undefined || mayConcern(paths, backup)) this.doubted.add(backup);
+  private recheckProblems(paths?: readonly string[]): void {
+    for (const backup of this.problemsByPath.keys()) {
+      if (paths === undefined || mayConcern(paths, backup)) this.pendingRechecks.add(backup);
     }
-    void this.secondLooks.run(async () => {
-      for (const backup of this.doubted) {
-        this.doubted.delete(backup);
+    void this.recheckRunner.run(async () => {
+      for (const backup of this.pendingRechecks) {
+        this.pendingRechecks.delete(backup);
         // The folder listing reports a backup that is missing or unreadable.
-        await this.open(backup).catch(() => this.learn(backup, undefined));
+        await this.open(backup).catch(() => this.recordProblem(backup, undefined));
       }
     });
   }
@@ -331,7 +331,7 @@ function rankOf({ kind }: FoundBackup): number {
   return { partial: 0, configurationFolder: 1, undoFolder: 2 }[kind as string] ?? 3;
 }
 
-function firstTrouble(conditions: ReadonlyMap<string, Condition>): string | undefined {
+function firstDamageReason(conditions: ReadonlyMap<string, Condition>): string | undefined {
   return [...conditions.values()].find(({ state }) => state === 'damaged')?.reason;
 }
 

@@ -12,7 +12,7 @@ import type { Runner } from '../runs/runner';
 import type { Settings } from '../settings';
 
 /** Request fields that this service supplies. */
-type Own = 'parallel' | 'workerFile';
+type SuppliedField = 'parallel' | 'workerFile';
 
 /** Extracts streams from backups as server data files, and shows progress. */
 export class Extractions {
@@ -27,8 +27,8 @@ export class Extractions {
    *
    * @throws BackupError If the export cannot start.
    */
-  async exportTgz(asked: Omit<ExportTgzRequest, Own>, token?: CancellationToken): Promise<ExportTgzResult> {
-    const request = { ...asked, ...this.own() };
+  async exportTgz(options: Omit<ExportTgzRequest, SuppliedField>, token?: CancellationToken): Promise<ExportTgzResult> {
+    const request = { ...options, ...this.suppliedFields() };
     return await this.runner.run(t('Exporting streams as .tgz'), (signal) => exportTgz(request, signal), token);
   }
 
@@ -38,15 +38,15 @@ export class Extractions {
    * @throws BackupError If nothing can be extracted to that directory.
    */
   async extractToStore(
-    asked: Omit<ExtractToStoreRequest, Own>,
+    options: Omit<ExtractToStoreRequest, SuppliedField>,
     token?: CancellationToken,
   ): Promise<ExtractToStoreResult> {
-    const request = { ...asked, ...this.own() };
-    const title = t('Extracting streams to {0}', asked.storeDirectory);
+    const request = { ...options, ...this.suppliedFields() };
+    const title = t('Extracting streams to {0}', options.storeDirectory);
     return await this.runner.run(title, (signal) => extractToStore(request, signal), token);
   }
 
-  private own(): Pick<ExportTgzRequest, Own> {
+  private suppliedFields(): Pick<ExportTgzRequest, SuppliedField> {
     return { parallel: this.settings.maxParallelTransfers(), workerFile: this.workerFile };
   }
 }

@@ -1,5 +1,5 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { isCancelled, latestOf, OneAtATime, type VerifiedBackup } from '../../../engine';
+import { isCancelled, latestOf, CoalescingRunner, type VerifiedBackup } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { Disposables } from '../disposables';
@@ -8,7 +8,7 @@ import type { BackupSets } from './backupSets';
 
 const dayMs = 24 * 60 * 60 * 1000;
 /** Interval between checks for backups that have become overdue through age alone. */
-const lookMs = 60 * 60 * 1000;
+const checkIntervalMs = 60 * 60 * 1000;
 
 /** The streams of a context that the tree has listed. */
 export interface ListedStreams {
@@ -29,7 +29,7 @@ interface Followed {
   /** Backups by stream name. Undefined until the disk has been read. */
   backups?: ReadonlyMap<string, VerifiedBackup>;
   overdue: ReadonlySet<string>;
-  readonly reads: OneAtATime;
+  readonly reads: CoalescingRunner;
 }
 
 /**
@@ -59,10 +59,10 @@ export class LastBackups implements Disposable {
     );
     this.owned.add(
       workspace.onDidChangeConfiguration((event) => {
-        if (event.affectsConfiguration('jetstream.backupReminderDays')) this.judgeAll();
+        if (event.affectsConfiguration('jetstream.backupReminderDays')) this.evaluateAll();
       }),
     );
-    const timer = setInterval(() => this.judgeAll(), lookMs);
+    const timer = setInterval(() => this.evaluateAll(), checkIntervalMs);
     this.owned.add({ dispose: () => clearInterval(timer) });
   }
 
@@ -87,7 +87,7 @@ export class LastBackups implements Disposable {
     const followed = this.contexts.get(context);
     if (followed === undefined) return;
     followed.listed = listed;
-    this.judge(followed);
+    this.evaluate(followed);
     // No stream is named, because the context's rows are about to be rendered anyway.
     this.emitter.fire({ context, streams: [] });
   }
@@ -125,12 +125,12 @@ export class LastBackups implements Disposable {
     const catalog = await this.sets.catalog.readSets(directories, context, { signal: this.end.signal });
     const backups = await catalog.backups();
     if (this.contexts.get(context) !== followed) return;
-    this.emitter.fire({ context, streams: this.judge(followed, backups) });
+    this.emitter.fire({ context, streams: this.evaluate(followed, backups) });
   }
 
-  private judgeAll(): void {
+  private evaluateAll(): void {
     this.reminderDays = this.settings.backupReminderDays();
-    for (const [context, followed] of this.contexts) this.emitter.fire({ context, streams: this.judge(followed) });
+    for (const [context, followed] of this.contexts) this.emitter.fire({ context, streams: this.evaluate(followed) });
   }
 
   /**
@@ -138,7 +138,7 @@ export class LastBackups implements Disposable {
    *
    * @returns The streams whose backup status changed.
    */
-  private judge(followed: Followed, backups = followed.backups): string[] {
+  private evaluate(followed: Followed, backups = followed.backups): string[] {
     if (backups === undefined) return [];
     const { backups: before, overdue: wasOverdue, listed } = followed;
     const names = listed?.names ?? [];
@@ -146,9 +146,9 @@ export class LastBackups implements Disposable {
       names.filter((name) => !listed?.notBackedUp.has(name) && this.isTooOld(latestOf(backups.get(name)))),
     );
     Object.assign(followed, { backups, overdue });
-    const isOther = (name: string) =>
+    const hasChanged = (name: string) =>
       keyOf(before?.get(name)) !== keyOf(backups.get(name)) || wasOverdue.has(name) !== overdue.has(name);
-    return names.filter(isOther);
+    return names.filter(hasChanged);
   }
 
   private isTooOld(backup: VerifiedBackup | undefined): boolean {
@@ -163,5 +163,5 @@ function keyOf(backup: VerifiedBackup | undefined): string {
 }
 
 function newlyFollowed(): Followed {
-  return { overdue: new Set(), reads: new OneAtATime() };
+  return { overdue: new Set(), reads: new CoalescingRunner() };
 }

@@ -1,14 +1,14 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { changesOfSet, OneAtATime, toBackupError, type BackupError, type SetChanges } from '../../../engine';
+import { changesOfSet, CoalescingRunner, toBackupError, type BackupError, type SetChanges } from '../../../engine';
 import type { FolderWatch } from '../folderWatch';
 import { mayConcern } from '../isWithin';
 
 /** Minimum interval before a set is checked again without a change event. The interval grows if checks are slow. */
-const againMs = 10_000;
+const recheckIntervalMs = 10_000;
 /** Maximum fraction of time spent on checks that no change event triggered. */
-const share = 1 / 50;
+const maxTimeFraction = 1 / 50;
 /** Maximum number of changed paths that are matched individually. With more, all sets count as changed. */
-const mostPaths = 200;
+const maxPaths = 200;
 
 /** Placeholder for a set that has not been checked yet. */
 export const noChanges: SetChanges = {
@@ -20,7 +20,7 @@ export const noChanges: SetChanges = {
   streamOf: () => undefined,
 };
 
-interface Looked {
+interface CheckResult {
   changes: SetChanges;
   /** Start time of the check, from `performance.now()`. The check may have missed later changes. */
   at: number;
@@ -33,12 +33,12 @@ interface Looked {
 export class SetChecks implements Disposable {
   private readonly emitter = new EventEmitter<void>();
   readonly onDidChange: Event<void> = this.emitter.event;
-  private readonly looked = new Map<string, Looked>();
+  private readonly results = new Map<string, CheckResult>();
   /** The sets of each folder, the newest first. */
   private readonly sets = new Map<string, readonly string[]>();
   /** Time of the last change event for each set. */
   private readonly changed = new Map<string, number>();
-  private readonly looks = new OneAtATime();
+  private readonly checkRunner = new CoalescingRunner();
   private roundMs = 0;
   private ended = false;
 
@@ -46,7 +46,7 @@ export class SetChecks implements Disposable {
 
   /** Returns the latest result, or undefined if the set has not been checked yet. */
   of(set: string): SetChanges | undefined {
-    return this.looked.get(set)?.changes;
+    return this.results.get(set)?.changes;
   }
 
   /** Returns whether a set is checked automatically. */
@@ -59,7 +59,7 @@ export class SetChecks implements Disposable {
    *
    * @throws BackupError If the set cannot be read.
    */
-  async look(set: string): Promise<SetChanges> {
+  async check(set: string): Promise<SetChanges> {
     const before = this.of(set);
     try {
       return await this.read(set);
@@ -71,19 +71,19 @@ export class SetChecks implements Disposable {
   /** Updates the list of a folder's sets, and schedules a check of those that may have changed. */
   follow(folder: string, sets: readonly string[]): void {
     this.sets.set(folder, sets);
-    void this.looks.run(() => this.lookAtAll());
+    void this.checkRunner.run(() => this.checkAll());
   }
 
   /** Stops checking and watching the sets of all other folders. */
   keepOnly(folders: readonly string[]): void {
-    const gone = [...this.sets.keys()].filter((folder) => !folders.includes(folder));
-    for (const folder of gone) this.sets.delete(folder);
-    if (gone.length > 0) void this.looks.run(() => this.lookAtAll());
+    const removed = [...this.sets.keys()].filter((folder) => !folders.includes(folder));
+    for (const folder of removed) this.sets.delete(folder);
+    if (removed.length > 0) void this.checkRunner.run(() => this.checkAll());
   }
 
   /** Marks the sets at these paths as changed. Without paths, marks all sets. */
   forget(paths?: readonly string[]): void {
-    const all = paths === undefined || paths.length > mostPaths;
+    const all = paths === undefined || paths.length > maxPaths;
     for (const set of [...this.sets.values()].flat()) {
       if (all || mayConcern(paths, set)) this.changed.set(set, performance.now());
     }
@@ -94,29 +94,29 @@ export class SetChecks implements Disposable {
     this.emitter.dispose();
   }
 
-  private async lookAtAll(): Promise<void> {
+  private async checkAll(): Promise<void> {
     const sets = new Set([...this.sets.values()].flat());
-    for (const set of this.looked.keys()) if (!sets.has(set)) this.drop(set);
+    for (const set of this.results.keys()) if (!sets.has(set)) this.drop(set);
     const began = performance.now();
-    let isOther = false;
+    let hasChanged = false;
     for (const set of sets) {
       if (this.ended) return;
-      const known = this.looked.get(set);
-      const since = Math.max(this.changed.get(set) ?? -Infinity, began - Math.max(againMs, this.roundMs / share));
+      const known = this.results.get(set);
+      const since = Math.max(this.changed.get(set) ?? -Infinity, began - Math.max(recheckIntervalMs, this.roundMs / maxTimeFraction));
       if (known !== undefined && known.at > since) continue;
       // The reason for a failed check is stored as the set's problem.
       await this.read(set).catch(() => undefined);
-      isOther ||= differ(known?.changes, this.of(set));
+      hasChanged ||= differ(known?.changes, this.of(set));
     }
     this.roundMs = Math.max(performance.now() - began, this.roundMs / 2);
-    if (isOther && !this.ended) this.emitter.fire();
+    if (hasChanged && !this.ended) this.emitter.fire();
   }
 
   private async read(set: string): Promise<SetChanges> {
     const at = performance.now();
     const keep = (changes: SetChanges) => {
       // A check that started later may have finished first.
-      if (at >= (this.looked.get(set)?.at ?? at)) this.looked.set(set, { changes, at });
+      if (at >= (this.results.get(set)?.at ?? at)) this.results.set(set, { changes, at });
     };
     this.watch.forgetVisits(set);
     try {
@@ -130,7 +130,7 @@ export class SetChecks implements Disposable {
   }
 
   private drop(set: string): void {
-    this.looked.delete(set);
+    this.results.delete(set);
     this.changed.delete(set);
     this.watch.forgetVisits(set);
   }
@@ -145,11 +145,11 @@ function unreadable(path: string, problem: BackupError): SetChanges {
 
 /** Returns whether two results differ. A modified file counts, because it may change the rows of the set's streams. */
 function differ(before: SetChanges | undefined, now: SetChanges | undefined): boolean {
-  return (before !== undefined && before.stamp !== now?.stamp) || told(before) !== told(now);
+  return (before !== undefined && before.stamp !== now?.stamp) || displayKeyOf(before) !== displayKeyOf(now);
 }
 
 /** Serializes everything that the set's row shows. */
-function told(changes: SetChanges | undefined): string {
+function displayKeyOf(changes: SetChanges | undefined): string {
   const { problems = [], added = [], unproved = [] } = changes ?? {};
   return JSON.stringify([problems.map(({ problem }) => problem.message), added, [...unproved]]);
 }

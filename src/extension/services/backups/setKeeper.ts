@@ -1,10 +1,10 @@
 import { Uri, workspace, type CancellationToken } from 'vscode';
 import {
-  assertFreeSet,
+  assertSetNotInUse,
   BackupError,
   copySet,
   deleteSet,
-  lookAtSets,
+  assessSetDeletion,
   messageOf,
   planPruning,
   pruneSets,
@@ -17,7 +17,7 @@ import {
   type PruneRequest,
   type RemovedSet,
   type RenameBackupResult,
-  type SetAtStake,
+  type SetDeletionImpact,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import { signalOf } from '../runs/cancellation';
@@ -25,7 +25,7 @@ import type { Runner } from '../runs/runner';
 import type { BackupSets } from './backupSets';
 
 /** The caller's part of a prune request. */
-export type PruneAsked = Pick<PruneRequest, 'folders' | 'context' | 'rule'>;
+export type PruneParameters = Pick<PruneRequest, 'folders' | 'context' | 'rule'>;
 
 /** Deletes, renames, copies and prunes backup sets, and refreshes the Backups view. */
 export class SetKeeper {
@@ -40,8 +40,8 @@ export class SetKeeper {
    *
    * @throws BackupError If a path is not a set, or a set is in use.
    */
-  async lookAt(directories: readonly string[]): Promise<SetAtStake[]> {
-    return await lookAtSets(
+  async assessDeletion(directories: readonly string[]): Promise<SetDeletionImpact[]> {
+    return await assessSetDeletion(
       directories,
       this.sets.folders().map(({ path }) => path),
       this.sets.catalog,
@@ -58,7 +58,7 @@ export class SetKeeper {
     const sets: RemovedSet[] = [];
     for (const directory of new Set(directories)) {
       try {
-        await assertFreeSet(directory);
+        await assertSetNotInUse(directory);
         sets.push({ directory, outcome: await removeFolder(directory, () => forGood) });
         await this.sets.closeFolder(directory);
       } catch (error) {
@@ -106,8 +106,8 @@ export class SetKeeper {
    *
    * @throws BackupError `cancelled`
    */
-  async plan(asked: PruneAsked, token?: CancellationToken): Promise<PrunedSet[]> {
-    return await planPruning({ ...asked, reader: this.sets.catalog }, signalOf(token));
+  async plan(parameters: PruneParameters, token?: CancellationToken): Promise<PrunedSet[]> {
+    return await planPruning({ ...parameters, reader: this.sets.catalog }, signalOf(token));
   }
 
   /**
@@ -116,7 +116,7 @@ export class SetKeeper {
    * @param mayDelete Called for a set that cannot be moved to the trash. Returns whether to delete it permanently.
    */
   async prune(
-    asked: PruneAsked,
+    parameters: PruneParameters,
     isConfirmed: (directory: string) => boolean,
     mayDelete: () => boolean | Promise<boolean>,
     token?: CancellationToken,
@@ -126,7 +126,7 @@ export class SetKeeper {
       await this.sets.closeFolder(directory);
       return outcome;
     };
-    const request = { ...asked, isConfirmed, remove, reader: this.sets.catalog, workerFile: this.workerFile };
+    const request = { ...parameters, isConfirmed, remove, reader: this.sets.catalog, workerFile: this.workerFile };
     try {
       return await this.runner.run(t('Pruning backups'), (signal) => pruneSets(request, signal), token);
     } finally {

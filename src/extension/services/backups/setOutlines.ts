@@ -1,4 +1,4 @@
-import { outlineSet, type BackupSource, type KnownSummaries, type SetSummary } from '../../../engine';
+import { outlineSet, type BackupSource, type SetSummaryCache, type SetSummary } from '../../../engine';
 
 /** Largest number of streams for which opening a set reads the files of every stream, at about 1 ms each. */
 const maxStreamsToInspect = 200;
@@ -10,7 +10,7 @@ export class SetOutlines {
   /** Keyed by summary, which is the same object until the manifest changes. The least recently used entry is first. */
   private readonly cache = new Map<SetSummary, BackupSource>();
 
-  constructor(private readonly summaries: KnownSummaries) {}
+  constructor(private readonly summaries: SetSummaryCache) {}
 
   /** Returns undefined if the path is not a large set with a readable manifest. */
   async find(path: string): Promise<BackupSource | undefined> {

@@ -1,7 +1,7 @@
 import { fileStamp, inParallel } from '../../../engine';
 
 /** Maximum number of files checked for changes concurrently. A backup can contain tens of thousands. */
-export const filesAtOnce = 16;
+export const maxConcurrentFileChecks = 16;
 
 /** The known condition of a backup, or of one stream's data in it. */
 export interface Condition {
@@ -47,5 +47,5 @@ export class Verifications {
 }
 
 async function stampsOf(files: readonly string[]): Promise<Map<string, string>> {
-  return new Map(await inParallel(files, filesAtOnce, async (file) => [file, await fileStamp(file)] as const));
+  return new Map(await inParallel(files, maxConcurrentFileChecks, async (file) => [file, await fileStamp(file)] as const));
 }

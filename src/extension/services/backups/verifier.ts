@@ -3,7 +3,7 @@ import type { CancellationToken } from 'vscode';
 import {
   knownSource,
   verifyBackup,
-  visible,
+  escapeInvisible,
   type VerifiedArchive,
   type VerifyProblem,
   type VerifyResult,
@@ -51,28 +51,28 @@ export class BackupVerifier {
   }
 
   private async rememberArchive(source: string, { path, problems }: VerifiedArchive): Promise<void> {
-    const found = faults(problems);
+    const found = withoutCancellations(problems);
     if (found.length === 0 && problems.length > 0) return;
     const files = [path, join(dirname(path), 'backup.json'), ...found.map(({ file }) => join(source, file))];
     await this.sets.verifications.remember(path, conditionOf(found), files);
   }
 
   private async rememberWhole({ source, whole, archives, problems }: VerifyResult): Promise<void> {
-    const found = faults([...archives.flatMap((archive) => archive.problems), ...problems]);
+    const found = withoutCancellations([...archives.flatMap((archive) => archive.problems), ...problems]);
     if (found.length === 0 && !whole) return;
     const files = whole ? archives.map(({ path }) => path) : found.map(({ file }) => join(source, file));
-    const outside = faults(problems)[0]?.message;
+    const outside = withoutCancellations(problems)[0]?.message;
     const condition = { ...conditionOf(found), ...(outside === undefined ? {} : { outside }) };
     await this.sets.verifications.remember(source, condition, files);
   }
 }
 
 /** Returns the actual problems, without the entries for files that were skipped because of a cancellation. */
-export function faults(problems: readonly VerifyProblem[]): VerifyProblem[] {
+export function withoutCancellations(problems: readonly VerifyProblem[]): VerifyProblem[] {
   return problems.filter(({ code }) => code !== 'cancelled');
 }
 
 function conditionOf(found: readonly VerifyProblem[]): Condition {
-  if (found.length > 0) return { state: 'damaged', reason: found.map(({ message }) => visible(message)).join('\n') };
+  if (found.length > 0) return { state: 'damaged', reason: found.map(({ message }) => escapeInvisible(message)).join('\n') };
   return verifiedCondition(Date.now());
 }

@@ -11,7 +11,7 @@ import {
   type CompareConfigurationRequest,
   type ConfigurationSource,
   type LiveComparison,
-  type LiveConfigurationOf,
+  type NamedConfiguration,
   type SourceConfiguration,
 } from '../../../engine';
 import { describeTime } from '../../ui/format';
@@ -42,12 +42,12 @@ export class Comparisons {
   async withLive(
     { context, ...rest }: ContextRequest<CompareConfigurationRequest>,
     token?: CancellationToken,
-    withDiffs = true,
+    shouldOpenDiffs = true,
   ): Promise<LiveComparison> {
     const request = { ...rest, settings: await this.resolve(context), workerFile: this.workerFile };
     const title = t('Comparing configuration with {0}', context);
     const comparison = await this.runner.run(title, (signal) => compareConfiguration(request, signal), token);
-    if (withDiffs) await this.openLive(context, comparison);
+    if (shouldOpenDiffs) await this.openLive(context, comparison);
     return comparison;
   }
 
@@ -59,7 +59,7 @@ export class Comparisons {
   async ofBackups(
     sides: Omit<CompareBackupsRequest, 'workerFile'>,
     token?: CancellationToken,
-    withDiffs = true,
+    shouldOpenDiffs = true,
   ): Promise<BackupComparison> {
     const request = { ...sides, workerFile: this.workerFile };
     const comparison = await this.runner.run(
@@ -67,7 +67,7 @@ export class Comparisons {
       (signal) => compareBackups(request, signal),
       token,
     );
-    if (withDiffs) await this.openBackups(comparison);
+    if (shouldOpenDiffs) await this.openBackups(comparison);
     return comparison;
   }
 
@@ -81,8 +81,8 @@ export class Comparisons {
       const of = { context, stream, ...(consumer === undefined ? {} : { consumer }) };
       const rightUri = liveUri(leftUri === undefined ? of : { ...of, form: leftUri }, undefined, name);
       this.live.expect(rightUri, { ...server, ...(right === undefined ? {} : { config: right.config }) });
-      const gone = right === undefined ? { rightIsEmpty: true } : {};
-      return { name, right: rightUri, ...gone, ...(leftUri === undefined ? {} : { left: leftUri }) };
+      const emptyRight = right === undefined ? { rightIsEmpty: true } : {};
+      return { name, right: rightUri, ...emptyRight, ...(leftUri === undefined ? {} : { left: leftUri }) };
     });
     const left = await titleOf(source.path, diffs.length === 1 && differing[0]?.left?.form === 'plain');
     await openDiffs(diffs, { ...(left === undefined ? {} : { left }), right: t('live in {0}', context) });
@@ -93,12 +93,12 @@ export class Comparisons {
    * appear.
    */
   private async openBackups({ left, right, pairs }: BackupComparison): Promise<void> {
-    const inSameMinute = (await sideName(left.path)) === (await sideName(right.path));
-    const ofOneContext = left.context === right.context;
+    const isSameMinute = (await sideName(left.path)) === (await sideName(right.path));
+    const isSameContext = left.context === right.context;
     const nameOf = async ({ path, context }: ConfigurationSource) =>
-      `${await sideName(path, inSameMinute)}${ofOneContext || context === undefined ? '' : ` ${t('of {0}', context)}`}`;
+      `${await sideName(path, isSameMinute)}${isSameContext || context === undefined ? '' : ` ${t('of {0}', context)}`}`;
     const sides = { left: await nameOf(left), right: await nameOf(right) };
-    const differing = pairs.filter(({ compared }) => !isAlike(compared));
+    const differing = pairs.filter(({ compared }) => !hasNoDifference(compared));
     const diffs = differing.map((pair): ConfigurationDiff => {
       const leftUri = pair.left && this.documentOf(pair.left, left.path, sides.left);
       const rightUri = pair.right && this.documentOf(pair.right, right.path, sides.right, leftUri);
@@ -122,7 +122,7 @@ export class Comparisons {
     const consumer = configuration.kind === 'consumer' ? { consumer: configuration.consumer } : {};
     const of: BackupConfiguration = { source, stream, ...consumer, ...(form === undefined ? {} : { form }) };
     const uri = backupUri(of, side, fileNameOf(configuration));
-    this.backups.keep(uri, configuration);
+    this.backups.cache(uri, configuration);
     return uri;
   }
 }
@@ -130,7 +130,7 @@ export class Comparisons {
 /**
  * Returns whether there is no difference to show, because both sides are equal or one backup does not include the item.
  */
-export function isAlike({ state }: ComparedConfiguration<string>): boolean {
+export function hasNoDifference({ state }: ComparedConfiguration<string>): boolean {
   return state === 'same' || state === 'notInLeft' || state === 'notInRight';
 }
 
@@ -165,7 +165,7 @@ async function titleOf(path: string, isFile: boolean): Promise<string | undefine
   return isFile && !isSaved ? undefined : await sideName(path);
 }
 
-function fileNameOf(named: SourceConfiguration | LiveConfigurationOf | { stream: string; consumer?: string }): string {
+function fileNameOf(named: SourceConfiguration | NamedConfiguration | { stream: string; consumer?: string }): string {
   if ('form' in named && named.form === 'plain') return basename(named.file);
   return configurationFileName(named.stream, 'consumer' in named ? named.consumer : undefined);
 }

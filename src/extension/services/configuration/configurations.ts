@@ -19,7 +19,7 @@ import type { WritePermit } from '../contexts/contextGuard';
 import type { Settings } from '../settings';
 import type { RefreshRequests } from '../refreshRequests';
 import type { Runner } from '../runs/runner';
-import type { UndoPlaces } from '../runs/undoPlaces';
+import type { UndoFolders } from '../runs/undoFolders';
 import type { ResolveSettings } from '../runs/transfers';
 import type { ContextRequest } from '../runs/contextRequest';
 
@@ -38,7 +38,7 @@ export class Configurations {
     private readonly resolve: ResolveSettings,
     private readonly backupFolder: () => string,
     private readonly workerFile: string,
-    private readonly undoPlaces: UndoPlaces,
+    private readonly undoPlaces: UndoFolders,
     private readonly settings: Settings,
   ) {}
 
@@ -97,7 +97,7 @@ export class Configurations {
    * Returns whether the user must choose a folder for saving the current configuration before the plan is applied. This
    * happens if there is no workspace or no write permission.
    */
-  async lacksUndoPlace({ context, items, sources }: ConfigurationPlan): Promise<boolean> {
+  async needsUndoFolder({ context, items, sources }: ConfigurationPlan): Promise<boolean> {
     if (!items.some(({ change }) => change.action === 'update')) return false;
     return (await this.undoPlaces.find(context, pathsOf(sources))) === undefined;
   }
@@ -118,7 +118,7 @@ export class Configurations {
   ): Promise<RestoreConfigurationResult> {
     const undoFolder =
       backupFolder === undefined
-        ? await this.undoPlaces.findOrOwn(context, pathsOf(plan.sources))
+        ? await this.undoPlaces.findOrDefault(context, pathsOf(plan.sources))
         : undoFolderOf(backupFolder, context);
     const request = { settings: await this.resolve(context), confirmed, undoFolder };
     const title = t('Applying configuration to {0}', context);

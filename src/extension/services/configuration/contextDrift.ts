@@ -5,13 +5,13 @@ import {
   configurationFileName,
   differencesOf,
   relatedStreamName,
-  Turns,
+  EventLoopYielder,
   type ConfigurationProblem,
   type ConsumerConfig,
   type FieldChange,
   type FolderContent,
   type JsonObject,
-  type ServerOfDefaults,
+  type ServerDefaults,
   type SourceConfiguration,
   type StreamConfig,
 } from '../../../engine';
@@ -33,9 +33,9 @@ export interface DriftName {
 }
 
 /** The live streams and consumers of a context, as last listed by the tree. */
-export interface ListedLive {
+export interface LiveListing {
   /** The server whose default values apply. */
-  server: ServerOfDefaults;
+  server: ServerDefaults;
   streams: ReadonlyMap<string, StreamConfig>;
   /** Streams for which no server responded, so their state is unknown. */
   missing: ReadonlySet<string>;
@@ -74,45 +74,45 @@ export function nameOfKey(key: string): DriftName {
  * a file for the same item, a file that differs takes precedence.
  */
 export async function compareDrift(
-  live: ListedLive,
+  live: LiveListing,
   folders: readonly FolderContent[],
   cache: ComparisonCache,
 ): Promise<DriftReport> {
-  const turns = new Turns();
+  const yielder = new EventLoopYielder();
   const files = new Map<string, SourceConfiguration[]>();
   for (const each of folders.flatMap(({ configurations }) => configurations)) {
-    await turns.next();
+    await yielder.yieldIfDue();
     const known = files.get(keyOf(each));
     if (known === undefined) files.set(keyOf(each), [each]);
     else known.push(each);
   }
   const states = new Map<string, DriftState>();
-  for (const { name, config } of namesOf(live)) {
+  for (const { name, config } of liveConfigurations(live)) {
     states.set(keyOf(name), stateOf(name, config, files.get(keyOf(name)) ?? [], { live, folders, cache }));
-    await turns.next();
+    await yielder.yieldIfDue();
   }
   const firstOfEach = [...files.values()].flatMap(([first]) => first ?? []);
-  const onlyInFiles = firstOfEach.filter((each) => isGone(each, live)).sort((a, b) => compareNames(keyOf(a), keyOf(b)));
+  const onlyInFiles = firstOfEach.filter((each) => isOnlyInFile(each, live)).sort((a, b) => compareNames(keyOf(a), keyOf(b)));
   const problems = folders.flatMap((each) => each.problems);
   return { states, onlyInFiles, problems, folders: folders.map(({ folder }) => folder) };
 }
 
-function* namesOf({ streams, consumers }: ListedLive): Generator<{ name: DriftName; config: JsonObject }> {
+function* liveConfigurations({ streams, consumers }: LiveListing): Generator<{ name: DriftName; config: JsonObject }> {
   for (const [stream, config] of streams) yield { name: { stream }, config };
-  for (const [stream, ofStream] of consumers) {
-    for (const [consumer, config] of ofStream) yield { name: { stream, consumer }, config };
+  for (const [stream, streamConsumers] of consumers) {
+    for (const [consumer, config] of streamConsumers) yield { name: { stream, consumer }, config };
   }
 }
 
-interface Sides {
-  live: ListedLive;
+interface ComparisonInputs {
+  live: LiveListing;
   folders: readonly FolderContent[];
   cache: ComparisonCache;
 }
 
-function stateOf(name: DriftName, config: JsonObject, files: SourceConfiguration[], sides: Sides): DriftState {
+function stateOf(name: DriftName, config: JsonObject, files: SourceConfiguration[], sides: ComparisonInputs): DriftState {
   const [first] = files;
-  if (first === undefined) return withoutUsableFile(name, sides.folders);
+  if (first === undefined) return stateWithoutUsableFile(name, sides.folders);
   for (const each of files) {
     const changes = changesOf(each, config, sides);
     if (changes.length > 0) return { kind: 'differs', file: each.file, changes };
@@ -124,7 +124,7 @@ function stateOf(name: DriftName, config: JsonObject, files: SourceConfiguration
  * Returns the differences between a file and the live configuration. Server rules are skipped if both are identical, as
  * they are after an export.
  */
-function changesOf(file: SourceConfiguration, live: JsonObject, { live: listed, cache }: Sides): FieldChange[] {
+function changesOf(file: SourceConfiguration, live: JsonObject, { live: listed, cache }: ComparisonInputs): FieldChange[] {
   const { server, streams } = listed;
   const related = streams.get(relatedStreamName(file) ?? '');
   const known = cache.get(file.config);
@@ -142,14 +142,14 @@ function changesOf(file: SourceConfiguration, live: JsonObject, { live: listed, 
 function plannedChanges(
   { kind, config }: SourceConfiguration,
   live: JsonObject,
-  server: ServerOfDefaults,
+  server: ServerDefaults,
 ): FieldChange[] {
   return changesBetween(kind, live, config, server)
     .filter(({ verdict }) => verdict !== 'ignored')
     .map((change) => ({ ...change, from: change.to, to: change.from }));
 }
 
-function withoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderContent[]): DriftState {
+function stateWithoutUsableFile({ stream, consumer }: DriftName, folders: readonly FolderContent[]): DriftState {
   const name = configurationFileName(stream, consumer);
   const unusable = folders.some(({ files }) => files.has(name));
   return unusable ? { kind: 'unreadable', file: name } : { kind: 'withoutFile' };
@@ -159,7 +159,7 @@ function withoutUsableFile({ stream, consumer }: DriftName, folders: readonly Fo
  * Returns whether the file's stream or consumer is known not to exist on the server. For a consumer of an existing
  * stream, this is known only if the stream's consumers have been listed.
  */
-function isGone(file: SourceConfiguration, { streams, missing, consumers }: ListedLive): boolean {
+function isOnlyInFile(file: SourceConfiguration, { streams, missing, consumers }: LiveListing): boolean {
   const { stream } = file;
   if (missing.has(stream)) return false;
   if (!streams.has(stream)) return true;

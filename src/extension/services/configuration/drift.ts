@@ -3,8 +3,8 @@ import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   configurationFolderOf,
   ConfigurationReader,
-  inTurns,
-  OneAtATime,
+  mapYielding,
+  CoalescingRunner,
   type AccountInfo,
   type ConsumerInfo,
   type FolderContent,
@@ -23,7 +23,7 @@ import {
   type DriftName,
   type DriftReport,
   type DriftState,
-  type ListedLive,
+  type LiveListing,
 } from './contextDrift';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
@@ -38,8 +38,8 @@ export interface DriftChange {
   folder: boolean;
 }
 
-interface Watched {
-  live: Mutable<ListedLive>;
+interface WatchedContext {
+  live: Mutable<LiveListing>;
   /** Readers by folder path. */
   readers: Map<string, ConfigurationReader>;
   contents: FolderContent[];
@@ -47,7 +47,7 @@ interface Watched {
   stale: boolean;
   cache: ComparisonCache;
   report?: DriftReport;
-  readonly updates: OneAtATime;
+  readonly updates: CoalescingRunner;
 }
 
 type Mutable<T> = {
@@ -64,9 +64,9 @@ export class Drift implements Disposable {
   private readonly emitter = this.owned.add(new EventEmitter<DriftChange>());
   readonly onDidChange: Event<DriftChange> = this.emitter.event;
   private readonly watch = this.owned.add(new FolderWatch());
-  private readonly contexts = new Map<string, Watched>();
+  private readonly contexts = new Map<string, WatchedContext>();
   private visible = true;
-  private ended = false;
+  private isDisposed = false;
 
   constructor(
     private readonly sets: Pick<BackupSets, 'folders'>,
@@ -107,7 +107,7 @@ export class Drift implements Disposable {
       consumers: new Map(consumers),
     };
     if (known === undefined) {
-      this.contexts.set(context, newlyWatched(live));
+      this.contexts.set(context, createWatchedContext(live));
     } else {
       known.live = live;
     }
@@ -153,7 +153,7 @@ export class Drift implements Disposable {
 
   /** Returns the number of streams and consumers that differ from their files, by context. */
   counts(): ReadonlyMap<string, number> {
-    const differing = ({ report }: Watched) =>
+    const differing = ({ report }: WatchedContext) =>
       [...(report?.states.values() ?? [])].filter(({ kind }) => kind === 'differs').length;
     return new Map([...this.contexts].map(([context, watched]) => [context, differing(watched)]));
   }
@@ -172,7 +172,7 @@ export class Drift implements Disposable {
   }
 
   dispose(): void {
-    this.ended = true;
+    this.isDisposed = true;
     this.contexts.clear();
     this.owned.dispose();
   }
@@ -197,8 +197,8 @@ export class Drift implements Disposable {
     }
   }
 
-  private async compare(context: string, watched: Watched): Promise<void> {
-    if (this.ended) return;
+  private async compare(context: string, watched: WatchedContext): Promise<void> {
+    if (this.isDisposed) return;
     if (watched.stale) {
       watched.stale = false;
       watched.contents = await this.read(context, watched);
@@ -213,7 +213,7 @@ export class Drift implements Disposable {
     if (names.length > 0 || folder) this.emitter.fire({ context, names, folder });
   }
 
-  private async read(context: string, { readers }: Watched): Promise<FolderContent[]> {
+  private async read(context: string, { readers }: WatchedContext): Promise<FolderContent[]> {
     this.watch.watch([...this.contexts.keys()].flatMap((each) => this.foldersOf(each)));
     const folders = this.foldersOf(context);
     const contents: FolderContent[] = [];
@@ -228,22 +228,22 @@ export class Drift implements Disposable {
   }
 }
 
-function newlyWatched(live: Watched['live']): Watched {
+function createWatchedContext(live: WatchedContext['live']): WatchedContext {
   const cache: ComparisonCache = new WeakMap();
-  return { live, cache, readers: new Map(), contents: [], stale: true, updates: new OneAtATime() };
+  return { live, cache, readers: new Map(), contents: [], stale: true, updates: new CoalescingRunner() };
 }
 
 async function changedNames(before: DriftReport | undefined, after: DriftReport | undefined): Promise<DriftName[]> {
-  const [gone, present] = [before, after].map((report) => new Set(report?.onlyInFiles.map(keyOf)));
+  const [previous, current] = [before, after].map((report) => new Set(report?.onlyInFiles.map(keyOf)));
   const keys = new Set<string>();
-  for (const some of [before?.states.keys(), after?.states.keys(), gone, present]) {
-    await inTurns(some ?? [], (key) => {
+  for (const some of [before?.states.keys(), after?.states.keys(), previous, current]) {
+    await mapYielding(some ?? [], (key) => {
       const isSame =
-        isSameState(before?.states.get(key), after?.states.get(key)) && gone?.has(key) === present?.has(key);
+        isSameState(before?.states.get(key), after?.states.get(key)) && previous?.has(key) === current?.has(key);
       if (!isSame) keys.add(key);
     });
   }
-  return await inTurns(keys, nameOfKey);
+  return await mapYielding(keys, nameOfKey);
 }
 
 /**

@@ -16,12 +16,12 @@ export interface ContextOfFile {
 }
 
 /** Kinds of backups that contain data. Their files must not be modified. */
-const savedKinds: ReadonlySet<ListedBackup['kind']> = new Set(['set', 'streamFolder', 'accountFolder', 'flatFolder']);
+const dataBackupKinds: ReadonlySet<ListedBackup['kind']> = new Set(['set', 'streamFolder', 'accountFolder', 'flatFolder']);
 
 /**
  * Matches the folders directly inside a context's folder: the configuration files kept in Git, or a dated backup set.
  */
-const belowContext = /^(config|\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ)$/;
+const contextSubfolderPattern = /^(config|\d{4}-\d\d-\d\dT\d\d-\d\d-\d\dZ)$/;
 
 /**
  * Determines the context that a configuration file belongs to. For a file in a backup set, it is the context that was
@@ -62,10 +62,10 @@ export class FileContexts implements Disposable {
     }
     if (isBackup) return { isBackup: true, ...(selected === undefined ? {} : { context: selected }) };
     for (const folder of this.sets.folders()) {
-      const [first = '', second = ''] = partsInside(folder.path, path);
-      const context = names.find((name) => isOfContext(path, folder.path, name));
+      const [first = '', second = ''] = relativeSegments(folder.path, path);
+      const context = names.find((name) => isInContextFolder(path, folder.path, name));
       if (context !== undefined) return { context };
-      if (first !== '' && belowContext.test(second)) return { missing: first };
+      if (first !== '' && contextSubfolderPattern.test(second)) return { missing: first };
     }
     return selected === undefined ? {} : { context: selected };
   }
@@ -75,14 +75,14 @@ export class FileContexts implements Disposable {
     if (!workspace.isTrusted) return undefined;
     const { entries } = await this.contexts.list();
     const names = entries.map(({ name }) => name);
-    return names.find((name) => this.sets.folders().some((folder) => isOfContext(path, folder.path, name)));
+    return names.find((name) => this.sets.folders().some((folder) => isInContextFolder(path, folder.path, name)));
   }
 
   /**
    * Returns whether a file is part of a backup: either a set with any name in any location, or another backup shown in
    * the Backups view.
    */
-  async isSaved(path: string): Promise<boolean> {
+  async isInBackup(path: string): Promise<boolean> {
     return (await knownSource(path)).set !== undefined || (await this.backupOf(path)) !== undefined;
   }
 
@@ -92,11 +92,11 @@ export class FileContexts implements Disposable {
    */
   private async backupOf(path: string): Promise<ListedBackup | undefined> {
     for (const folder of this.sets.folders()) {
-      const parts = partsInside(folder.path, path);
+      const parts = relativeSegments(folder.path, path);
       // Files kept in Git are never in a set, so listing the sets is unnecessary.
       if (parts.length === 0 || (parts.length === 3 && parts[1] === 'config')) continue;
       const listed = await this.sets.list(folder.path);
-      const backup = listed.find((each) => savedKinds.has(each.kind) && partsInside(each.path, path).length > 0);
+      const backup = listed.find((each) => dataBackupKinds.has(each.kind) && relativeSegments(each.path, path).length > 0);
       if (backup !== undefined) return backup;
     }
     return undefined;
@@ -108,12 +108,12 @@ export class FileContexts implements Disposable {
 }
 
 /** Returns whether a path is a context's backup folder or is inside it. */
-function isOfContext(path: string, backupFolder: string, context: string): boolean {
-  return partsInside(backupFolder, path)[0] === contextFolderName(context);
+function isInContextFolder(path: string, backupFolder: string, context: string): boolean {
+  return relativeSegments(backupFolder, path)[0] === contextFolderName(context);
 }
 
 /** Returns the path segments from `folder` to `path`, or an empty array if the path is not inside the folder. */
-function partsInside(folder: string, path: string): string[] {
+function relativeSegments(folder: string, path: string): string[] {
   const below = relative(folder, path);
   return below === '' || below.startsWith('..') || isAbsolute(below) ? [] : below.split(sep);
 }

@@ -1,11 +1,11 @@
 import {
   isBackupError,
   type AccountInfo,
-  type FirstStreams,
+  type FirstStreamPage,
   type JetStreamApi,
   type StreamListing,
 } from '../../../engine';
-import { Pace } from './pace';
+import { DutyCycleThrottle } from './dutyCycleThrottle';
 
 /** The result of reading an account. The server may deny one part and allow the other. */
 export interface AccountReading {
@@ -22,12 +22,12 @@ export interface AccountReading {
  * response has changed.
  */
 export class AccountReader {
-  private readonly pace = new Pace();
-  private readonly account = unlessRefused<AccountInfo>();
-  private readonly listing = unlessRefused<StreamListing>();
-  private lastUse: string | undefined;
+  private readonly pace = new DutyCycleThrottle();
+  private readonly account = stopAfterPermissionDenied<AccountInfo>();
+  private readonly listing = stopAfterPermissionDenied<StreamListing>();
+  private lastUsage: string | undefined;
   /** Whether there is a change that no listing reflects yet. */
-  private isBehind = false;
+  private isListingStale = false;
   private failed: PromiseRejectedResult | undefined;
 
   /**
@@ -35,30 +35,30 @@ export class AccountReader {
    *
    * @param onFirst Receives the first streams of a long listing.
    */
-  async read(api: JetStreamApi, onFirst?: (first: FirstStreams) => void): Promise<Required<AccountReading>> {
+  async read(api: JetStreamApi, onFirst?: (first: FirstStreamPage) => void): Promise<Required<AccountReading>> {
     const [account, listing] = await Promise.all([this.account(() => api.accountInfo()), this.list(api, onFirst)]);
-    this.lastUse = useOf(account);
+    this.lastUsage = usageFingerprintOf(account);
     return { account, listing };
   }
 
   /**
    * Refreshes the account info, and the stream listing if it is due.
    *
-   * @param told Whether the servers sent an advisory that streams changed.
+   * @param hasAdvisory Whether the servers sent an advisory that streams changed.
    */
-  async readAgain(api: JetStreamApi, told: boolean): Promise<AccountReading> {
+  async refresh(api: JetStreamApi, hasAdvisory: boolean): Promise<AccountReading> {
     const account = await this.account(() => api.accountInfo());
-    const use = useOf(account);
-    this.isBehind ||= told || use === undefined || use !== this.lastUse;
-    this.lastUse = use;
-    if (this.pace.isDue(this.isBehind)) return { account, listing: await this.list(api) };
+    const usage = usageFingerprintOf(account);
+    this.isListingStale ||= hasAdvisory || usage === undefined || usage !== this.lastUsage;
+    this.lastUsage = usage;
+    if (this.pace.isDue(this.isListingStale)) return { account, listing: await this.list(api) };
     return this.failed === undefined ? { account } : { account, listing: this.failed };
   }
 
-  private async list(api: JetStreamApi, onFirst?: (first: FirstStreams) => void) {
-    const listing = await this.pace.spend(() => this.listing(() => api.listStreams(onFirst)));
+  private async list(api: JetStreamApi, onFirst?: (first: FirstStreamPage) => void) {
+    const listing = await this.pace.measure(() => this.listing(() => api.listStreams(onFirst)));
     this.failed = listing.status === 'rejected' ? listing : undefined;
-    this.isBehind = this.failed !== undefined;
+    this.isListingStale = this.failed !== undefined;
     return listing;
   }
 }
@@ -67,13 +67,13 @@ export class AccountReader {
  * Returns a function that sends a request on every call until permission is denied. From then on it returns that
  * failure, because the server would log each attempt.
  */
-function unlessRefused<T>(): (ask: () => Promise<T>) => Promise<PromiseSettledResult<T>> {
-  let refused: PromiseRejectedResult | undefined;
-  return async (ask) => {
-    if (refused !== undefined) return refused;
-    const [result] = await Promise.allSettled([ask()]);
+function stopAfterPermissionDenied<T>(): (request: () => Promise<T>) => Promise<PromiseSettledResult<T>> {
+  let denied: PromiseRejectedResult | undefined;
+  return async (request) => {
+    if (denied !== undefined) return denied;
+    const [result] = await Promise.allSettled([request()]);
     if (result.status === 'rejected' && isBackupError(result.reason) && result.reason.code === 'permissionDenied')
-      refused = result;
+      denied = result;
     return result;
   };
 }
@@ -82,7 +82,7 @@ function unlessRefused<T>(): (ask: () => Promise<T>) => Promise<PromiseSettledRe
  * Returns a fingerprint of the account's usage, which changes with its streams and messages. Undefined if the account
  * info could not be read.
  */
-function useOf(account: PromiseSettledResult<AccountInfo>): string | undefined {
+function usageFingerprintOf(account: PromiseSettledResult<AccountInfo>): string | undefined {
   if (account.status === 'rejected') return undefined;
   const { memory, storage, streams, consumers } = account.value;
   return [memory, storage, streams, consumers].join(' ');

@@ -14,7 +14,7 @@ export interface ConnectionChange {
 }
 
 /** Time in milliseconds that an unused connection stays open. */
-const idleMs = 5 * 60_000;
+const idleTimeoutMs = 5 * 60_000;
 
 /**
  * Manages one shared connection per context. A connection opens on first use and closes when it is idle, when its
@@ -43,13 +43,13 @@ export class Connections implements Disposable {
   }
 
   /**
-   * Runs a request against a context's server, and repeats it if the context changes while it is in progress. `ask`
+   * Runs a request against a context's server, and repeats it if the context changes while it is in progress. `request`
    * must therefore not modify anything on the server.
    *
-   * @throws BackupError if the server is unreachable, and anything that `ask` throws.
+   * @throws BackupError if the server is unreachable, and anything that `request` throws.
    */
-  async use<T>(context: string, ask: (api: JetStreamApi) => Promise<T>): Promise<T> {
-    return await this.askAsItIs(context, ask, () => undefined);
+  async use<T>(context: string, request: (api: JetStreamApi) => Promise<T>): Promise<T> {
+    return await this.runRequest(context, request, () => undefined);
   }
 
   /**
@@ -58,18 +58,18 @@ export class Connections implements Disposable {
    *
    * @throws BackupError as for {@link use}, and `protectedContext`.
    */
-  async useUnasked<T>(context: string, ask: (api: JetStreamApi) => Promise<T>): Promise<T> {
-    return await this.askAsItIs(context, ask, () => this.assertUnasked(context));
+  async useAutomatically<T>(context: string, request: (api: JetStreamApi) => Promise<T>): Promise<T> {
+    return await this.runRequest(context, request, () => this.assertCanAutoConnect(context));
   }
 
   /**
-   * Like {@link useUnasked}, for background refreshes that the user is not waiting for. If a connection has to be
+   * Like {@link useAutomatically}, for background refreshes that the user is not waiting for. If a connection has to be
    * opened, the `connecting` state is not reported.
    *
-   * @throws BackupError as for {@link useUnasked}.
+   * @throws BackupError as for {@link useAutomatically}.
    */
-  async useQuietly<T>(context: string, ask: (api: JetStreamApi) => Promise<T>): Promise<T> {
-    return await this.askAsItIs(context, ask, () => this.assertUnasked(context), true);
+  async useInBackground<T>(context: string, request: (api: JetStreamApi) => Promise<T>): Promise<T> {
+    return await this.runRequest(context, request, () => this.assertCanAutoConnect(context), true);
   }
 
   /**
@@ -90,9 +90,9 @@ export class Connections implements Disposable {
     this.owned.dispose();
   }
 
-  private assertUnasked(context: string): void {
+  private assertCanAutoConnect(context: string): void {
     const { kind } = this.stateOf(context);
-    if ((kind !== 'closed' && kind !== 'failed') || this.guard.mayConnectUnasked(context)) return;
+    if ((kind !== 'closed' && kind !== 'failed') || this.guard.canAutoConnect(context)) return;
     const text = t(
       'Context "{0}": protected contexts do not connect automatically. Choose Connect in the Contexts view.',
       context,
@@ -105,9 +105,9 @@ export class Connections implements Disposable {
    *
    * @param check Throws if opening a connection is not currently allowed.
    */
-  private async askAsItIs<T>(
+  private async runRequest<T>(
     context: string,
-    ask: (api: JetStreamApi) => Promise<T>,
+    request: (api: JetStreamApi) => Promise<T>,
     check: () => void,
     quietly = false,
   ): Promise<T> {
@@ -118,7 +118,7 @@ export class Connections implements Disposable {
       for (;;) {
         const { timesClosed } = shared;
         try {
-          return await ask(await shared.api(quietly));
+          return await request(await shared.api(quietly));
         } catch (error) {
           if (shared.timesClosed === timesClosed || this.isDisposed) throw error;
           check();
@@ -138,8 +138,8 @@ export class Connections implements Disposable {
     if (shared === undefined) {
       shared = new SharedConnection({
         settings: (signal) => this.contexts.settingsOf(context, signal),
-        idleMs,
-        onState: (state, before) => this.tell({ context, state, before }),
+        idleMs: idleTimeoutMs,
+        onState: (state, before) => this.reportStateChange({ context, state, before }),
         onRefused: (error) => this.log.warn(error.message),
       });
       this.shared.set(context, shared);
@@ -147,7 +147,7 @@ export class Connections implements Disposable {
     return shared;
   }
 
-  private tell(change: ConnectionChange): void {
+  private reportStateChange(change: ConnectionChange): void {
     const { context, state } = change;
     const problem = 'error' in state ? state.error.message : undefined;
     if ('error' in state && problem !== this.problems.get(context))

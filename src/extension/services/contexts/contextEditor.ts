@@ -1,12 +1,12 @@
 import type { ContextFile } from '../../../engine';
 import type { Contexts } from './contexts';
-import type { KeptSecrets } from './secrets';
+import type { StoredSecrets } from './secrets';
 
 /** Options for saving a context, including the secrets that are not stored in its file. */
 export interface SaveContextOptions {
   mustBeNew?: boolean;
   /** Secrets that replace those in VS Code's secret storage. If omitted, the stored secrets are unchanged. */
-  kept?: KeptSecrets;
+  kept?: StoredSecrets;
 }
 
 /**
@@ -26,7 +26,7 @@ export class ContextEditor {
    *
    * @param file The context file that is being edited.
    */
-  keptSecrets(name: string, file: ContextFile): Promise<KeptSecrets> {
+  storedSecrets(name: string, file: ContextFile): Promise<StoredSecrets> {
     return this.contexts.secrets.of(this.contexts.store.path(name), file);
   }
 

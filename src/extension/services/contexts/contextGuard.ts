@@ -30,19 +30,19 @@ export class ContextGuard implements Disposable {
   constructor(private readonly settings: Settings) {
     this.owned.add(
       workspace.onDidChangeConfiguration((change) => {
-        const own = ['jetstream.protectedContexts', 'jetstream.readOnlyContexts'];
-        if (own.some((setting) => change.affectsConfiguration(setting))) this.changes.fire();
+        const guardSettings = ['jetstream.protectedContexts', 'jetstream.readOnlyContexts'];
+        if (guardSettings.some((setting) => change.affectsConfiguration(setting))) this.changes.fire();
       }),
     );
   }
 
   protectionOf(context: string): Protection {
-    if (matchesOne(this.settings.readOnlyContexts(), context)) return 'readOnly';
-    return matchesOne(this.settings.protectedContexts(), context) ? 'protected' : 'none';
+    if (matchesAny(this.settings.readOnlyContexts(), context)) return 'readOnly';
+    return matchesAny(this.settings.protectedContexts(), context) ? 'protected' : 'none';
   }
 
   /** Returns whether a connection may be opened without the user requesting it. */
-  mayConnectUnasked(context: string): boolean {
+  canAutoConnect(context: string): boolean {
     return this.protectionOf(context) === 'none';
   }
 
@@ -75,7 +75,7 @@ export class ContextGuard implements Disposable {
  * Returns whether any pattern matches the context name, where `*` matches any text. Matching ignores case, as do some
  * of the file systems that contexts are read from.
  */
-function matchesOne(patterns: readonly string[], context: string): boolean {
+function matchesAny(patterns: readonly string[], context: string): boolean {
   return patterns.some((pattern) => {
     const parts = pattern.split('*').map((part) => part.replace(/[.*+?^${}()|[\]\\]/g, '\\$&'));
     return new RegExp(`^${parts.join('.*')}$`, 'isu').test(context);

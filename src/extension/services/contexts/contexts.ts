@@ -29,7 +29,7 @@ export interface ContextList {
 export interface ContextsChange {
   names: ReadonlySet<string>;
   /** The subset of `names` that was removed. */
-  gone: readonly string[];
+  removed: readonly string[];
 }
 
 /**
@@ -90,7 +90,7 @@ export class Contexts implements Disposable {
 
   /** Notifies listeners of a change to a context that is not reflected in its file. */
   announce(name: string): void {
-    this.changes.fire({ names: new Set([name]), gone: [] });
+    this.changes.fire({ names: new Set([name]), removed: [] });
   }
 
   /**
@@ -113,8 +113,8 @@ export class Contexts implements Disposable {
    * must not run external programs, which might prompt the user. An unreadable context qualifies, so that connecting
    * reports the error.
    */
-  async mayConnectUnasked(name: string): Promise<boolean> {
-    if (!this.guard.mayConnectUnasked(name)) return false;
+  async canAutoConnect(name: string): Promise<boolean> {
+    if (!this.guard.canAutoConnect(name)) return false;
     const programs = await this.completeFile(name).then(contextPrograms, () => []);
     return programs.length === 0;
   }
@@ -139,17 +139,17 @@ export class Contexts implements Disposable {
   }
 
   private async read(): Promise<ContextList> {
-    this.renewWatch();
+    this.refreshWatch();
     const before = this.known;
     // Clear the cache first, because it is no longer valid if the read fails.
     this.known = undefined;
     const [entries, selected] = await Promise.all([this.store.list(), this.store.selected()]);
     this.known = { entries, ...(selected === undefined ? {} : { selected }) };
     if (entries.some(({ file }) => file !== undefined)) completeStep('context');
-    const names = differing(before?.entries ?? [], entries);
+    const names = changedNames(before?.entries ?? [], entries);
     if (before !== undefined && (names.size > 0 || before.selected !== selected)) {
       const present = new Set(entries.map((entry) => entry.name));
-      this.changes.fire({ names, gone: [...names].filter((name) => !present.has(name)) });
+      this.changes.fire({ names, removed: [...names].filter((name) => !present.has(name)) });
     }
     return this.known;
   }
@@ -158,7 +158,7 @@ export class Contexts implements Disposable {
    * Restarts watching the context folder. VS Code starts its watchers asynchronously, so the visits catch changes that
    * happen right after the read.
    */
-  private renewWatch(): void {
+  private refreshWatch(): void {
     if (this.isDisposed) return;
     this.watch.watch([this.store.root]);
     this.watch.forgetVisits();
@@ -166,7 +166,7 @@ export class Contexts implements Disposable {
   }
 }
 
-function differing(before: readonly ContextEntry[], after: readonly ContextEntry[]): Set<string> {
+function changedNames(before: readonly ContextEntry[], after: readonly ContextEntry[]): Set<string> {
   const old = new Map(before.map((entry) => [entry.name, contentOf(entry)]));
   const names = new Set<string>();
   for (const entry of after) {

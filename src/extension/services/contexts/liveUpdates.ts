@@ -1,6 +1,6 @@
 import { window, workspace, type Disposable } from 'vscode';
 import {
-  hearStreams,
+  subscribeToStreamAdvisories,
   messageOf,
   toBackupError,
   type BackupError,
@@ -13,27 +13,27 @@ import { Disposables } from '../disposables';
 import type { Settings } from '../settings';
 import type { Connections } from './connections';
 import type { Contexts } from './contexts';
-import { isServerAway } from './isServerAway';
-import { largestShare } from './pace';
+import { isServerUnreachable } from './isServerUnreachable';
+import { maxDutyCycle } from './dutyCycleThrottle';
 import type { ConnectionState } from './sharedConnection';
 
 /** Time in milliseconds without focus after which the window is considered idle. */
-const awayMs = 2 * 60_000;
+const windowIdleDelayMs = 2 * 60_000;
 /** Debounce delay in milliseconds, long enough to cover the burst of advisories that one change causes. */
-const settleMs = 250;
+const debounceDelayMs = 250;
 
 /** Maximum backoff delay in milliseconds after failed refreshes. */
-const longestWaitMs = 15_000;
+const maxBackoffMs = 15_000;
 
 /**
  * Refreshes the displayed data of a context.
  *
- * @param told Whether the servers sent an advisory that streams changed.
+ * @param hasAdvisory Whether the servers sent an advisory that streams changed.
  */
-export type Update = (api: JetStreamApi, told: boolean) => Promise<void>;
+export type RefreshCallback = (api: JetStreamApi, hasAdvisory: boolean) => Promise<void>;
 
 /** Receives the error when a context could not be refreshed. */
-export type Missed = (error: BackupError) => void;
+export type RefreshErrorCallback = (error: BackupError) => void;
 
 /**
  * Refreshes the open items of a view every few seconds and whenever the servers send a change advisory. Pauses while
@@ -42,10 +42,10 @@ export type Missed = (error: BackupError) => void;
  */
 export class LiveUpdates implements Disposable {
   private readonly owned = new Disposables();
-  private readonly followed = new Set<Followed>();
+  private readonly pollers = new Set<ContextPoller>();
   private visible = true;
-  private away = false;
-  private leaving: NodeJS.Timeout | undefined;
+  private isWindowIdle = false;
+  private idleTimer: NodeJS.Timeout | undefined;
 
   constructor(
     private readonly contexts: Contexts,
@@ -64,84 +64,84 @@ export class LiveUpdates implements Disposable {
   }
 
   /** Starts refreshing a context after the first interval, until the result is disposed. */
-  follow(context: string, update: Update, missed: Missed = () => undefined): Disposable {
-    const followed = new Followed(this.connections, {
+  follow(context: string, update: RefreshCallback, missed: RefreshErrorCallback = () => undefined): Disposable {
+    const followed = new ContextPoller(this.connections, {
       context,
       update,
-      intervalMs: () => (this.visible && !this.away ? this.settings.liveRefreshSeconds() * 1000 : 0),
+      intervalMs: () => (this.visible && !this.isWindowIdle ? this.settings.liveRefreshSeconds() * 1000 : 0),
       mayConnect: (state) => this.mayConnect(context, state),
       missed,
       onError: (error) => this.log.debug(t('refreshing context {0}: {1}', context, messageOf(error))),
     });
-    this.followed.add(followed);
+    this.pollers.add(followed);
     followed.schedule();
     return {
       dispose: () => {
-        this.followed.delete(followed);
+        this.pollers.delete(followed);
         followed.dispose();
       },
     };
   }
 
   /** Sets whether the view that shows the refreshed contexts is visible. */
-  show(visible: boolean): void {
+  setVisible(visible: boolean): void {
     if (this.visible === visible) return;
     this.visible = visible;
     this.wake();
   }
 
   dispose(): void {
-    clearTimeout(this.leaving);
-    for (const followed of this.followed) followed.dispose();
-    this.followed.clear();
+    clearTimeout(this.idleTimer);
+    for (const followed of this.pollers) followed.dispose();
+    this.pollers.clear();
     this.owned.dispose();
   }
 
   private focusChanged(focused: boolean): void {
-    clearTimeout(this.leaving);
-    if (!focused) this.leaving = setTimeout(() => (this.away = true), awayMs);
-    if (!focused || !this.away) return;
-    this.away = false;
+    clearTimeout(this.idleTimer);
+    if (!focused) this.idleTimer = setTimeout(() => (this.isWindowIdle = true), windowIdleDelayMs);
+    if (!focused || !this.isWindowIdle) return;
+    this.isWindowIdle = false;
     this.wake();
   }
 
   private wake(): void {
-    for (const followed of this.followed) followed.schedule(true);
+    for (const followed of this.pollers) followed.schedule(true);
   }
 
   private async mayConnect(context: string, state: ConnectionState): Promise<boolean> {
     if (state.kind === 'connected') return true;
     if (state.kind === 'connecting' || state.kind === 'disconnected') return false;
-    if (state.kind === 'failed' && !isServerAway(state.error)) return false;
-    return await this.contexts.mayConnectUnasked(context);
+    if (state.kind === 'failed' && !isServerUnreachable(state.error)) return false;
+    return await this.contexts.canAutoConnect(context);
   }
 }
 
-interface FollowedOptions {
+interface ContextPollerOptions {
   context: string;
-  update: Update;
+  update: RefreshCallback;
   /** Returns the refresh interval in milliseconds, or 0 while refreshing is paused. */
   intervalMs: () => number;
   mayConnect: (state: ConnectionState) => Promise<boolean>;
-  missed: Missed;
+  missed: RefreshErrorCallback;
   onError: (error: unknown) => void;
 }
 
 /** Refreshes one context repeatedly, never concurrently. */
-class Followed implements Disposable {
+class ContextPoller implements Disposable {
   private timer: NodeJS.Timeout | undefined;
-  private running = false;
-  private ended = false;
+  private isRunning = false;
+  private isDisposed = false;
   /** Whether advisories have arrived since the last refresh. */
-  private told = false;
+  private hasAdvisory = false;
   /** Duration of the last refresh in milliseconds. `failures` counts the failures since the last success. */
-  private took = 0;
+  private lastDurationMs = 0;
   private failures = 0;
-  private heard: { connection: ServerConnection; end: () => void } | undefined;
+  private subscription: { connection: ServerConnection; end: () => void } | undefined;
 
   constructor(
     private readonly connections: Connections,
-    private readonly options: FollowedOptions,
+    private readonly options: ContextPollerOptions,
   ) {}
 
   /**
@@ -152,59 +152,59 @@ class Followed implements Disposable {
   schedule(soon = false): void {
     clearTimeout(this.timer);
     const interval = this.options.intervalMs();
-    if (this.ended || this.running || interval === 0) return;
-    const soonest = Math.max(settleMs, this.took / largestShare);
-    const wait = soon ? Math.min(soonest, interval) : interval * 2 ** this.failures;
-    this.timer = setTimeout(() => void this.run(), Math.min(wait, Math.max(interval, longestWaitMs)));
+    if (this.isDisposed || this.isRunning || interval === 0) return;
+    const minDelayMs = Math.max(debounceDelayMs, this.lastDurationMs / maxDutyCycle);
+    const wait = soon ? Math.min(minDelayMs, interval) : interval * 2 ** this.failures;
+    this.timer = setTimeout(() => void this.run(), Math.min(wait, Math.max(interval, maxBackoffMs)));
   }
 
   dispose(): void {
-    this.ended = true;
+    this.isDisposed = true;
     clearTimeout(this.timer);
-    this.heard?.end();
+    this.subscription?.end();
   }
 
   private async run(): Promise<void> {
     const { context, mayConnect, missed, onError } = this.options;
-    this.running = true;
-    const began = performance.now();
+    this.isRunning = true;
+    const startTime = performance.now();
     let wasRead = false;
     try {
       const state = this.connections.stateOf(context);
       if (await mayConnect(state)) {
-        await this.connections.useQuietly(context, (api) => this.read(api));
+        await this.connections.useInBackground(context, (api) => this.read(api));
         wasRead = true;
-      } else if ('error' in state && !this.ended) {
+      } else if ('error' in state && !this.isDisposed) {
         missed(state.error);
       }
       this.failures = 0;
     } catch (error) {
       this.failures += 1;
       onError(error);
-      if (!this.ended) missed(toBackupError(error));
+      if (!this.isDisposed) missed(toBackupError(error));
     } finally {
-      this.running = false;
-      this.took = performance.now() - began;
+      this.isRunning = false;
+      this.lastDurationMs = performance.now() - startTime;
       // Advisories received before the server became unreachable wait until it is back.
-      this.schedule(this.told && wasRead);
+      this.schedule(this.hasAdvisory && wasRead);
     }
   }
 
   private async read(api: JetStreamApi): Promise<void> {
-    if (this.ended) return;
-    this.hear(api.connection);
-    const { told } = this;
-    this.told = false;
-    await this.options.update(api, told);
+    if (this.isDisposed) return;
+    this.subscribe(api.connection);
+    const { hasAdvisory } = this;
+    this.hasAdvisory = false;
+    await this.options.update(api, hasAdvisory);
   }
 
-  private hear(connection: ServerConnection): void {
-    if (this.heard?.connection === connection) return;
-    const end = hearStreams(connection, () => {
-      if (this.told) return;
-      this.told = true;
+  private subscribe(connection: ServerConnection): void {
+    if (this.subscription?.connection === connection) return;
+    const end = subscribeToStreamAdvisories(connection, () => {
+      if (this.hasAdvisory) return;
+      this.hasAdvisory = true;
       this.schedule(true);
     });
-    this.heard = { connection, end };
+    this.subscription = { connection, end };
   }
 }

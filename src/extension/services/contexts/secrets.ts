@@ -5,14 +5,14 @@ import { t } from '../../ui/l10n';
 /** Context fields that can be stored in VS Code's secret storage instead of the context file. */
 export const secretFields = ['password', 'token', 'user_seed'] as const;
 
-export type KeptSecrets = Partial<Record<(typeof secretFields)[number], string>>;
+export type StoredSecrets = Partial<Record<(typeof secretFields)[number], string>>;
 
 const keyPrefix = 'context:';
 
 /** The stored record: the secrets, and the identity of the context file at the time they were entered. */
-interface Kept {
+interface SecretRecord {
   of: string;
-  secrets: KeptSecrets;
+  secrets: StoredSecrets;
 }
 
 /**
@@ -36,8 +36,8 @@ export class ContextSecrets {
     });
   }
 
-  async save(path: string, file: ContextFile, secrets: KeptSecrets): Promise<void> {
-    const kept: Kept = { of: identityOf(file), secrets };
+  async save(path: string, file: ContextFile, secrets: StoredSecrets): Promise<void> {
+    const kept: SecretRecord = { of: identityOf(file), secrets };
     const text = JSON.stringify(kept);
     this.seen.set(keyOf(path), text);
     await this.storage.store(keyOf(path), text);
@@ -53,11 +53,11 @@ export class ContextSecrets {
    * the one that a secret was entered for, the secret is empty. Otherwise, saving the form unchanged would send it to a
    * different server.
    */
-  async of(path: string, file: ContextFile): Promise<KeptSecrets> {
+  async of(path: string, file: ContextFile): Promise<StoredSecrets> {
     const kept = await this.read(path);
     if (kept === undefined) return {};
     const isSame = kept.of === identityOf(file);
-    return Object.fromEntries(lackedBy(file, kept).map((field) => [field, isSame ? kept.secrets[field] : '']));
+    return Object.fromEntries(fieldsMissingFrom(file, kept).map((field) => [field, isSame ? kept.secrets[field] : '']));
   }
 
   /**
@@ -68,7 +68,7 @@ export class ContextSecrets {
   async complete(name: string, path: string, file: ContextFile): Promise<ContextFile> {
     const kept = await this.read(path);
     if (kept === undefined) return file;
-    const missing = lackedBy(file, kept);
+    const missing = fieldsMissingFrom(file, kept);
     if (missing.length === 0) return file;
     if (kept.of !== identityOf(file)) {
       const message = t(
@@ -83,18 +83,18 @@ export class ContextSecrets {
     return { ...file, ...Object.fromEntries(missing.map((field) => [field, kept.secrets[field]])) };
   }
 
-  private async read(path: string): Promise<Kept | undefined> {
+  private async read(path: string): Promise<SecretRecord | undefined> {
     const text = await this.storage.get(keyOf(path));
     this.seen.set(keyOf(path), text);
     if (text === undefined) return undefined;
-    const kept = parseJson(text) as unknown as Kept;
+    const kept = parseJson(text) as unknown as SecretRecord;
     rememberSecrets(Object.values(kept.secrets));
     return kept;
   }
 }
 
 /** Returns the stored secret fields that the file does not set. Values in the file take precedence. */
-function lackedBy(file: ContextFile, { secrets }: Kept): (keyof KeptSecrets)[] {
+function fieldsMissingFrom(file: ContextFile, { secrets }: SecretRecord): (keyof StoredSecrets)[] {
   return secretFields.filter((field) => secrets[field] !== undefined && !file[field]);
 }
 

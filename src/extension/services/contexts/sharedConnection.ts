@@ -40,23 +40,23 @@ export class SharedConnection {
   timesClosed = 0;
   private opening: Promise<ServerConnection> | undefined;
   /** API client for the current connection. It is reset on reconnect, because a different server may respond. */
-  private asked: Promise<JetStreamApi> | undefined;
+  private apiPromise: Promise<JetStreamApi> | undefined;
   private life = new AbortController();
   private uses = 0;
-  private idle: NodeJS.Timeout | undefined;
+  private idleTimer: NodeJS.Timeout | undefined;
 
   constructor(private readonly options: SharedConnectionOptions) {}
 
   /** Keeps an open connection open until the returned function is called. Does not open a connection. */
   hold(): () => void {
     this.uses += 1;
-    clearTimeout(this.idle);
-    let held = true;
+    clearTimeout(this.idleTimer);
+    let isHeld = true;
     return () => {
-      if (!held) return;
-      held = false;
+      if (!isHeld) return;
+      isHeld = false;
       this.uses -= 1;
-      if (this.uses === 0) this.idle = setTimeout(() => void this.close(), this.options.idleMs);
+      if (this.uses === 0) this.idleTimer = setTimeout(() => void this.close(), this.options.idleMs);
     };
   }
 
@@ -80,23 +80,23 @@ export class SharedConnection {
    */
   async api(quietly = false): Promise<JetStreamApi> {
     const connection = await this.connect(quietly);
-    const asked = (this.asked ??= JetStreamApi.open(connection));
+    const asked = (this.apiPromise ??= JetStreamApi.open(connection));
     try {
       return await asked;
     } catch (error) {
-      if (this.asked === asked) this.asked = undefined;
+      if (this.apiPromise === asked) this.apiPromise = undefined;
       throw error;
     }
   }
 
   /** Closes the connection or aborts the attempt to open it. The next use reopens it. */
   async close(): Promise<void> {
-    clearTimeout(this.idle);
+    clearTimeout(this.idleTimer);
     this.timesClosed += 1;
     const { opening, life } = this;
     this.opening = undefined;
     this.life = new AbortController();
-    this.become({ kind: 'closed' });
+    this.setState({ kind: 'closed' });
     life.abort();
     await opening?.then(
       (connection) => connection.close(),
@@ -105,44 +105,44 @@ export class SharedConnection {
   }
 
   private async open(life: AbortController, quietly: boolean): Promise<ServerConnection> {
-    if (!quietly) this.become({ kind: 'connecting' });
+    if (!quietly) this.setState({ kind: 'connecting' });
     // Events from a connection that has since been closed must not change the current state.
-    const current = () => this.life === life;
+    const isCurrent = () => this.life === life;
     try {
       const settings = await this.options.settings(life.signal);
-      const onStatus = (status: ConnectionStatus) => current() && this.see(status);
+      const onStatus = (status: ConnectionStatus) => isCurrent() && this.handleStatus(status);
       const connection = await connectServer(settings, { purpose: 'shared', signal: life.signal, onStatus });
-      if (current()) this.become({ kind: 'connected' });
+      if (isCurrent()) this.setState({ kind: 'connected' });
       return connection;
     } catch (thrown) {
       const error = toBackupError(thrown);
-      if (current()) {
+      if (isCurrent()) {
         this.opening = undefined;
-        this.become(isCancelled(error) ? { kind: 'closed' } : { kind: 'failed', error });
+        this.setState(isCancelled(error) ? { kind: 'closed' } : { kind: 'failed', error });
       }
       throw error;
     }
   }
 
-  private see(status: ConnectionStatus): void {
+  private handleStatus(status: ConnectionStatus): void {
     switch (status.kind) {
       case 'disconnected':
-        return this.become({ kind: 'disconnected', error: status.error });
+        return this.setState({ kind: 'disconnected', error: status.error });
       case 'reconnected':
-        return this.become({ kind: 'connected' });
+        return this.setState({ kind: 'connected' });
       case 'refused':
         return this.options.onRefused(status.error);
       case 'closed':
         this.opening = undefined;
-        return this.become(status.error === undefined ? { kind: 'closed' } : { kind: 'failed', error: status.error });
+        return this.setState(status.error === undefined ? { kind: 'closed' } : { kind: 'failed', error: status.error });
     }
   }
 
-  private become(state: ConnectionState): void {
+  private setState(state: ConnectionState): void {
     if (isSame(state, this.state)) return;
     const before = this.state;
     this.state = state;
-    this.asked = undefined;
+    this.apiPromise = undefined;
     this.options.onState(state, before);
   }
 }

@@ -3,11 +3,11 @@ import { workspace } from 'vscode';
 import {
   canonicalConsumerConfig,
   canonicalStreamConfig,
-  inFormOf,
+  formatToMatch,
   messageOf,
   newestServer,
   readConfigurations,
-  visible,
+  escapeInvisible,
   type ConfigurationSource,
   type SourceConfiguration,
 } from '../../../engine';
@@ -15,25 +15,25 @@ import { t } from '../../ui/l10n';
 import { readBackupUri, type BackupConfiguration } from './uris';
 
 /** Time in milliseconds that a source stays cached, because the documents of one comparison are requested together. */
-const keptMs = 10_000;
+const sourceCacheTtlMs = 10_000;
 
 /** Maximum number of configurations cached from comparisons in this window. */
-const mostKept = 2000;
+const maxCachedConfigurations = 2000;
 
 /** Provides the text of documents that show the contents of backups (scheme `jetstream-backup`). */
 export class BackupDocuments {
   /** Cached configurations, keyed by the URI query that identifies the document's content. */
-  private readonly kept = new Map<string, SourceConfiguration>();
+  private readonly cached = new Map<string, SourceConfiguration>();
   private readonly sources = new Map<string, Promise<ConfigurationSource>>();
 
   /**
    * Caches a configuration read from a backup, so that its document does not read it again, which is slow for an
    * archive.
    */
-  keep(uri: Uri, configuration: SourceConfiguration): void {
-    this.kept.set(uri.query, configuration);
-    const [oldest] = this.kept.keys();
-    if (this.kept.size > mostKept && oldest !== undefined) this.kept.delete(oldest);
+  cache(uri: Uri, configuration: SourceConfiguration): void {
+    this.cached.set(uri.query, configuration);
+    const [oldest] = this.cached.keys();
+    if (this.cached.size > maxCachedConfigurations && oldest !== undefined) this.cached.delete(oldest);
   }
 
   /** Returns the text of a backup document. The text is empty if the URI does not identify a configuration. */
@@ -41,10 +41,10 @@ export class BackupDocuments {
     const of = readBackupUri(uri);
     if (of === undefined) return '';
     try {
-      return await this.write(this.kept.get(uri.query) ?? (await this.read(of)), of.form);
+      return await this.render(this.cached.get(uri.query) ?? (await this.read(of)), of.form);
     } catch (error) {
-      const text = t('The configuration of {0} cannot be read.', visible(of.consumer ?? of.stream));
-      return `// ${text}\n// ${visible(messageOf(error))}\n`;
+      const text = t('The configuration of {0} cannot be read.', escapeInvisible(of.consumer ?? of.stream));
+      return `// ${text}\n// ${escapeInvisible(messageOf(error))}\n`;
     }
   }
 
@@ -55,11 +55,11 @@ export class BackupDocuments {
     );
   }
 
-  private async write(found: SourceConfiguration | undefined, form: Uri | undefined): Promise<string> {
+  private async render(found: SourceConfiguration | undefined, form: Uri | undefined): Promise<string> {
     if (found === undefined) return '';
     if (form !== undefined) {
       const text = (await workspace.openTextDocument(form)).getText();
-      return inFormOf(found.kind, found.config, text, newestServer);
+      return formatToMatch(found.kind, found.config, text, newestServer);
     }
     return found.kind === 'stream' ? canonicalStreamConfig(found.config) : canonicalConsumerConfig(found.config);
   }
@@ -69,7 +69,7 @@ export class BackupDocuments {
     if (known !== undefined) return known;
     const reading = readConfigurations(path);
     this.sources.set(path, reading);
-    setTimeout(() => this.sources.delete(path), keptMs).unref();
+    setTimeout(() => this.sources.delete(path), sourceCacheTtlMs).unref();
     return reading;
   }
 }

@@ -13,7 +13,7 @@ import { parseJson, stringifyJson, type JsonObject } from '../../../engine';
 import { commandId, contextKeys, uriSchemes } from '../../ids';
 import { Disposables } from '../disposables';
 import { DraftFiles } from './draftFiles';
-import type { KeptText } from './keptText';
+import type { PersistentText } from './persistentText';
 import { tabsOf } from './tabs';
 
 /** Purpose of a draft: a change to streams, or the configuration with which a stream is restored. */
@@ -31,7 +31,7 @@ export interface Draft {
 }
 
 /** Maximum number of drafts kept, so that closed drafts can be reopened. */
-const draftsKept = 20;
+const maxDrafts = 20;
 // Not translated: `contributes.languages` in the extension manifest assigns the draft language to documents in this
 // folder.
 const folder = '/JetStream drafts';
@@ -48,8 +48,8 @@ export class Drafts implements Disposable {
   private readonly files: DraftFiles;
   private lastActive: string | undefined;
 
-  constructor(private readonly memory: KeptText) {
-    const kept = readKept(memory);
+  constructor(private readonly memory: PersistentText) {
+    const kept = readStoredDrafts(memory);
     this.drafts = new Map(kept.map(({ uri, draft }) => [uri, draft]));
     this.files = this.owned.add(
       new DraftFiles(
@@ -58,21 +58,21 @@ export class Drafts implements Disposable {
       ),
     );
     this.owned.add(workspace.registerFileSystemProvider(uriSchemes.draft, this.files, { isCaseSensitive: true }));
-    this.owned.add(this.files.onDidWrite(() => this.keep()));
+    this.owned.add(this.files.onDidWrite(() => this.persist()));
     this.owned.add(
       workspace.onWillSaveTextDocument(({ document: { uri }, reason }) => {
-        const isAsked = reason === TextDocumentSaveReason.Manual && this.drafts.has(uri.toString());
-        if (isAsked) void commands.executeCommand(commandId('planChange'), uri);
+        const isManualSave = reason === TextDocumentSaveReason.Manual && this.drafts.has(uri.toString());
+        if (isManualSave) void commands.executeCommand(commandId('planChange'), uri);
       }),
     );
-    this.owned.add(workspace.onDidSaveTextDocument((document) => this.learnCopy(document)));
-    const learnActive = (editor = window.activeTextEditor) => {
+    this.owned.add(workspace.onDidSaveTextDocument((document) => this.registerCopy(document)));
+    const trackActiveDraft = (editor = window.activeTextEditor) => {
       const uri = editor?.document.uri.toString();
       if (uri !== undefined && this.drafts.has(uri)) this.lastActive = uri;
     };
-    learnActive();
-    this.owned.add(window.onDidChangeActiveTextEditor((editor) => learnActive(editor)));
-    this.tell();
+    trackActiveDraft();
+    this.owned.add(window.onDidChangeActiveTextEditor((editor) => trackActiveDraft(editor)));
+    this.notifyChanged();
   }
 
   find(uri: Uri | string): Draft | undefined {
@@ -93,8 +93,8 @@ export class Drafts implements Disposable {
     this.drafts.set(uri.toString(), draft);
     this.files.set(uri, text);
     this.dropOldest();
-    this.keep();
-    this.tell();
+    this.persist();
+    this.notifyChanged();
     await show(uri);
   }
 
@@ -113,7 +113,7 @@ export class Drafts implements Disposable {
   }
 
   /** Registers a document created with *Save As* as a draft with the same request as the original. */
-  private learnCopy(copy: TextDocument): void {
+  private registerCopy(copy: TextDocument): void {
     const uri = copy.uri.toString();
     if (copy.uri.scheme !== uriSchemes.draft || this.drafts.has(uri)) return;
     const texts = new Map(workspace.textDocuments.map((document) => [document.uri.toString(), document.getText()]));
@@ -123,8 +123,8 @@ export class Drafts implements Disposable {
     const original = copied.find(([each]) => each === this.lastActive) ?? copied.at(-1);
     if (original === undefined) return;
     this.drafts.set(uri, original[1]);
-    this.keep();
-    this.tell();
+    this.persist();
+    this.notifyChanged();
   }
 
   /**
@@ -132,7 +132,7 @@ export class Drafts implements Disposable {
    */
   private dropOldest(): void {
     const closed = [...this.drafts.keys()].slice(0, -1).filter((uri) => tabsOf(Uri.parse(uri, true)).length === 0);
-    for (const uri of closed.slice(0, Math.max(0, this.drafts.size - draftsKept))) {
+    for (const uri of closed.slice(0, Math.max(0, this.drafts.size - maxDrafts))) {
       this.drafts.delete(uri);
       this.files.delete(uri);
     }
@@ -147,18 +147,18 @@ export class Drafts implements Disposable {
     }
   }
 
-  private keep(): void {
+  private persist(): void {
     const kept = [...this.drafts].map(([uri, draft]) => ({ uri, draft, text: this.files.textOf(uri) ?? '' }));
     this.memory.write(stringifyJson(kept));
   }
 
-  private tell(): void {
+  private notifyChanged(): void {
     this.emitter.fire();
     void commands.executeCommand('setContext', contextKeys.drafts, [...this.drafts.keys()]);
   }
 }
 
-interface Kept {
+interface StoredDraft {
   uri: string;
   draft: Draft;
   text: string;
@@ -167,9 +167,9 @@ interface Kept {
 /**
  * Reads the persisted drafts. Unreadable data is discarded, because it must not prevent the extension from starting.
  */
-function readKept(memory: KeptText): Kept[] {
+function readStoredDrafts(memory: PersistentText): StoredDraft[] {
   try {
-    return parseJson(memory.read() ?? '[]') as unknown as Kept[];
+    return parseJson(memory.read() ?? '[]') as unknown as StoredDraft[];
   } catch {
     return [];
   }

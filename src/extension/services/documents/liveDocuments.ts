@@ -2,49 +2,49 @@ import type { Uri } from 'vscode';
 import { Disposable, EventEmitter, RelativePattern, window, workspace, type Event } from 'vscode';
 import { posix } from 'node:path';
 import {
-  inFormOf,
+  formatToMatch,
   inParallel,
   isBackupError,
   messageOf,
   parseJson,
-  serverOfDefaults,
+  readServerDefaults,
   type ConsumerConfig,
-  type ServerOfDefaults,
+  type ServerDefaults,
   type StreamConfig,
 } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { ConnectionChange, Connections } from '../contexts/connections';
-import { isServerAway } from '../contexts/isServerAway';
+import { isServerUnreachable } from '../contexts/isServerUnreachable';
 import type { ConnectionState } from '../contexts/sharedConnection';
-import { cannotBeRead, informationOf, liveOf } from './liveAnswers';
+import { unreadableConfigurationText, readInformationText, readLiveConfiguration } from './liveContent';
 import { readLiveUri, type LiveConfiguration } from './uris';
 import { Disposables } from '../disposables';
 import type { RefreshRequest, RefreshRequests } from '../refreshRequests';
 
 /** Delay in milliseconds between the end of one poll of the visible documents and the start of the next. */
-const pollMs = 4000;
+const pollIntervalMs = 4000;
 
 /** Delay in milliseconds between polls while the server is unreachable. */
-const retryMs = 10_000;
+const retryIntervalMs = 10_000;
 
 /** Time in milliseconds for which a response is considered fresh. */
-const freshMs = 1000;
+const maxFreshAgeMs = 1000;
 
 /** Time in milliseconds after a comparison during which its documents can open with the prefetched response. */
-const expectedMs = 10_000;
+const prefetchTtlMs = 10_000;
 
 /** Maximum number of concurrent requests. */
-const requestsAtOnce = 4;
+const maxConcurrentRequests = 4;
 
-/** The server's response. A `LiveAnswer` without `config` means that the stream or consumer does not exist. */
-type Answer = LiveAnswer | { words: string } | { problem: string; unasked?: true };
-type LiveAnswer = ServerOfDefaults & { config?: StreamConfig | ConsumerConfig };
+/** The server's response. A `LiveResponse` without `config` means that the stream or consumer does not exist. */
+type DocumentResponse = LiveResponse | { words: string } | { problem: string; unasked?: true };
+type LiveResponse = ServerDefaults & { config?: StreamConfig | ConsumerConfig };
 
 interface LiveDocument {
   uri: Uri;
   of: LiveConfiguration;
-  answer: Answer;
+  answer: DocumentResponse;
   text: string;
   /** Last valid JSON text of the document whose layout this document follows. */
   form: string;
@@ -68,8 +68,8 @@ export class LiveDocuments implements Disposable {
   /** URIs whose new text is already cached when VS Code requests it. */
   private readonly announced = new Set<string>();
   /** Prefetched responses, keyed by the URI query that identifies the document's content. */
-  private readonly expected = new Map<string, Answer>();
-  private seen: ReadonlySet<LiveDocument> = new Set();
+  private readonly prefetched = new Map<string, DocumentResponse>();
+  private lastVisible: ReadonlySet<LiveDocument> = new Set();
   private readonly watchers = new Map<string, Disposable>();
   private timer: NodeJS.Timeout | undefined;
 
@@ -81,13 +81,13 @@ export class LiveDocuments implements Disposable {
     this.owned.add(connections.onDidChangeState((change) => void this.connectionChanged(change)));
     this.owned.add(workspace.onDidChangeTextDocument(({ document }) => void this.formChanged(document.uri)));
     this.owned.add(workspace.onDidCloseTextDocument(({ uri }) => this.forget(uri)));
-    this.owned.add(window.onDidChangeVisibleTextEditors(() => void this.sightChanged()));
+    this.owned.add(window.onDidChangeVisibleTextEditors(() => void this.visibilityChanged()));
   }
 
   /** Stores a response that was just read for a document that is about to open, so that it is not requested again. */
-  expect(uri: Uri, answer: LiveAnswer): void {
-    this.expected.set(uri.query, answer);
-    setTimeout(() => this.expected.delete(uri.query), expectedMs).unref();
+  expect(uri: Uri, answer: LiveResponse): void {
+    this.prefetched.set(uri.query, answer);
+    setTimeout(() => this.prefetched.delete(uri.query), prefetchTtlMs).unref();
   }
 
   /**
@@ -108,13 +108,13 @@ export class LiveDocuments implements Disposable {
       askedAt: 0,
     };
     this.open.set(uri.toString(), document);
-    this.follow();
-    const expected = this.expected.get(uri.query);
-    if (expected === undefined) await this.ask(document);
+    this.updateWatchers();
+    const expected = this.prefetched.get(uri.query);
+    if (expected === undefined) await this.query(document);
     else Object.assign(document, { answer: expected, askedAt: Date.now() });
-    this.expected.delete(uri.query);
-    document.text = await this.write(document);
-    this.pollSoon();
+    this.prefetched.delete(uri.query);
+    document.text = await this.render(document);
+    this.schedulePoll();
     return document.text;
   }
 
@@ -125,22 +125,22 @@ export class LiveDocuments implements Disposable {
   }
 
   private async refresh({ context, stream }: RefreshRequest): Promise<void> {
-    const concerned = [...this.open.values()].filter(
+    const affected = [...this.open.values()].filter(
       ({ of }) => (context === undefined || of.context === context) && (stream === undefined || of.stream === stream),
     );
-    await this.readAgain(concerned);
+    await this.readAgain(affected);
   }
 
   private async readAgain(documents: LiveDocument[]): Promise<void> {
-    await inParallel(documents, requestsAtOnce, async (document) => {
-      await this.ask(document);
+    await inParallel(documents, maxConcurrentRequests, async (document) => {
+      await this.query(document);
       await this.update(document);
     });
   }
 
   /** Renders the document again from the server's last response. */
   private async update(document: LiveDocument): Promise<void> {
-    const text = await this.write(document);
+    const text = await this.render(document);
     if (text === document.text || !this.open.has(document.uri.toString())) return;
     document.text = text;
     this.announced.add(document.uri.toString());
@@ -148,8 +148,8 @@ export class LiveDocuments implements Disposable {
   }
 
   /** Queries the server for a document. Concurrent calls for the same document share one request. */
-  private ask(document: LiveDocument): Promise<void> {
-    document.asking ??= this.answerFor(document.of).then((answer) => {
+  private query(document: LiveDocument): Promise<void> {
+    document.asking ??= this.fetchResponse(document.of).then((answer) => {
       // A document never causes a protected context to connect, so keep what was read earlier.
       const keep = 'unasked' in answer && document.askedAt > 0;
       if (!keep) document.answer = answer;
@@ -159,12 +159,12 @@ export class LiveDocuments implements Disposable {
     return document.asking;
   }
 
-  private async answerFor(of: LiveConfiguration): Promise<Answer> {
+  private async fetchResponse(of: LiveConfiguration): Promise<DocumentResponse> {
     try {
-      return await this.connections.useUnasked(of.context, async (api) => {
-        if (of.inWords) return { words: await informationOf(api, of) };
-        const live = await liveOf(api, of);
-        return { ...(await serverOfDefaults(api, live)), ...(live === undefined ? {} : { config: live.config }) };
+      return await this.connections.useAutomatically(of.context, async (api) => {
+        if (of.inWords) return { words: await readInformationText(api, of) };
+        const live = await readLiveConfiguration(api, of);
+        return { ...(await readServerDefaults(api, live)), ...(live === undefined ? {} : { config: live.config }) };
       });
     } catch (error) {
       const unasked = isBackupError(error) && error.code === 'protectedContext';
@@ -172,15 +172,15 @@ export class LiveDocuments implements Disposable {
     }
   }
 
-  private async write(document: LiveDocument): Promise<string> {
+  private async render(document: LiveDocument): Promise<string> {
     const { answer, of } = document;
-    if ('problem' in answer) return cannotBeRead(of, answer.problem);
+    if ('problem' in answer) return unreadableConfigurationText(of, answer.problem);
     if ('words' in answer) return answer.words;
     if (answer.config === undefined) return '';
     const form = of.form === undefined ? '' : await textOfDocument(of.form);
     // While the user types, the file is sometimes invalid JSON. Use the last valid text for the layout.
     if (isJson(form)) document.form = form;
-    return inFormOf(of.consumer === undefined ? 'stream' : 'consumer', answer.config, document.form, answer);
+    return formatToMatch(of.consumer === undefined ? 'stream' : 'consumer', answer.config, document.form, answer);
   }
 
   private async formChanged(form: Uri): Promise<void> {
@@ -190,10 +190,10 @@ export class LiveDocuments implements Disposable {
 
   private async connectionChanged({ context, state, before }: ConnectionChange): Promise<void> {
     const documents = [...this.open.values()].filter(({ of, asking }) => of.context === context && !asking);
-    const visible = this.inSight();
+    const visible = this.visibleDocuments();
     if (state.kind === 'connected') {
-      const back = before.kind === 'disconnected';
-      await this.readAgain(documents.filter(({ answer }) => back || 'problem' in answer));
+      const isReconnect = before.kind === 'disconnected';
+      await this.readAgain(documents.filter(({ answer }) => isReconnect || 'problem' in answer));
     } else if (state.kind === 'disconnected' || state.kind === 'failed') {
       // Earlier responses may be stale and must not be presented as live.
       for (const document of documents) document.answer = { problem: state.error.message };
@@ -202,28 +202,28 @@ export class LiveDocuments implements Disposable {
       // The context was changed or removed.
       await this.readAgain(documents.filter((document) => visible.includes(document)));
     }
-    this.pollSoon();
+    this.schedulePoll();
   }
 
   /** Immediately refreshes documents that became visible, because they were not polled while hidden. */
-  private async sightChanged(): Promise<void> {
-    const before = this.seen;
-    const visible = this.inSight();
-    this.seen = new Set(visible);
+  private async visibilityChanged(): Promise<void> {
+    const before = this.lastVisible;
+    const visible = this.visibleDocuments();
+    this.lastVisible = new Set(visible);
     const now = Date.now();
-    await this.readAgain(visible.filter((document) => !before.has(document) && now - document.askedAt > freshMs));
-    this.pollSoon();
+    await this.readAgain(visible.filter((document) => !before.has(document) && now - document.askedAt > maxFreshAgeMs));
+    this.schedulePoll();
   }
 
   private forget(uri: Uri): void {
     if (uri.scheme !== uriSchemes.live) return;
     this.open.delete(uri.toString());
     this.announced.delete(uri.toString());
-    this.follow();
+    this.updateWatchers();
   }
 
   /** Watches the folders of the files whose layout the documents follow, even if no editor shows those files. */
-  private follow(): void {
+  private updateWatchers(): void {
     const forms = [...this.open.values()].flatMap(({ of }) => (of.form?.scheme === 'file' ? [of.form] : []));
     const folders = new Map(forms.map((form) => [posix.dirname(form.path), form]));
     for (const [folder, watcher] of this.watchers) {
@@ -241,25 +241,25 @@ export class LiveDocuments implements Disposable {
     }
   }
 
-  private inSight(): LiveDocument[] {
+  private visibleDocuments(): LiveDocument[] {
     const visible = new Set(window.visibleTextEditors.map(({ document }) => document.uri.toString()));
     return [...this.open.values()].filter(({ uri }) => visible.has(uri.toString()));
   }
 
-  private pollSoon(): void {
+  private schedulePoll(): void {
     const stateOf = ({ of }: LiveDocument) => this.connections.stateOf(of.context);
-    const toAsk = () => this.inSight().filter((document) => mayAnswer(stateOf(document)));
-    const documents = toAsk();
+    const documentsToPoll = () => this.visibleDocuments().filter((document) => shouldPoll(stateOf(document)));
+    const documents = documentsToPoll();
     if (this.timer !== undefined || documents.length === 0) return;
     const allFailed = documents.every((document) => stateOf(document).kind === 'failed');
     this.timer = setTimeout(
       () => {
-        void this.readAgain(toAsk()).finally(() => {
+        void this.readAgain(documentsToPoll()).finally(() => {
           this.timer = undefined;
-          this.pollSoon();
+          this.schedulePoll();
         });
       },
-      allFailed ? retryMs : pollMs,
+      allFailed ? retryIntervalMs : pollIntervalMs,
     );
   }
 }
@@ -268,9 +268,9 @@ export class LiveDocuments implements Disposable {
  * Returns whether polling is useful in this connection state. A lost connection reconnects automatically and reports
  * it, whereas a connection that failed to open is retried only by the next use. Rejected credentials are not retried.
  */
-function mayAnswer(state: ConnectionState): boolean {
+function shouldPoll(state: ConnectionState): boolean {
   if (state.kind !== 'failed') return state.kind === 'closed' || state.kind === 'connected';
-  return isServerAway(state.error);
+  return isServerUnreachable(state.error);
 }
 
 /** Returns the text of a document including unsaved changes, or an empty string if it cannot be read. */

@@ -10,7 +10,7 @@ import {
   type Disposable,
   type Event,
 } from 'vscode';
-import { BackupError, visible, type BackedUpStream, type MessagePage, type MessageQuery } from '../../../engine';
+import { BackupError, escapeInvisible, type BackedUpStream, type MessagePage, type MessageQuery } from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 
@@ -34,9 +34,9 @@ export interface ShownMessages {
 type ReadMessages = (of: MessageOrigin, query: MessageQuery, token?: CancellationToken) => Promise<MessagePage>;
 
 /** Maximum number of documents kept in this window, so that a reopened editor still shows its content. */
-const documentsKept = 20;
+const maxDocuments = 20;
 
-const top = new Selection(0, 0, 0, 0);
+const documentStart = new Selection(0, 0, 0, 0);
 
 /** Manages the messages documents of this window. */
 export class MessagePages implements Disposable {
@@ -68,16 +68,16 @@ export class MessagePages implements Disposable {
     await this.load(of, query, token);
     const document = await workspace.openTextDocument(uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-messages');
-    await window.showTextDocument(document, { preview: false, selection: top });
+    await window.showTextDocument(document, { preview: false, selection: documentStart });
   }
 
   /** Loads a different page into the document and scrolls to the top. */
-  async turn({ of, uri }: ShownMessages, query: MessageQuery): Promise<void> {
+  async showPage({ of, uri }: ShownMessages, query: MessageQuery): Promise<void> {
     await this.load(of, query);
     for (const editor of window.visibleTextEditors) {
       if (editor.document.uri.toString() !== uri.toString()) continue;
-      editor.selection = top;
-      editor.revealRange(top);
+      editor.selection = documentStart;
+      editor.revealRange(documentStart);
     }
   }
 
@@ -87,7 +87,7 @@ export class MessagePages implements Disposable {
   }
 
   setForm(shown: ShownMessages, form: BodyForm): void {
-    this.keep({ ...shown, form });
+    this.store({ ...shown, form });
   }
 
   dispose(): void {
@@ -98,16 +98,16 @@ export class MessagePages implements Disposable {
   private async load(of: MessageOrigin, query: MessageQuery, token?: CancellationToken): Promise<void> {
     const [uri, request] = [uriOf(of), ++this.requests];
     const page = await this.read(of, query, token);
-    const now = this.find(uri);
-    if (request > (now?.request ?? 0)) this.keep({ uri, of, query, form: now?.form ?? 'readable', page, request });
+    const current = this.find(uri);
+    if (request > (current?.request ?? 0)) this.store({ uri, of, query, form: current?.form ?? 'readable', page, request });
   }
 
-  private keep(shown: ShownMessages): void {
+  private store(shown: ShownMessages): void {
     const address = shown.uri.toString();
     this.pages.delete(address);
     this.pages.set(address, shown);
     const [oldest] = this.pages.keys();
-    if (this.pages.size > documentsKept && oldest !== undefined) this.pages.delete(oldest);
+    if (this.pages.size > maxDocuments && oldest !== undefined) this.pages.delete(oldest);
     this.emitter.fire(shown.uri);
   }
 }
@@ -119,6 +119,6 @@ function uriOf(of: MessageOrigin): Uri {
       ? ['live', t('Messages of {0} in {1}', of.stream, of.context)]
       : ['backup', t('Messages of {0} in backup {1}', of.stream, basename(of.source))];
   // A slash in a name would be interpreted as a folder separator.
-  const path = `/${folder}/${visible(name).replaceAll('/', '∕')}`;
+  const path = `/${folder}/${escapeInvisible(name).replaceAll('/', '∕')}`;
   return Uri.from({ scheme: uriSchemes.messages, path, query: JSON.stringify(of) });
 }

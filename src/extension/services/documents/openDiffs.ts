@@ -1,9 +1,9 @@
 import { commands, type Uri } from 'vscode';
 import { t } from '../../ui/l10n';
-import { nothingUri, withPathOf } from './uris';
+import { emptyDocumentUri, withPathOf } from './uris';
 
 /** Maximum number of diffs in one editor, because VS Code loads both sides of every diff. */
-const mostDiffs = 100;
+const maxDiffs = 100;
 
 /**
  * The two sides of one stream or consumer configuration. If a side is omitted, the configuration was added or removed.
@@ -47,19 +47,19 @@ export async function openDiffs(diffs: readonly ConfigurationDiff[], sides: Diff
   if (first === undefined) return;
   if (diffs.length === 1) {
     const { name } = first;
-    const left = first.left ?? nothingUri(t('nothing'), name);
-    const right = first.right ?? nothingUri(t('nothing'), name);
+    const left = first.left ?? emptyDocumentUri(t('nothing'), name);
+    const right = first.right ?? emptyDocumentUri(t('nothing'), name);
     const of = sides.left === undefined ? name : `${name} (${sides.left})`;
     await commands.executeCommand('vscode.diff', left, right, title ?? `${of} ↔ ${sides.right}`);
     return;
   }
-  const resources = diffs.slice(0, mostDiffs).map(({ left, right, rightIsEmpty }) => {
+  const resources = diffs.slice(0, maxDiffs).map(({ left, right, rightIsEmpty }) => {
     const shown = rightIsEmpty === true ? undefined : right;
     const original = left && shown?.scheme === 'file' ? withPathOf(shown, left) : left;
     return [shown ?? left, original, shown && withPathOf(original, shown)];
   });
   // VS Code appends the number of files to the title.
-  const more = diffs.length > mostDiffs ? `, ${t('the first {0} of {1}', mostDiffs, diffs.length)}` : '';
+  const more = diffs.length > maxDiffs ? `, ${t('the first {0} of {1}', maxDiffs, diffs.length)}` : '';
   const between = `${sides.left ?? t('files')} ↔ ${sides.right}`;
   await commands.executeCommand('vscode.changes', `${title ?? between}${more}`, resources);
 }

@@ -38,8 +38,8 @@ export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
 /** Opens the diffs of a plan next to the plan document, which keeps the focus. */
 export async function openPlanDiffsBeside(page: ShownPlan, show: () => Promise<void>): Promise<void> {
   const { activeTabGroup, all } = window.tabGroups;
-  const isBeside = all.some(({ viewColumn }) => viewColumn > activeTabGroup.viewColumn);
-  await commands.executeCommand(isBeside ? 'workbench.action.focusRightGroup' : 'workbench.action.newGroupRight');
+  const hasGroupToRight = all.some(({ viewColumn }) => viewColumn > activeTabGroup.viewColumn);
+  await commands.executeCommand(hasGroupToRight ? 'workbench.action.focusRightGroup' : 'workbench.action.newGroupRight');
   await openPlanDiffs(page);
   await show();
 }

@@ -32,7 +32,7 @@ export interface PlanPage extends ShownPlan {
 }
 
 /** Number of plan documents kept in this window, so that a reopened editor still shows its content. */
-const pagesKept = 20;
+const defaultMaxPages = 20;
 
 /** Manages the plan documents of this window. Nothing in a plan is sent until the user approves it in its document. */
 export class PlanPages implements Disposable {
@@ -44,7 +44,7 @@ export class PlanPages implements Disposable {
   /**
    * Cancels an undecided plan when its last tab is closed, so that no command waits on a plan that the user cannot see.
    */
-  private readonly closing = window.tabGroups.onDidChangeTabs(({ closed }) => {
+  private readonly tabCloseListener = window.tabGroups.onDidChangeTabs(({ closed }) => {
     for (const { input } of closed) {
       if (!(input instanceof TabInputText) || input.uri.scheme !== uriSchemes.plan) continue;
       const page = this.find(input.uri);
@@ -52,8 +52,8 @@ export class PlanPages implements Disposable {
     }
   });
 
-  /** @param kept Number of plan documents to keep. Beyond that, only open or undecided ones are kept. */
-  constructor(private readonly kept = pagesKept) {}
+  /** @param maxPages Number of plan documents to keep. Beyond that, only open or undecided ones are kept. */
+  constructor(private readonly maxPages = defaultMaxPages) {}
 
   /** Returns the plan document for its own URI or for the URI of one of its diff documents. */
   find(uri: Uri | string): PlanPage | undefined {
@@ -92,7 +92,7 @@ export class PlanPages implements Disposable {
     if (page.state !== 'open') return;
     page.plan = withUpdates(page.plan, updateStreams);
     delete page.result;
-    this.become(page, 'open');
+    this.setState(page, 'open');
   }
 
   /**
@@ -101,7 +101,7 @@ export class PlanPages implements Disposable {
    */
   decide(page: PlanPage, decision: PlanDecision): void {
     if (page.state !== 'open' || (decision !== 'cancel' && !isApplicable(page))) return;
-    this.become(page, decision === 'cancel' ? 'cancelled' : 'decided');
+    this.setState(page, decision === 'cancel' ? 'cancelled' : 'decided');
     this.waiting.get(page.uri.query)?.(decision);
     this.waiting.delete(page.uri.query);
   }
@@ -120,17 +120,17 @@ export class PlanPages implements Disposable {
 
   /** Marks a plan as being applied. */
   begin(page: PlanPage): void {
-    this.become(page, 'applying');
+    this.setState(page, 'applying');
   }
 
   /** Shows the outcome of a plan in its document. */
   finish(page: PlanPage, result: RestoreConfigurationResult): void {
     page.result = result;
-    this.become(page, 'applied');
+    this.setState(page, 'applied');
   }
 
   dispose(): void {
-    this.closing.dispose();
+    this.tabCloseListener.dispose();
     for (const page of this.pages.values()) this.decide(page, 'cancel');
     this.emitter.dispose();
   }
@@ -139,7 +139,7 @@ export class PlanPages implements Disposable {
     const path = this.freePath(plan.context.replaceAll('/', '∕'));
     const uri = Uri.from({ scheme: uriSchemes.plan, path, query: String((this.count += 1)) });
     const page: PlanPage = { uri, plan, state: 'open' };
-    this.keep(page);
+    this.store(page);
     return page;
   }
 
@@ -155,13 +155,13 @@ export class PlanPages implements Disposable {
   private reopen(page: PlanPage, result?: RestoreConfigurationResult): Promise<PlanDecision> {
     delete page.result;
     if (result !== undefined) page.result = result;
-    this.become(page, 'open');
+    this.setState(page, 'open');
     return new Promise<PlanDecision>((resolve) => this.waiting.set(page.uri.query, resolve));
   }
 
-  private become(page: PlanPage, state: PlanPage['state']): void {
+  private setState(page: PlanPage, state: PlanPage['state']): void {
     page.state = state;
-    this.tellMenus();
+    this.updateContextKeys();
     this.emitter.fire(page.uri);
     // The planned configurations have separate documents, which must be refreshed too.
     const shown = workspace.textDocuments.filter(({ uri }) => uri.scheme === uriSchemes.plan && uri.fragment !== '');
@@ -169,20 +169,20 @@ export class PlanPages implements Disposable {
   }
 
   /** Updates the context keys, so that editor title buttons appear only while they have an effect. */
-  private tellMenus(): void {
+  private updateContextKeys(): void {
     const open = [...this.pages.values()].filter((page) => page.state === 'open');
-    const addressesOf = (pages: readonly PlanPage[]) => pages.map(({ uri }) => uri.toString());
-    void commands.executeCommand('setContext', contextKeys.openPlans, addressesOf(open));
-    void commands.executeCommand('setContext', contextKeys.applicablePlans, addressesOf(open.filter(isApplicable)));
+    const urisOf = (pages: readonly PlanPage[]) => pages.map(({ uri }) => uri.toString());
+    void commands.executeCommand('setContext', contextKeys.openPlans, urisOf(open));
+    void commands.executeCommand('setContext', contextKeys.applicablePlans, urisOf(open.filter(isApplicable)));
   }
 
-  private keep(page: PlanPage): void {
+  private store(page: PlanPage): void {
     this.pages.set(page.uri.query, page);
-    this.tellMenus();
-    if (this.pages.size <= this.kept) return;
-    const isOver = ({ state, uri }: PlanPage) =>
+    this.updateContextKeys();
+    if (this.pages.size <= this.maxPages) return;
+    const canEvict = ({ state, uri }: PlanPage) =>
       (state === 'applied' || state === 'cancelled') && tabsOf(uri).length === 0;
-    const oldest = [...this.pages.values()].find(isOver);
+    const oldest = [...this.pages.values()].find(canEvict);
     if (oldest !== undefined) this.pages.delete(oldest.uri.query);
   }
 }

@@ -1,6 +1,6 @@
 import { compareNames, inParallel, toBackupError, type StreamRestoreResult } from '../../../engine';
 import type { LiveStream } from '../../ui/informationText';
-import { isServerAway } from '../contexts/isServerAway';
+import { isServerUnreachable } from '../contexts/isServerUnreachable';
 
 /** A restored stream and its live information. `live` is undefined if the server did not respond. */
 export interface RestoredStream {
@@ -12,7 +12,7 @@ export interface RestoredStream {
  * Maximum number of streams queried concurrently. A cluster drops all pending requests from all clients once 10,000 are
  * queued.
  */
-const readTogether = 32;
+const maxConcurrentReads = 32;
 
 /**
  * Reads the live information of the restored streams, sorted by name. Stops querying a server that no longer responds,
@@ -24,18 +24,18 @@ export async function restoredStreams(
 ): Promise<RestoredStream[]> {
   const restored = results.filter(({ outcome, actual }) => outcome === 'restored' || actual !== undefined);
   restored.sort((a, b) => compareNames(a.name, b.name));
-  let isSilent = false;
-  let answers = 0;
-  return await inParallel(restored, readTogether, async (result): Promise<RestoredStream> => {
-    if (isSilent) return { result };
-    const answersBefore = answers;
+  let isUnresponsive = false;
+  let responseCount = 0;
+  return await inParallel(restored, maxConcurrentReads, async (result): Promise<RestoredStream> => {
+    if (isUnresponsive) return { result };
+    const responseCountBefore = responseCount;
     try {
       const live = await read(result.restoredAs);
-      answers += 1;
+      responseCount += 1;
       return { result, live };
     } catch (error) {
       // In a cluster, a single leaderless stream can time out while all others respond.
-      isSilent ||= answers === answersBefore && isServerAway(toBackupError(error));
+      isUnresponsive ||= responseCount === responseCountBefore && isServerUnreachable(toBackupError(error));
       return { result };
     }
   });

@@ -21,7 +21,7 @@ export interface ResultPage {
 export type ReadRestored = (context: string, stream: string) => Promise<LiveStream>;
 
 /** Maximum number of result documents kept in this window, so that a reopened editor still shows its content. */
-const pagesKept = 20;
+const maxPages = 20;
 
 /** Holds the restore results of this window, which the result document provider renders. */
 export class ResultPages implements Disposable {
@@ -53,7 +53,7 @@ export class ResultPages implements Disposable {
       ({ outcome, actual }) => (outcome === 'failed' || outcome === 'cancelled') && actual === undefined,
     );
     const page = { uri, context, from, streams, lacking, at };
-    this.keep(page);
+    this.store(page);
     await this.show(page, { preserveFocus: true });
     return page;
   }
@@ -68,9 +68,9 @@ export class ResultPages implements Disposable {
     this.emitter.dispose();
   }
 
-  private keep(page: ResultPage): void {
+  private store(page: ResultPage): void {
     this.pages.set(page.uri.toString(), page);
     const [oldest] = this.pages.keys();
-    if (this.pages.size > pagesKept && oldest !== undefined) this.pages.delete(oldest);
+    if (this.pages.size > maxPages && oldest !== undefined) this.pages.delete(oldest);
   }
 }

@@ -52,7 +52,7 @@ export function backupUri(backup: BackupConfiguration, side: string, name?: stri
 }
 
 /** Creates the URI of an empty document, for the side of a diff on which the configuration does not exist. */
-export function nothingUri(side: string, name: string): Uri {
+export function emptyDocumentUri(side: string, name: string): Uri {
   return Uri.from({ scheme: uriSchemes.backup, path: posix.join('/', side, name) });
 }
 

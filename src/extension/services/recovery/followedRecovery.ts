@@ -4,7 +4,7 @@ import type { LiveUpdates } from '../contexts/liveUpdates';
 import type { Recoveries } from './recoveries';
 
 /** Number of streams per refresh interval. A larger account is assessed proportionally less often. */
-const streamsEachTime = 256;
+const streamsPerInterval = 256;
 
 /**
  * Periodically reassesses the context in the Recovery view while the view is visible, so that a stream whose server is
@@ -27,7 +27,7 @@ export class FollowedRecovery implements Disposable {
 
   /** Sets whether the view is visible. */
   show(visible: boolean): void {
-    this.live.show(visible);
+    this.live.setVisible(visible);
   }
 
   dispose(): void {
@@ -43,18 +43,18 @@ export class FollowedRecovery implements Disposable {
     if (context === undefined) return;
     const end = this.live.follow(
       context,
-      () => this.look(context),
-      (error) => this.recoveries.miss(context, error),
+      () => this.reassess(context),
+      (error) => this.recoveries.showError(context, error),
     );
     this.followed = { context, end };
   }
 
-  private async look(context: string): Promise<void> {
+  private async reassess(context: string): Promise<void> {
     const { shown } = this.recoveries;
     this.skipped += 1;
-    const isDue = this.skipped >= (shown?.report?.streams.length ?? 0) / streamsEachTime;
+    const isDue = this.skipped >= (shown?.report?.streams.length ?? 0) / streamsPerInterval;
     if (!isDue || shown === undefined || shown.supposed.length > 0) return;
-    if (!(await this.contexts.mayConnectUnasked(context))) return;
+    if (!(await this.contexts.canAutoConnect(context))) return;
     this.skipped = 0;
     this.recoveries.update(await this.recoveries.assess(context));
   }

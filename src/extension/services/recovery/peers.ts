@@ -6,7 +6,7 @@ import {
   planStreamRemoval,
   removePeer,
   removeServer,
-  serverAccounts,
+  readServerAccounts,
   stepDown,
   type RemovePeerResult,
   type ScaleReplicasResult,
@@ -84,13 +84,13 @@ export class Peers {
   /** @throws BackupError `invalidOption` unless `system` is a system context that reaches the servers of `context` */
   async verifySystemContext(context: string, system: string): Promise<void> {
     const [settings, systemSettings] = await Promise.all([this.resolve(context), this.resolve(system)]);
-    await serverAccounts({ settings, systemSettings }, signalOf(undefined));
+    await readServerAccounts({ settings, systemSettings }, signalOf(undefined));
   }
 
   /**
    * Removes a server as planned.
    *
-   * @param others Permits for the other contexts whose streams may lose messages; see {@link othersAtStake}.
+   * @param others Permits for the other contexts whose streams may lose messages; see {@link otherContextsAtRisk}.
    * @throws BackupError `confirmationRequired` if one of those permits is missing.
    */
   async removeServer(
@@ -100,7 +100,7 @@ export class Peers {
     plan: ServerRemovalPlan,
     token?: CancellationToken,
   ): Promise<RemovePeerResult> {
-    const missing = othersAtStake(context, plan).find((name) => others.every((permit) => permit.context !== name));
+    const missing = otherContextsAtRisk(context, plan).find((name) => others.every((permit) => permit.context !== name));
     if (missing !== undefined) {
       const text = t(
         'Removing {1} can lose messages from streams in context "{0}", and writing to that context was not confirmed.',
@@ -164,6 +164,6 @@ export class Peers {
  * Returns the other contexts whose streams may lose messages through a server removal. The removal counts as a write to
  * them too.
  */
-export function othersAtStake(context: string, { atStake }: ServerRemovalPlan): string[] {
+export function otherContextsAtRisk(context: string, { atStake }: ServerRemovalPlan): string[] {
   return [...new Set(atStake.map((stream) => stream.context))].filter((name) => name !== context);
 }

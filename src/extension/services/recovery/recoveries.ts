@@ -37,8 +37,8 @@ export class Recoveries implements Disposable {
   readonly onDidChange: Event<void> = this.changes.event;
   private seen: RecoveryReport | undefined;
   /** Fingerprint of the report that the rows were last rendered from. */
-  private said = '';
-  private looking: { context: string; ended: Promise<void>; again?: Promise<void> } | undefined;
+  private renderedFingerprint = '';
+  private assessment: { context: string; ended: Promise<void>; again?: Promise<void> } | undefined;
   shown: ShownRecovery | undefined;
   /** Sort order of the streams. */
   order: StreamOrder = 'verdict';
@@ -86,15 +86,15 @@ export class Recoveries implements Disposable {
    * assessment, because something may have changed.
    */
   async show(context: string): Promise<void> {
-    const { looking } = this;
+    const { assessment: looking } = this;
     if (looking?.context === context) {
       looking.again ??= looking.ended.then(() => this.show(context));
       return await looking.again;
     }
-    const ended = this.look(context).finally(() => {
-      if (this.looking?.ended === ended) this.looking = undefined;
+    const ended = this.assessAndShow(context).finally(() => {
+      if (this.assessment?.ended === ended) this.assessment = undefined;
     });
-    this.looking = { context, ended };
+    this.assessment = { context, ended };
     await ended;
   }
 
@@ -103,16 +103,16 @@ export class Recoveries implements Disposable {
     const { shown } = this;
     if (shown?.context !== report.context || shown.supposed.length > 0) return;
     // Skip an unchanged report, because rendering a row again closes its open context menu.
-    const said = inShort(report);
-    if (shown.error === undefined && shown.report !== undefined && said === this.said) return;
-    this.said = said;
+    const said = fingerprintOf(report);
+    if (shown.error === undefined && shown.report !== undefined && said === this.renderedFingerprint) return;
+    this.renderedFingerprint = said;
     this.seen = report;
     this.shown = { context: report.context, report, supposed: [] };
     this.changes.fire();
   }
 
   /** Shows why a refresh failed, next to the last report. */
-  miss(context: string, error: BackupError): void {
+  showError(context: string, error: BackupError): void {
     const { shown } = this;
     if (shown?.context !== context || shown.supposed.length > 0 || shown.error?.message === error.message) return;
     this.shown = { ...shown, error };
@@ -120,7 +120,7 @@ export class Recoveries implements Disposable {
   }
 
   /** Simulates the loss of these servers without querying any server. An empty list ends the simulation. */
-  async suppose(servers: readonly string[]): Promise<void> {
+  async simulateLoss(servers: readonly string[]): Promise<void> {
     const { seen } = this;
     if (seen === undefined) return;
     const report = await withoutServers(seen, servers);
@@ -139,11 +139,11 @@ export class Recoveries implements Disposable {
     this.changes.dispose();
   }
 
-  private async look(context: string): Promise<void> {
+  private async assessAndShow(context: string): Promise<void> {
     const before = this.shown?.context === context ? this.shown : undefined;
     try {
       this.seen = await this.assess(context);
-      this.said = inShort(this.seen);
+      this.renderedFingerprint = fingerprintOf(this.seen);
       this.shown = { context, report: this.seen, supposed: [] };
     } catch (thrown) {
       this.shown = { supposed: [], ...before, context, error: toBackupError(thrown) };
@@ -153,7 +153,7 @@ export class Recoveries implements Disposable {
 }
 
 /** Returns a fingerprint of the report fields that affect what the user sees or has to do. */
-function inShort({ streams, servers, quorumOfMeta, onlyInBackups = [] }: RecoveryReport): string {
+function fingerprintOf({ streams, servers, quorumOfMeta, onlyInBackups = [] }: RecoveryReport): string {
   return JSON.stringify([
     quorumOfMeta?.held,
     onlyInBackups.map(({ name, lastVerifiedBackup: { takenAt, reset } }) => [name, takenAt, reset?.count]),

@@ -25,9 +25,9 @@ import { signalOf } from '../runs/cancellation';
 import type { Recoveries } from './recoveries';
 
 /** Delay between the end of one assessment and the start of the next. */
-const pauseMs = 5000;
+const pollIntervalMs = 5000;
 /** Delay after a first failed assessment, because the failure may be transient. */
-const retryMs = 1000;
+const retryDelayMs = 1000;
 
 /** The latest runbook of a context. */
 export interface RunbookPage {
@@ -65,7 +65,7 @@ export class Runbooks implements Disposable {
   async open(context: string): Promise<void> {
     const uri = uriOf(context);
     const known = this.find(uri);
-    if (known === undefined || isOver(known)) this.pages.set(uri.toString(), { uri, context });
+    if (known === undefined || isResolved(known)) this.pages.set(uri.toString(), { uri, context });
     this.changes.fire(uri);
     const document = await workspace.openTextDocument(uri);
     await languages.setTextDocumentLanguage(document, 'jetstream-runbook');
@@ -97,12 +97,12 @@ export class Runbooks implements Disposable {
   private async follow(page: RunbookPage, token: CancellationToken): Promise<void> {
     const signal = signalOf(token);
     while (!signal.aborted) {
-      const seen = await this.look(page, token);
+      const seen = await this.assess(page, token);
       if (signal.aborted) return;
       Object.assign(page, seen);
       this.changes.fire(page.uri);
       const isInDoubt = page.missed !== undefined && page.offline === undefined;
-      await this.pause(page.context, isInDoubt ? retryMs : pauseMs, signal);
+      await this.pause(page.context, isInDoubt ? retryDelayMs : pollIntervalMs, signal);
     }
   }
 
@@ -116,7 +116,7 @@ export class Runbooks implements Disposable {
     listener.dispose();
   }
 
-  private async look(
+  private async assess(
     { context, runbook, missed }: RunbookPage,
     token: CancellationToken,
   ): Promise<Partial<RunbookPage>> {
@@ -137,7 +137,7 @@ export class Runbooks implements Disposable {
 }
 
 /** Returns whether the recovery is complete, so that opening the runbook again starts a new incident. */
-function isOver({ runbook, offline }: RunbookPage): boolean {
+function isResolved({ runbook, offline }: RunbookPage): boolean {
   const isSettled = runbook?.steps.every(({ state, phase }) => state === 'done' || phase === 'afterwards');
   return offline === undefined && isSettled === true;
 }

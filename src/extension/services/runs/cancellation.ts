@@ -16,7 +16,7 @@ export function signalOf(token: CancellationToken | undefined): AbortSignal {
  * A cancellation token shared by several runs. Canceling one run cancels all of them, including those that have not
  * started.
  */
-export class CommonCancel implements CancellationToken {
+export class SharedCancellationToken implements CancellationToken {
   private readonly source = new CancellationTokenSource();
   /**
    * The cancellation event. It is looked up on each access, because a canceled source returns a different event that
@@ -41,16 +41,16 @@ export class CommonCancel implements CancellationToken {
  *
  * @throws BackupError with the failures, after all items have been processed.
  */
-export async function inTurn<T>(
+export async function runSequentially<T>(
   items: Iterable<T>,
   run: (item: T, token: CancellationToken) => Promise<void>,
 ): Promise<void> {
-  const common = new CommonCancel();
+  const sharedToken = new SharedCancellationToken();
   const failures: BackupError[] = [];
   for (const item of items) {
-    if (common.isCancellationRequested) break;
+    if (sharedToken.isCancellationRequested) break;
     try {
-      await run(item, common);
+      await run(item, sharedToken);
     } catch (error) {
       if (isCancelled(error)) throw error;
       failures.push(toBackupError(error));

@@ -59,11 +59,11 @@ export class ContextAccess {
 
   /** Lists the streams of a context, including the names of streams for which no server responds. */
   async listAll(context: string): Promise<StreamListing> {
-    return await this.ask(context, (api) => api.listStreams());
+    return await this.withApi(context, (api) => api.listStreams());
   }
 
   async readRestored(context: string, stream: string): Promise<LiveStream> {
-    return await this.ask(context, async (api) => {
+    return await this.withApi(context, async (api) => {
       const [info, consumers] = await Promise.all([api.streamInfo(stream), api.listConsumers(stream)]);
       return { info, consumers };
     });
@@ -74,8 +74,8 @@ export class ContextAccess {
    *
    * @throws BackupError if the stream or consumer does not exist or the server does not respond.
    */
-  async assertThere({ context, stream, consumer }: { context: string; stream: string; consumer?: string }) {
-    await this.ask(context, async (api) => {
+  async assertExists({ context, stream, consumer }: { context: string; stream: string; consumer?: string }) {
+    await this.withApi(context, async (api) => {
       if (consumer === undefined) return void (await api.streamInfo(stream));
       if ((await api.findConsumer(stream, consumer)) !== undefined) return;
       const text = t('Stream {0} in {1} has no consumer {2}.', stream, context, consumer);
@@ -84,10 +84,10 @@ export class ContextAccess {
   }
 
   async readMessages(context: string, stream: string, query: MessageQuery): Promise<MessagePage> {
-    return await this.ask(context, (api) => readLiveMessages(api, stream, query));
+    return await this.withApi(context, (api) => readLiveMessages(api, stream, query));
   }
 
-  private ask<T>(context: string, question: (api: JetStreamApi) => Promise<T>): Promise<T> {
-    return this.connections.use(context, question);
+  private withApi<T>(context: string, request: (api: JetStreamApi) => Promise<T>): Promise<T> {
+    return this.connections.use(context, request);
   }
 }

@@ -9,9 +9,9 @@ import {
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
 import type { ContextRequest } from './contextRequest';
-import { notCopied } from './notCopied';
+import { notCopiedResults } from './notCopiedResults';
 import type { Transfers } from './transfers';
-import type { UndoPlaces } from './undoPlaces';
+import type { UndoFolders } from './undoFolders';
 import { nameOrCount } from '../../ui/format';
 
 /** The streams to copy from one context to another, and the options for the copy. */
@@ -34,7 +34,7 @@ export interface CopyRequest extends Pick<
 export class Copies {
   constructor(
     private readonly transfers: Transfers,
-    private readonly places: UndoPlaces,
+    private readonly places: UndoFolders,
   ) {}
 
   /**
@@ -43,13 +43,13 @@ export class Copies {
    */
   async copy(permit: WritePermit, copy: CopyRequest, token?: CancellationToken): Promise<RestoreResult> {
     const { from, check, ...rest } = copy;
-    const begin = performance.now();
-    return await this.through(
+    const startTime = performance.now();
+    return await this.withTemporaryBackup(
       copy,
       async ({ directory, streams }) => {
-        const lost = notCopied(from, { directory, streams });
-        const saved = streams.map(({ name }) => name).filter((name) => !lost.some((each) => each.name === name));
-        if (directory === undefined || saved.length === 0) return { streams: lost, seconds: secondsSince(begin) };
+        const notCopiedStreams = notCopiedResults(from, { directory, streams });
+        const saved = streams.map(({ name }) => name).filter((name) => !notCopiedStreams.some((each) => each.name === name));
+        if (directory === undefined || saved.length === 0) return { streams: notCopiedStreams, seconds: secondsSince(startTime) };
         const request: ContextRequest<RestoreRequest> = {
           ...rest,
           ...{ context: permit.context, source: directory, streams: saved },
@@ -57,7 +57,7 @@ export class Copies {
         const plan = await this.transfers.planRestore(request, token);
         check?.(plan);
         const result = await this.transfers.restore(permit, request, plan, token);
-        return { streams: [...result.streams, ...lost], seconds: secondsSince(begin) };
+        return { streams: [...result.streams, ...notCopiedStreams], seconds: secondsSince(startTime) };
       },
       token,
     );
@@ -67,7 +67,7 @@ export class Copies {
    * Backs up streams, passes the backup to `use`, and deletes it afterward. The backup is kept if a replace still needs
    * it, because a stream that was deleted may exist nowhere else.
    */
-  async through<T extends RestoreResult | undefined>(
+  async withTemporaryBackup<T extends RestoreResult | undefined>(
     { from: context, streams }: Pick<CopyRequest, 'from' | 'streams'>,
     use: (saved: BackupResult) => Promise<T>,
     token?: CancellationToken,
@@ -95,6 +95,6 @@ export class Copies {
   }
 }
 
-function secondsSince(begin: number): number {
-  return (performance.now() - begin) / 1000;
+function secondsSince(startTime: number): number {
+  return (performance.now() - startTime) / 1000;
 }

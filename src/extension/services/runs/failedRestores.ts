@@ -4,7 +4,7 @@ import type { FailedRestore, RestoreResult } from '../../../engine';
 const key = 'failedRestores';
 
 /** Maximum number of entries across all contexts. The oldest are dropped first. */
-const mostKept = 200;
+const maxEntries = 200;
 
 interface Entry extends FailedRestore {
   context: string;
@@ -20,15 +20,15 @@ export class FailedRestores {
 
   /** Returns the failed restores of a context, keyed by stream name. */
   of(context: string): Map<string, FailedRestore> {
-    const own = this.entries().filter((entry) => entry.context === context);
-    return new Map(own.map(({ stream, began, ended }) => [stream, { began, ended }]));
+    const contextEntries = this.entries().filter((entry) => entry.context === context);
+    return new Map(contextEntries.map(({ stream, began, ended }) => [stream, { began, ended }]));
   }
 
   /**
    * Records what a restore left behind. A successful restore clears the record of an earlier failure. Never throws, so
    * that a full local disk does not change the outcome of a restore.
    */
-  async learn(context: string, began: Date, { streams }: RestoreResult): Promise<void> {
+  async record(context: string, began: Date, { streams }: RestoreResult): Promise<void> {
     const tried = streams.filter(({ outcome }) => outcome !== 'skipped' && outcome !== 'updated');
     if (tried.length === 0) return;
     const names = new Set(tried.map(({ restoredAs }) => restoredAs));
@@ -36,11 +36,11 @@ export class FailedRestores {
     const times = { began: began.toISOString(), ended: new Date().toISOString() };
     // A restore that the server acknowledged is a regular stream. A leftover that is not confirmed to come from this
     // restore may belong to another client.
-    const left = tried.filter(
+    const withLeftovers = tried.filter(
       ({ leftBehind, actual }) => (leftBehind === 'name' || leftBehind === 'partial') && actual === undefined,
     );
-    const entries = [...others, ...left.map(({ restoredAs: stream }) => ({ context, stream, ...times }))];
-    await Promise.resolve(this.memento.update(key, entries.slice(-mostKept))).catch(() => undefined);
+    const entries = [...others, ...withLeftovers.map(({ restoredAs: stream }) => ({ context, stream, ...times }))];
+    await Promise.resolve(this.memento.update(key, entries.slice(-maxEntries))).catch(() => undefined);
   }
 
   private entries(): readonly Entry[] {

@@ -4,14 +4,14 @@ import {
   assertStillLost,
   configurationFolderOf,
   decidePromotion,
-  lookAtMirror,
+  inspectMirror,
   promoteInPlace,
   readConfigurations,
   type MirrorOnServer,
   type RestorePlan,
   type RestoreResult,
   type SeenMirror,
-  type WantedPromotion,
+  type MirrorPromotionOptions,
 } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { WritePermit } from '../contexts/contextGuard';
@@ -32,14 +32,14 @@ export interface PastPromotion {
 
 /** Promotes mirrors to replace lost streams. */
 export class Promotions {
-  /** @param memory Stores the information needed for failback, which the servers no longer have after a promotion. */
+  /** @param memento Stores the information needed for failback, which the servers no longer have after a promotion. */
   constructor(
     private readonly runner: Runner,
     private readonly transfers: Transfers,
     private readonly copies: Copies,
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
-    private readonly memory: Memento,
+    private readonly memento: Memento,
   ) {}
 
   /**
@@ -47,13 +47,13 @@ export class Promotions {
    *
    * @throws BackupError if the stream is not a mirror or cannot be read.
    */
-  async look(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
+  async inspectMirror(context: string, stream: string, token?: CancellationToken): Promise<MirrorOnServer> {
     const settings = await this.resolve(context);
     const title = t('Checking mirror {0} in {1}', stream, context);
-    const seen = await this.runner.run(title, (signal) => lookAtMirror({ settings, stream }, signal), token);
-    if (seen.subjectsAreKnown) return seen;
-    const subjects = await this.subjectsInFile(context, seen.origin);
-    return subjects === undefined ? seen : { ...seen, subjects, subjectsAreKnown: true };
+    const inspected = await this.runner.run(title, (signal) => inspectMirror({ settings, stream }, signal), token);
+    if (inspected.subjectsAreKnown) return inspected;
+    const subjects = await this.subjectsInFile(context, inspected.origin);
+    return subjects === undefined ? inspected : { ...inspected, subjects, subjectsAreKnown: true };
   }
 
   /**
@@ -63,21 +63,21 @@ export class Promotions {
    */
   async promote(
     permit: WritePermit,
-    seen: MirrorOnServer,
-    wanted: WantedPromotion,
+    inspected: MirrorOnServer,
+    promotionRequest: MirrorPromotionOptions,
     token?: CancellationToken,
   ): Promise<RestoreResult> {
     const { context } = permit;
-    const { name: stream, server } = seen;
-    const promotion = decidePromotion(seen, wanted);
+    const { name: stream, server } = inspected;
+    const promotion = decidePromotion(inspected, promotionRequest);
     if (promotion.way === 'copy') {
       const check = (plan: RestorePlan) => {
         if (server !== undefined) assertSameAsPlanned(context, server, plan.server);
-        assertStillLost(seen, plan.streams);
+        assertStillLost(inspected, plan.streams);
       };
       return await this.copies.copy(permit, { from: context, streams: [stream], ...promotion.restore, check }, token);
     }
-    const request = { settings: await this.resolve(context), stream, ...wanted, subjects: promotion.subjects };
+    const request = { settings: await this.resolve(context), stream, ...promotionRequest, subjects: promotion.subjects };
     const title = t('Promoting mirror {0} in {1}', stream, context);
     const result = await this.runner.run(
       title,
@@ -90,17 +90,17 @@ export class Promotions {
 
   /** Returns the promotions that this VS Code installation has recorded for a context, newest first. */
   past(context: string): PastPromotion[] {
-    return this.memory.get<PastPromotion[]>(key, []).filter((each) => each.context === context);
+    return this.memento.get<PastPromotion[]>(key, []).filter((each) => each.context === context);
   }
 
   /** Records a promotion for failback. Never throws, because the promotion has already succeeded. */
   async remember(promotion: PastPromotion): Promise<void> {
     const { context, as } = promotion;
-    const others = this.memory.get<PastPromotion[]>(key, []);
+    const others = this.memento.get<PastPromotion[]>(key, []);
     const mirror: MirrorOnServer = { ...promotion.mirror };
     delete mirror.server;
     const all = [{ ...promotion, mirror }, ...others.filter((each) => each.context !== context || each.as !== as)];
-    await Promise.resolve(this.memory.update(key, all)).catch(() => undefined);
+    await Promise.resolve(this.memento.update(key, all)).catch(() => undefined);
   }
 
   /**

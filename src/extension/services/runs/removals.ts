@@ -15,9 +15,9 @@ import type { RefreshRequests } from '../refreshRequests';
 import type { Settings } from '../settings';
 import type { Runner } from './runner';
 import type { Installation } from './transfers';
-import type { UndoPlaces } from './undoPlaces';
+import type { UndoFolders } from './undoFolders';
 
-type Wanted = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
+type RemovalOptions = Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'server'>;
 
 /** Deletes streams, consumers or messages using this window's settings, and shows progress. */
 export class Removals {
@@ -27,27 +27,27 @@ export class Removals {
     private readonly requests: RefreshRequests,
     private readonly resolve: (context: string) => Promise<ConnectionSettings>,
     private readonly installation: Installation,
-    private readonly undoPlaces: UndoPlaces,
+    private readonly undoPlaces: UndoFolders,
     private readonly connections: Connections,
   ) {}
 
   /** Plans a deletion on the connection that the views use, so that the plan is for the server that the user sees. */
-  async plan(context: string, what: Wanted): Promise<RemovalPlan> {
+  async plan(context: string, options: RemovalOptions): Promise<RemovalPlan> {
     const safetyFolder = this.undoPlaces.safetyFolder();
-    return await this.connections.use(context, (api) => planRemoval(api, { ...what, safetyFolder }));
+    return await this.connections.use(context, (api) => planRemoval(api, { ...options, safetyFolder }));
   }
 
   /** @throws BackupError if the deletion cannot start. */
-  async remove({ context }: WritePermit, what: Wanted, token?: CancellationToken): Promise<RemoveResult> {
+  async remove({ context }: WritePermit, options: RemovalOptions, token?: CancellationToken): Promise<RemoveResult> {
     const { workerFile, version: toolVersion } = this.installation;
     const request = {
-      ...{ ...what, workerFile, toolVersion, settings: await this.resolve(context) },
+      ...{ ...options, workerFile, toolVersion, settings: await this.resolve(context) },
       ...{ parallel: this.settings.maxParallelTransfers(), safetyFolder: this.undoPlaces.safetyFolder() },
       otherLocations: this.undoPlaces.backupLocations(context),
     };
-    const names = nameOrCount(what.streams);
+    const names = nameOrCount(options.streams);
     const title =
-      what.removal.kind === 'stream'
+      options.removal.kind === 'stream'
         ? t('Deleting {0} from {1}', names, context)
         : t('Deleting from {0} in {1}', names, context);
     const result = await this.runner.run(title, (signal) => removeFromStreams(request, signal), token);

@@ -3,8 +3,8 @@ import { BackupError, onAbort, type RunEvent } from '../../../engine';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { setRunning, withRunProgress } from '../../ui/progress';
-import { endWayBack } from '../../ui/questions/wayBack';
-import { CommonCancel, signalOf } from './cancellation';
+import { endBackNavigation } from '../../ui/questions/backNavigation';
+import { SharedCancellationToken, signalOf } from './cancellation';
 import type { Settings } from '../settings';
 
 /** A run in progress. */
@@ -37,19 +37,19 @@ export class Runner implements Disposable {
     start: (signal: AbortSignal) => AsyncIterable<RunEvent<Result>>,
     token?: CancellationToken,
   ): Promise<Result> {
-    endWayBack();
+    endBackNavigation();
     const controller = new AbortController();
     const stopListening = onAbort(signalOf(token), () => controller.abort());
     const run: Run = {
       title,
       cancel: () => {
-        if (token instanceof CommonCancel) token.cancel();
+        if (token instanceof SharedCancellationToken) token.cancel();
         controller.abort();
       },
     };
     const ui = { log: this.log, cancel: run.cancel };
     const result = withRunProgress(this.settings.progress(), title, ui, (report) =>
-      this.follow(start(controller.signal), report),
+      this.consumeEvents(start(controller.signal), report),
     );
     this.running.set(run, result);
     void setRunning(true);
@@ -72,17 +72,17 @@ export class Runner implements Disposable {
   }
 
   /** Cancels all runs and waits until each has kept its complete output and removed the rest. */
-  async end(): Promise<void> {
-    const ends = [...this.running.values()];
+  async cancelAllAndWait(): Promise<void> {
+    const results = [...this.running.values()];
     this.cancelAll();
-    await Promise.allSettled(ends);
+    await Promise.allSettled(results);
   }
 
   dispose(): void {
     this.cancelAll();
   }
 
-  private async follow<Result>(
+  private async consumeEvents<Result>(
     events: AsyncIterable<RunEvent<Result>>,
     report: (progress: Extract<RunEvent<Result>, { kind: 'progress' }>['progress']) => void,
   ): Promise<Result> {
@@ -92,7 +92,7 @@ export class Runner implements Disposable {
           report(event.progress);
           break;
         case 'message':
-          this.tell(event.level, event.text);
+          this.logMessage(event.level, event.text);
           break;
         case 'finished':
           return event.result;
@@ -101,7 +101,7 @@ export class Runner implements Disposable {
     throw new BackupError('internal', t('The run ended without a result.'));
   }
 
-  private tell(level: 'info' | 'warning' | 'error', text: string): void {
+  private logMessage(level: 'info' | 'warning' | 'error', text: string): void {
     if (level === 'info') this.log.info(text);
     else this.log.warn(text);
   }

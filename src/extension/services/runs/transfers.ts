@@ -24,7 +24,7 @@ import type { Runner } from './runner';
 import type { Settings } from '../settings';
 import type { ContextRequest } from './contextRequest';
 import type { FailedRestores } from './failedRestores';
-import type { UndoPlaces } from './undoPlaces';
+import type { UndoFolders } from './undoFolders';
 import { countOf } from '../../ui/format';
 
 /** Information about the installed extension bundle. */
@@ -45,7 +45,7 @@ export class Transfers {
     private readonly requests: RefreshRequests,
     private readonly resolve: ResolveSettings,
     private readonly installation: Installation,
-    private readonly undoPlaces: UndoPlaces,
+    private readonly undoPlaces: UndoFolders,
     private readonly failedRestores: FailedRestores,
   ) {}
 
@@ -58,8 +58,8 @@ export class Transfers {
   }
 
   /** @throws BackupError if the backup cannot start. */
-  async backup(asked: ContextRequest<BackupRequest>, title: string, token?: CancellationToken): Promise<BackupResult> {
-    const request = await this.fullBackupRequest(asked);
+  async backup(requested: ContextRequest<BackupRequest>, title: string, token?: CancellationToken): Promise<BackupResult> {
+    const request = await this.fullBackupRequest(requested);
     const result = await this.runner.run(title, (signal) => backup(request, signal), token);
     this.announce(result);
     return result;
@@ -67,28 +67,28 @@ export class Transfers {
 
   /** Backs up several accounts in one run. If an account cannot be backed up, the reason is in the result. */
   async backupAccounts(
-    asked: readonly ContextRequest<BackupRequest>[],
+    requested: readonly ContextRequest<BackupRequest>[],
     title: string,
     token?: CancellationToken,
   ): Promise<BackupResult> {
     const requests: BackupRequest[] = [];
-    const unknown: AccountBackup[] = [];
-    for (const each of asked) {
+    const unresolved: AccountBackup[] = [];
+    for (const each of requested) {
       try {
         requests.push(await this.fullBackupRequest(each));
       } catch (error) {
-        unknown.push({ context: each.context, error: toPlainError(error) });
+        unresolved.push({ context: each.context, error: toPlainError(error) });
       }
     }
     const result = await this.runner.run(title, (signal) => backupAccounts(requests, signal), token);
     this.announce(result);
-    return { ...result, accounts: [...(result.accounts ?? []), ...unknown] };
+    return { ...result, accounts: [...(result.accounts ?? []), ...unresolved] };
   }
 
   /** @throws BackupError if the plan cannot be created. */
-  async planRestore(asked: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
-    const request = { ...(await this.fullRequest(asked)), safetyFolder: this.undoPlaces.safetyFolder() };
-    const title = t('Verifying the backup for {0}', asked.context);
+  async planRestore(requested: ContextRequest<RestoreRequest>, token?: CancellationToken): Promise<RestorePlan> {
+    const request = { ...(await this.fullRequest(requested)), safetyFolder: this.undoPlaces.safetyFolder() };
+    const title = t('Verifying the backup for {0}', requested.context);
     return await this.runner.run(title, (signal) => planRestore(request, signal), token);
   }
 
@@ -103,7 +103,7 @@ export class Transfers {
     plan: RestorePlan,
     token?: CancellationToken,
   ): Promise<RestoreResult> {
-    const undoFolder = await this.undoPlaces.findOrOwn(context, [of.source]);
+    const undoFolder = await this.undoPlaces.findOrDefault(context, [of.source]);
     const safetyFolder = this.undoPlaces.safetyFolder();
     const toolVersion = this.installation.version;
     const request = {
@@ -115,9 +115,9 @@ export class Transfers {
     };
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
     const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);
-    const began = new Date();
+    const startedAt = new Date();
     const result = await this.runner.run(title, (signal) => replaceStreams(request, plan, signal), token);
-    await this.failedRestores.learn(context, began, result);
+    await this.failedRestores.record(context, startedAt, result);
     this.requests.request({ context });
     if (result.streams.some(({ outcome }) => outcome === 'restored')) completeStep('restore');
     return result;

@@ -1,11 +1,11 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Disposable } from 'vscode';
 import {
-  OneAtATime,
+  CoalescingRunner,
   pruneSets,
   reportError,
   ScheduledBackup,
-  shortestPauseMs,
+  minRetryDelayMs,
   type BackupResult,
   type BackupSchedule,
   type PruneBackupsResult,
@@ -41,7 +41,7 @@ export class FollowedSchedule implements Disposable {
   /** Current state. Undefined until it has been read from disk. */
   state: ScheduleState | undefined;
   private readonly onDisk: ScheduledBackup;
-  private readonly looks = new OneAtATime();
+  private readonly checks = new CoalescingRunner();
   private readonly end = new AbortController();
   private askedAt = 0;
   /** Whether the user has confirmed the backup. Valid only for the next check. */
@@ -59,8 +59,8 @@ export class FollowedSchedule implements Disposable {
   }
 
   /** Reads the schedule's state from disk and starts the backup if it is due. */
-  look(): void {
-    this.looks.run(() => this.doWhatIsDue()).catch((error: unknown) => this.services.log.error('schedule', error));
+  check(): void {
+    this.checks.run(() => this.backUpIfDue()).catch((error: unknown) => this.services.log.error('schedule', error));
   }
 
   /** Stops the schedule. A backup in progress continues. */
@@ -68,22 +68,22 @@ export class FollowedSchedule implements Disposable {
     this.end.abort();
   }
 
-  private async doWhatIsDue(): Promise<void> {
+  private async backUpIfDue(): Promise<void> {
     const { isAllowed } = this;
     this.isAllowed = false;
     const state = await this.read();
     if (this.end.signal.aborted) return;
     if (state.due > Date.now()) return this.show(state);
-    if (!isAllowed && !(await this.services.contexts.mayConnectUnasked(this.schedule.context))) {
+    if (!isAllowed && !(await this.services.contexts.canAutoConnect(this.schedule.context))) {
       this.show({ ...state, phase: 'asking' });
-      return this.ask();
+      return this.promptForPermission();
     }
     this.askedAt = 0;
     this.show({ ...state, phase: 'running' });
     const report = await this.run();
     const after = await this.read();
     this.show(after);
-    if (report !== undefined) this.tell(report, after.due);
+    if (report !== undefined) this.showReport(report, after.due);
     if (report?.prune !== undefined) this.showPruneReport(report.prune);
   }
 
@@ -103,7 +103,7 @@ export class FollowedSchedule implements Disposable {
       );
     } catch (error) {
       const report = reportError(error);
-      this.unrecorded = { due: Date.now() + shortestPauseMs, problem: report.summary };
+      this.unrecorded = { due: Date.now() + minRetryDelayMs, problem: report.summary };
       return report;
     }
   }
@@ -142,13 +142,13 @@ export class FollowedSchedule implements Disposable {
     );
   }
 
-  private ask(): void {
+  private promptForPermission(): void {
     const { context, hours } = this.schedule;
     if (Date.now() - this.askedAt < hours * hourMs) return;
     this.askedAt = Date.now();
     const allow = () => {
       this.isAllowed = true;
-      this.look();
+      this.check();
     };
     this.services.notifier.warn(
       t('The scheduled backup of {0} is due. This context connects only on request.', context),
@@ -157,7 +157,7 @@ export class FollowedSchedule implements Disposable {
     );
   }
 
-  private tell({ status, summary, details }: RunReport, due: number): void {
+  private showReport({ status, summary, details }: RunReport, due: number): void {
     const { log, notifier } = this.services;
     const { context } = this.schedule;
     for (const line of details) log.warn(line);

@@ -9,7 +9,7 @@ import { canHaveTimeOfDay, isObject, isTimeOfDay, type BackupSchedule, type Rete
 export const scheduleSetting = 'jetstream.schedules';
 
 /** Maximum backup interval in hours (one year). */
-export const mostHours = 8760;
+export const maxIntervalHours = 8760;
 
 /** Largest count in a retention rule. */
 export const maxRetentionCount = 9999;
@@ -64,7 +64,7 @@ export async function writeSchedule(context: string, schedule?: Omit<BackupSched
 
 /** Returns whether a value is a valid backup interval in hours. */
 export function isHours(value: unknown): value is number {
-  return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= mostHours;
+  return typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= maxIntervalHours;
 }
 
 function entries(): [string, unknown][] {

@@ -6,13 +6,13 @@ import { hasWarning, type ScheduleState } from '../../ui/scheduleText';
 import { Disposables } from '../disposables';
 import type { RefreshRequests } from '../refreshRequests';
 import { FollowedSchedule, type ScheduleServices } from './followedSchedule';
-import { mostHours, readSchedules, scheduleSetting } from './scheduleSetting';
+import { maxIntervalHours, readSchedules, scheduleSetting } from './scheduleSetting';
 
 /**
  * Interval between checks for due backups. Polling is used instead of one long timer, because timers pause while the
  * machine sleeps.
  */
-const lookMs = 60_000;
+const pollIntervalMs = 60_000;
 
 /** Runs the schedules in the user settings while this window is open. Does not access the disk if there are none. */
 export class Schedules implements Disposable {
@@ -21,7 +21,7 @@ export class Schedules implements Disposable {
   /** Fires with the context name when the state of its schedule changes. */
   readonly onDidChange: Event<string> = this.changes.event;
   private readonly followed = new Map<string, FollowedSchedule>();
-  private readonly timer = setInterval(() => this.lookAtAll(), lookMs);
+  private readonly timer = setInterval(() => this.checkAll(), pollIntervalMs);
 
   /** @param stateFolder Absolute path of the state folder, which all windows share. */
   constructor(
@@ -29,7 +29,7 @@ export class Schedules implements Disposable {
     requests: RefreshRequests,
     private readonly stateFolder: string,
   ) {
-    this.owned.add(requests.onDidRequest(() => this.lookAtAll()));
+    this.owned.add(requests.onDidRequest(() => this.checkAll()));
     this.owned.add(
       workspace.onDidChangeConfiguration(
         (event) => event.affectsConfiguration(scheduleSetting) && this.followSetting(),
@@ -67,11 +67,11 @@ export class Schedules implements Disposable {
       this.followed.set(schedule.context, new FollowedSchedule(schedule, this.stateFolder, this.services, changed));
     }
     if (invalid.length > 0) this.services.notifier.warn(describeInvalid(invalid));
-    this.lookAtAll();
+    this.checkAll();
   }
 
-  private lookAtAll(): void {
-    for (const each of this.followed.values()) each.look();
+  private checkAll(): void {
+    for (const each of this.followed.values()) each.check();
   }
 }
 
@@ -80,6 +80,6 @@ function describeInvalid(contexts: readonly string[]): string {
     'No backups of {0} are scheduled because the setting "{1}" is invalid. In each entry, "hours" must be an integer from 1 to {2} and "directory" must be an absolute path. The optional "timeOfDay" must be HH:MM, with "hours" a divisor or a multiple of 24. The optional "retention" must have a positive "keepLast", "daily", "weekly" or "monthly".',
     joinNames(contexts),
     scheduleSetting,
-    mostHours,
+    maxIntervalHours,
   );
 }

@@ -1,6 +1,6 @@
 import { showModal } from './dialogs';
 import { showStep, type Choices, type Step } from './inputs';
-import { answerBefore, answerGiven, forgetAnswer, goBack, hasWayBack, rememberAnswer } from './wayBack';
+import { previousAnswer, replayedAnswer, forgetAnswer, goBack, canGoBack, rememberAnswer } from './backNavigation';
 
 export type { Choice, Step, StepButton, TextStep } from './inputs';
 
@@ -18,11 +18,11 @@ export async function askSteps(title: string, steps: () => readonly Step[]): Pro
     const step = list[index];
     if (step === undefined) return true;
     const question = [title, step.prompt].join('\n');
-    const place = { title, step: index + 1, total: list.length, hasWayBack: index > 0 || hasWayBack() };
-    const answer = await showStep(step, place, { given: answerGiven(question), before: answerBefore(question) });
+    const position = { title, step: index + 1, total: list.length, hasWayBack: index > 0 || canGoBack() };
+    const answer = await showStep(step, position, { given: replayedAnswer(question), before: previousAnswer(question) });
     if (answer === 'cancel') return false;
     if (answer !== 'back') {
-      rememberAnswer(question, answer.said);
+      rememberAnswer(question, answer.value);
       index += 1;
     } else if (index === 0) {
       goBack();
@@ -54,10 +54,10 @@ export async function pickMany<T>(
   title: string,
   prompt: string,
   choices: Choices<T>,
-  ticked: readonly T[] = [],
+  preselected: readonly T[] = [],
 ): Promise<T[] | undefined> {
   let chosen: T[] = [];
-  await askSteps(title, () => [{ kind: 'tick', prompt, choices, ticked, apply: (values: T[]) => (chosen = values) }]);
+  await askSteps(title, () => [{ kind: 'tick', prompt, choices, ticked: preselected, apply: (values: T[]) => (chosen = values) }]);
   return chosen.length === 0 ? undefined : chosen;
 }
 

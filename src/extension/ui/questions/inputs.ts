@@ -7,10 +7,10 @@ import {
   type QuickPick,
   type QuickPickItem,
 } from 'vscode';
-import { openDialog, shownItem } from './dialogs';
+import { openDialog, sanitizeItem } from './dialogs';
 import { withLocalTimes } from '../format';
 import { t } from '../l10n';
-import { shown } from '../shown';
+import { sanitizeLine } from '../sanitize';
 
 /** A quick pick item with an associated value. */
 export interface Choice<T> extends QuickPickItem {
@@ -31,13 +31,13 @@ export interface StepButton {
   run(): Promise<void>;
 }
 
-interface AnyStep {
+interface BaseStep {
   prompt: string;
   buttons?: readonly StepButton[];
 }
 
 /** A step that prompts for a line of text. */
-export interface TextStep extends AnyStep {
+export interface TextStep extends BaseStep {
   kind: 'text';
   placeholder?: string;
   value?: string;
@@ -51,7 +51,7 @@ export interface TextStep extends AnyStep {
 }
 
 /** A step that prompts for one item. */
-export interface PickStep<T> extends AnyStep {
+export interface PickStep<T> extends BaseStep {
   kind: 'pick';
   choices: Choices<T>;
   /** The preselected value. Default: the first item. */
@@ -60,7 +60,7 @@ export interface PickStep<T> extends AnyStep {
 }
 
 /** A step that prompts for any number of items. An empty selection is a valid answer. */
-export interface TickStep<T> extends AnyStep {
+export interface MultiPickStep<T> extends BaseStep {
   kind: 'tick';
   choices: Choices<T>;
   ticked: readonly T[];
@@ -69,10 +69,10 @@ export interface TickStep<T> extends AnyStep {
 
 // Only the creator of a step knows its value type.
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
-export type Step = TextStep | PickStep<any> | TickStep<any>;
+export type Step = TextStep | PickStep<any> | MultiPickStep<any>;
 
 /** Position of a prompt within a sequence of prompts. */
-export interface Place {
+export interface StepPosition {
   title: string;
   step: number;
   total: number;
@@ -80,36 +80,36 @@ export interface Place {
 }
 
 /** The user's answer: a text or the labels of the chosen items. Opaque outside this module. */
-export interface Said {
-  said: string | readonly string[] | undefined;
+export interface StepAnswer {
+  value: string | readonly string[] | undefined;
 }
 
 /** Earlier answers to the same prompt. */
-interface Earlier {
+interface EarlierAnswers {
   /** An answer that is reused without prompting. */
   given: unknown;
   /** An answer that is prefilled in the prompt. */
   before: unknown;
 }
 
-type Answer = Said | 'back' | 'cancel';
+type Answer = StepAnswer | 'back' | 'cancel';
 
 const openFile: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), tooltip: t('Choose a file') };
 
 /** Shows one prompt and applies its answer. */
-export async function showStep(step: Step, place: Place, earlier: Earlier): Promise<Answer> {
-  return step.kind === 'text' ? await showText(step, place, earlier) : await showRows(step, place, earlier);
+export async function showStep(step: Step, position: StepPosition, earlier: EarlierAnswers): Promise<Answer> {
+  return step.kind === 'text' ? await showInputBox(step, position, earlier) : await showQuickPick(step, position, earlier);
 }
 
-async function showText(step: TextStep, place: Place, { given, before }: Earlier): Promise<Answer> {
+async function showInputBox(step: TextStep, position: StepPosition, { given, before }: EarlierAnswers): Promise<Answer> {
   // Validate the earlier answer again, because the text to confirm may have changed since.
   if (typeof given === 'string' && (await step.validate?.(given)) === undefined) {
     step.apply(given);
-    return { said: given };
+    return { value: given };
   }
   const input = window.createInputBox();
-  Object.assign(input, common(step, place), {
-    prompt: shown(withLocalTimes(step.prompt)),
+  Object.assign(input, commonProperties(step, position), {
+    prompt: sanitizeLine(withLocalTimes(step.prompt)),
     value: typeof before === 'string' ? before : (step.value ?? ''),
     password: step.secret === true,
   });
@@ -119,20 +119,20 @@ async function showText(step: TextStep, place: Place, { given, before }: Earlier
     const text = input.value;
     const problem = await step.validate?.(text.trim());
     // Ignore the result of a slow validation if the text has changed since.
-    if (text === input.value) input.validationMessage = problem === undefined ? undefined : shown(problem);
+    if (text === input.value) input.validationMessage = problem === undefined ? undefined : sanitizeLine(problem);
     return problem === undefined;
   };
-  return await answerOf(input, step, (done, aside) => {
+  return await waitForAnswer(input, step, (done, withFileDialog) => {
     input.onDidChangeValue(() => void check());
     input.onDidAccept(async () => {
       if (!(await check())) return;
       const text = step.secret ? input.value : input.value.trim();
       step.apply(text);
-      done({ said: step.secret ? undefined : text });
+      done({ value: step.secret ? undefined : text });
     });
     input.onDidTriggerButton(async (button) => {
       if (button !== openFile) return;
-      await aside(async () => {
+      await withFileDialog(async () => {
         input.value = (await openDialog({ title: step.prompt })) ?? input.value;
       });
       await check();
@@ -140,32 +140,32 @@ async function showText(step: TextStep, place: Place, { given, before }: Earlier
   });
 }
 
-async function showRows<T>(step: PickStep<T> | TickStep<T>, place: Place, { given, before }: Earlier): Promise<Answer> {
+async function showQuickPick<T>(step: PickStep<T> | MultiPickStep<T>, position: StepPosition, { given, before }: EarlierAnswers): Promise<Answer> {
   const known = given === undefined ? [] : await chosenBefore(step, given);
-  if (step.kind === 'tick' ? given !== undefined : known.length > 0) return applied(step, known);
+  if (step.kind === 'tick' ? given !== undefined : known.length > 0) return applySelection(step, known);
   const picker = window.createQuickPick<Choice<T>>();
-  Object.assign(picker, common(step, place), {
-    placeholder: shown(withLocalTimes(step.prompt)),
+  Object.assign(picker, commonProperties(step, position), {
+    placeholder: sanitizeLine(withLocalTimes(step.prompt)),
     matchOnDescription: true,
     matchOnDetail: true,
     canSelectMany: step.kind === 'tick',
   });
   picker.onDidChangeSelection((rows) => {
-    const free = rows.filter(({ fixed }) => fixed !== true);
-    if (step.kind === 'tick' && free.length < rows.length) picker.selectedItems = free;
+    const selectable = rows.filter(({ fixed }) => fixed !== true);
+    if (step.kind === 'tick' && selectable.length < rows.length) picker.selectedItems = selectable;
   });
   const { choices } = step;
   // If the items are already available, add and preselect them before the user can press Enter.
-  if (!(choices instanceof Promise)) fill(picker, step, choices.map(shownItem), before);
+  if (!(choices instanceof Promise)) fill(picker, step, choices.map(sanitizeItem), before);
   let isFilled = !(choices instanceof Promise);
-  return await answerOf(picker, step, async (done) => {
+  return await waitForAnswer(picker, step, async (done) => {
     picker.onDidAccept(() => {
       if (!isFilled || (step.kind === 'pick' && picker.selectedItems.length === 0)) return;
-      done(applied(step, picker.selectedItems));
+      done(applySelection(step, picker.selectedItems));
     });
     if (!(choices instanceof Promise)) return;
     picker.busy = true;
-    fill(picker, step, (await choices).map(shownItem), before);
+    fill(picker, step, (await choices).map(sanitizeItem), before);
     isFilled = true;
     picker.busy = false;
   });
@@ -174,34 +174,34 @@ async function showRows<T>(step: PickStep<T> | TickStep<T>, place: Place, { give
 /** Fills the quick pick and preselects the previous answer, or the step's default if there is none. */
 function fill<T>(
   picker: QuickPick<Choice<T>>,
-  step: PickStep<T> | TickStep<T>,
+  step: PickStep<T> | MultiPickStep<T>,
   rows: readonly Choice<T>[],
   before: unknown,
 ): void {
   picker.items = rows;
-  const again = Array.isArray(before) ? rows.filter((row) => before.includes(nameOf(row))) : [];
+  const previousItems = Array.isArray(before) ? rows.filter((row) => before.includes(itemKeyOf(row))) : [];
   if (step.kind === 'tick') {
-    picker.selectedItems = before === undefined ? rows.filter(({ value }) => step.ticked.includes(value)) : again;
+    picker.selectedItems = before === undefined ? rows.filter(({ value }) => step.ticked.includes(value)) : previousItems;
   } else {
-    const [active = rows.find(({ value }) => value === step.active)] = again;
+    const [active = rows.find(({ value }) => value === step.active)] = previousItems;
     if (active !== undefined) picker.activeItems = [active];
   }
 }
 
-async function chosenBefore<T>({ choices }: PickStep<T> | TickStep<T>, given: unknown): Promise<Choice<T>[]> {
+async function chosenBefore<T>({ choices }: PickStep<T> | MultiPickStep<T>, given: unknown): Promise<Choice<T>[]> {
   const names: readonly unknown[] = Array.isArray(given) ? given : [];
-  return (await choices).map(shownItem).filter((row) => names.includes(nameOf(row)));
+  return (await choices).map(sanitizeItem).filter((row) => names.includes(itemKeyOf(row)));
 }
 
-function applied<T>(step: PickStep<T> | TickStep<T>, rows: readonly Choice<T>[]): Said {
+function applySelection<T>(step: PickStep<T> | MultiPickStep<T>, rows: readonly Choice<T>[]): StepAnswer {
   const [first] = rows;
   if (step.kind === 'tick') step.apply(rows.map(({ value }) => value));
   else if (first !== undefined) step.apply(first.value);
-  return { said: rows.map(nameOf) };
+  return { value: rows.map(itemKeyOf) };
 }
 
 /** Returns a key that identifies an item, even after the list is reloaded. */
-function nameOf({ label, detail = '' }: QuickPickItem): string {
+function itemKeyOf({ label, detail = '' }: QuickPickItem): string {
   return `${label}\n${detail}`;
 }
 
@@ -209,12 +209,12 @@ function nameOf({ label, detail = '' }: QuickPickItem): string {
  * Returns the properties shared by all prompts. A prompt stays open when it loses focus, so that the user can copy an
  * address or password from another window.
  */
-function common(
-  { buttons = [] }: AnyStep,
-  { title, step, total, hasWayBack }: Place,
+function commonProperties(
+  { buttons = [] }: BaseStep,
+  { title, step, total, hasWayBack }: StepPosition,
 ): Partial<QuickInput> & { buttons: readonly QuickInputButton[] } {
   return {
-    title: shown(title),
+    title: sanitizeLine(title),
     ignoreFocusOut: true,
     buttons: [...(hasWayBack ? [QuickInputButtons.Back] : []), ...buttons.map(buttonOf)],
     ...(total > 1 ? { step, totalSteps: total } : {}),
@@ -229,27 +229,27 @@ function buttonOf({ icon, title }: StepButton): QuickInputButton {
  * Runs `work`, which shows a file dialog, and then shows the prompt again. The dialog may itself be a quick pick that
  * hides the prompt.
  */
-type Aside = (work: () => Promise<void>) => Promise<void>;
+type WithFileDialog = (work: () => Promise<void>) => Promise<void>;
 
 /** Shows an input until one of its events provides an answer. Closing the input cancels it. */
-async function answerOf(
+async function waitForAnswer(
   input: QuickInput & Pick<QuickPick<QuickPickItem>, 'onDidTriggerButton'>,
-  { buttons = [] }: AnyStep,
-  listen: (done: (answer: Answer) => void, aside: Aside) => unknown,
+  { buttons = [] }: BaseStep,
+  listen: (done: (answer: Answer) => void, withFileDialog: WithFileDialog) => unknown,
 ): Promise<Answer> {
-  let isAside = false;
-  const aside: Aside = async (work) => {
-    isAside = true;
+  let isFileDialogOpen = false;
+  const withFileDialog: WithFileDialog = async (work) => {
+    isFileDialogOpen = true;
     try {
       await work();
     } finally {
-      isAside = false;
+      isFileDialogOpen = false;
       input.show();
     }
   };
   try {
     return await new Promise<Answer>((resolve, reject) => {
-      input.onDidHide(() => isAside || resolve('cancel'));
+      input.onDidHide(() => isFileDialogOpen || resolve('cancel'));
       input.onDidTriggerButton(async (button) => {
         if (button === QuickInputButtons.Back) return resolve('back');
         const pressed = buttons.find(({ title }) => title === button.tooltip);
@@ -259,7 +259,7 @@ async function answerOf(
         input.busy = false;
       });
       input.show();
-      Promise.resolve(listen(resolve, aside)).catch(reject);
+      Promise.resolve(listen(resolve, withFileDialog)).catch(reject);
     });
   } finally {
     input.dispose();

@@ -1,4 +1,4 @@
-import { visible } from '../../../engine';
+import { escapeInvisible } from '../../../engine';
 import type { TextStep } from './ask';
 import { t } from '../l10n';
 
@@ -6,19 +6,19 @@ import { t } from '../l10n';
  * Creates a step in which the user types a name, to prevent confirming out of habit. Invisible characters cannot be
  * typed, so the escaped form of the name is also accepted.
  */
-export function typedName(name: string, prompt: string): TextStep {
-  const seen = visible(name);
+export function typedNameStep(name: string, prompt: string): TextStep {
+  const escapedName = escapeInvisible(name);
   return {
     kind: 'text',
     prompt,
-    placeholder: seen,
-    validate: (text) => (text === name || text === seen ? undefined : t('Type {0} to confirm, or press Escape.', seen)),
+    placeholder: escapedName,
+    validate: (text) => (text === name || text === escapedName ? undefined : t('Type {0} to confirm, or press Escape.', escapedName)),
     apply: () => undefined,
   };
 }
 
 /** Maximum number of names to type individually. Beyond that, users would type them without thinking. */
-const mostTyped = 3;
+const maxTypedNames = 3;
 
 /**
  * Creates the confirmation steps for several names. The user types each name or, if there are many, their count.
@@ -26,7 +26,7 @@ const mostTyped = 3;
  * @param promptOf Returns the prompt for one name, which states what will happen and asks the user to type the name.
  * @param all Description of what will happen to all of them, such as `100 streams are replaced.`
  */
-export function typedNames(names: readonly string[], promptOf: (name: string) => string, all: string): TextStep[] {
-  if (names.length <= mostTyped) return names.map((name) => typedName(name, promptOf(name)));
-  return [typedName(String(names.length), t('{0} To confirm, type the count: {1}.', all, names.length))];
+export function typedNameSteps(names: readonly string[], promptOf: (name: string) => string, all: string): TextStep[] {
+  if (names.length <= maxTypedNames) return names.map((name) => typedNameStep(name, promptOf(name)));
+  return [typedNameStep(String(names.length), t('{0} To confirm, type the count: {1}.', all, names.length))];
 }

@@ -4,11 +4,11 @@ import { formatBytes, groupDigits, type BackupError } from '../../../engine';
 import type { BackupFolder, BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf, type Line } from '../linesOf';
+import { buildTooltip, type Line } from '../buildTooltip';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
 import { ConfigurationFolderRow, UndoRow } from './configurationRows';
-import { agesOf, describeFigures, describeSet, describeStreams, nameOfSet } from './describeBackup';
+import { agesOf, describeStreamCounts, describeSet, describeStreams, nameOfSet } from './describeBackup';
 import { icons, stateNames, treeItem, type RowItem } from './treeItem';
 import { PartialRow } from './partialRow';
 import { streamRows } from './backupStreamRows';
@@ -69,7 +69,7 @@ abstract class BackupRow<Backup extends WholeBackup> extends Row {
     const { condition, path } = this.backup;
     const damaged = condition.state === 'damaged';
     const lines: Line[] = [...this.lines(), [t('State'), damaged ? '' : condition.reason], [t('Folder'), path]];
-    return linesOf(this.labels().label, lines, damaged ? { text: condition.reason } : undefined);
+    return buildTooltip(this.labels().label, lines, damaged ? { text: condition.reason } : undefined);
   }
 
   protected override load(): Promise<Row[]> {
@@ -133,19 +133,19 @@ const writtenBy: Readonly<Record<OtherKind, string>> = {
 class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
   protected labels(): Pick<RowItem, 'label' | 'description' | 'icon' | 'state'> {
     const { path, condition } = this.backup;
-    const description = phrase(this.age, this.figures());
+    const description = phrase(this.age, this.describeContents());
     return { label: basename(path), description, icon: icons[condition.state], state: stateNames[condition.state] };
   }
 
   protected lines(): readonly Line[] {
     return [
       [t('Written by'), writtenBy[this.backup.kind]],
-      [t('Contents'), this.figures()],
+      [t('Contents'), this.describeContents()],
       [t('Last modified'), describeTime(this.backup.time)],
     ];
   }
 
-  private figures(): string {
+  private describeContents(): string {
     const { backup } = this;
     if (backup.kind === 'accountFolder') return countOf(backup.streamFolders, 'stream');
     if (backup.kind === 'flatFolder') {
@@ -156,6 +156,6 @@ class OtherRow extends BackupRow<Exclude<WholeBackup, { kind: 'set' }>> {
     }
     if (backup.kind !== 'streamFolder' || backup.stream === undefined) return '';
     const { name } = backup.stream;
-    return phrase(name === basename(backup.path) ? '' : name, describeFigures(backup.stream));
+    return phrase(name === basename(backup.path) ? '' : name, describeStreamCounts(backup.stream));
   }
 }

@@ -4,7 +4,7 @@ import {
   BackupError,
   filesOfStream,
   formatBytes,
-  inTurns,
+  mapYielding,
   isPartial,
   readListedStreams,
   type BackupSource,
@@ -20,10 +20,10 @@ import { placeOf } from '../../services/backups/conditions';
 import type { Condition } from '../../services/backups/verifications';
 import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
-import { describeFigures } from './describeBackup';
+import { describeStreamCounts } from './describeBackup';
 import { icons, stateNames, treeItem } from './treeItem';
 
 /**
@@ -32,7 +32,7 @@ import { icons, stateNames, treeItem } from './treeItem';
  */
 export async function streamRows(sets: BackupSets, backup: ListedBackup, parent: Row): Promise<Row[]> {
   const { source, conditions, whole, changes } = await sets.open(backup.path);
-  const held = await inTurns(
+  const held = await mapYielding(
     source.streams,
     (stream) => new StreamWithDataRow(parent, source, stream, conditions.get(placeOf(stream)), changes),
   );
@@ -65,8 +65,8 @@ class StreamWithDataRow extends Row {
     super(parent);
     // If two archives contain the same stream, the name is ambiguous, so the row identifies the archive by its
     // location.
-    const isDouble = (each: SourceStream) => each !== content && each.name === content.name;
-    this.source = content.problem !== undefined && backup.streams.some(isDouble) ? placeOf(content) : backup.path;
+    const isDuplicate = (each: SourceStream) => each !== content && each.name === content.name;
+    this.source = content.problem !== undefined && backup.streams.some(isDuplicate) ? placeOf(content) : backup.path;
     this.stream = content.name;
     this.path = content.folder;
     this.state = condition?.state ?? 'notVerified';
@@ -78,7 +78,7 @@ class StreamWithDataRow extends Row {
     const item = {
       id: `stream:${placeOf(this.content)}`,
       label: name,
-      description: describeFigures(this.content),
+      description: describeStreamCounts(this.content),
       icon: isIncomplete ? icons.incomplete : icons[this.state],
       state: stateNames[this.state],
       contextValue: `stream ${this.state}`,
@@ -93,7 +93,7 @@ class StreamWithDataRow extends Row {
     const damaged = this.state === 'damaged';
     const lines = [
       [t('State'), damaged ? '' : reason],
-      [t('Contents'), describeFigures(this.content)],
+      [t('Contents'), describeStreamCounts(this.content)],
       [t('Incomplete'), manifestEntry?.error?.message],
       [t('Comparison with the server'), manifestEntry?.notComparedBecause ?? manifestEntry?.differsBecause],
       [t('Taken'), manifestEntry?.takenAt],
@@ -103,7 +103,7 @@ class StreamWithDataRow extends Row {
       [t('Archive'), formatBytes(archiveBytes)],
       [t('Folder'), folder],
     ] as const;
-    return linesOf(name, lines, damaged ? { text: reason } : undefined);
+    return buildTooltip(name, lines, damaged ? { text: reason } : undefined);
   }
 
   protected override async load(): Promise<Row[]> {
@@ -169,7 +169,7 @@ class StreamWithoutDataRow extends Row {
       [t('State'), t('{0}; the backup contains no data for this stream', outcomeNames[outcome])],
       [t('Cause'), error?.message],
     ] as const;
-    return linesOf(name, lines, ...this.problems.map(({ problem }) => ({ text: problem.message })));
+    return buildTooltip(name, lines, ...this.problems.map(({ problem }) => ({ text: problem.message })));
   }
 
   private get problems(): readonly ChangedFile[] {
@@ -245,7 +245,7 @@ export class FileRow extends Row {
 
   override tooltip(): MarkdownString {
     const note = this.problem === undefined ? undefined : { text: this.problem };
-    return linesOf(basename(this.path), [[t('File'), this.path]], note);
+    return buildTooltip(basename(this.path), [[t('File'), this.path]], note);
   }
 }
 
@@ -271,7 +271,7 @@ class AddedRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(basename(this.path), [[t('File'), this.path]], {
+    return buildTooltip(basename(this.path), [[t('File'), this.path]], {
       text: t('This file was added after the backup was created.'),
     });
   }

@@ -15,7 +15,7 @@ import { followListed } from './followListed';
  * Refresh interval. Backup ages change over time, and the owner of a temporary folder can exit without causing a file
  * event.
  */
-const readAgainMs = 60_000;
+const refreshIntervalMs = 60_000;
 
 /** Creates the tree of backup sets and other backups, with their streams and files. */
 export function createBackupsTree(sets: BackupSets): RowTree {
@@ -27,7 +27,7 @@ export function createBackupsView(sets: BackupSets): Disposable {
   const owned = new Disposables();
   const tree = owned.add(createBackupsTree(sets));
   const view = owned.add(createRowView(viewIds.backups, tree));
-  owned.add(sets.onDidChange(() => (view.visible ? void tree.renew() : tree.redraw())));
+  owned.add(sets.onDidChange(() => (view.visible ? void tree.reload() : tree.redraw())));
   owned.add(view.onDidChangeVisibility(({ visible }) => visible && sets.refresh()));
   // Folder rows are never marked as closed: their contents are listed anyway, and VS Code can reveal only rows it has
   // received.
@@ -37,11 +37,11 @@ export function createBackupsView(sets: BackupSets): Disposable {
       if (!element.isClosed) return;
       // VS Code shows its cached children, which were not refreshed while the row was collapsed.
       element.isClosed = false;
-      void tree.renew();
+      void tree.reload();
     }),
   );
   // A full refresh clears the selection, so do not interrupt a multiple selection just to update ages.
-  const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), readAgainMs);
+  const timer = setInterval(() => view.visible && tree.selected.length <= 1 && sets.refresh(), refreshIntervalMs);
   owned.add({ dispose: () => clearInterval(timer) });
   owned.add(sets.onDidAskToShow((path) => void show(view, tree, sets, path)));
   owned.add(followListed(sets, (listed) => (view.badge = badgeOf(listed))));
@@ -52,7 +52,7 @@ export function createBackupsView(sets: BackupSets): Disposable {
 async function show(view: TreeView<Row>, tree: RowTree, sets: BackupSets, path: string): Promise<void> {
   await commands.executeCommand(`${viewIds.backups}.focus`);
   // Refresh first, because the row may be new and VS Code can reveal only rows it has received.
-  await tree.renew();
+  await tree.reload();
   const row = await findRow(await rootRows(sets), path);
   if (row === undefined) return;
   await Promise.resolve(view.reveal(row, { select: true, focus: true, expand: true })).catch(() => undefined);

@@ -6,7 +6,7 @@ import { setTimeOf } from '../../services/configuration/comparisons';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';
 import { countOf, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { icons, treeItem } from './treeItem';
@@ -45,7 +45,7 @@ export class ConfigurationFolderRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(nameOfConfigurationFolder(this.path), [
+    return buildTooltip(nameOfConfigurationFolder(this.path), [
       [t('Contents'), this.holds],
       [t('Last modified'), describeTime(this.folder.time)],
       [t('Saved before changes'), this.undo && countOf(this.undo.saved.length, 'time')],
@@ -97,7 +97,7 @@ export class UndoRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(t('Before changes'), [
+    return buildTooltip(t('Before changes'), [
       [t('Contents'), t('the previous configuration of the streams and consumers that were changed')],
       [t('Folder'), this.path],
     ]);
@@ -130,7 +130,7 @@ class SavedRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(this.label, [
+    return buildTooltip(this.label, [
       [t('To undo the change'), t('Run Restore Configuration with updates enabled')],
       [t('Folder'), this.path],
     ]);

@@ -2,7 +2,7 @@ import { basename } from 'node:path';
 import {
   formatBytes,
   groupDigits,
-  inTurns,
+  mapYielding,
   isSetFolderName,
   type SetSummary,
   type SourceStream,
@@ -33,7 +33,7 @@ export function nameOfSet({ path, summary }: Extract<ListedBackup, { kind: 'set'
 /** Formats the age of each backup. Adds the time of day if two would otherwise look the same: `3 days ago, 14:05`. */
 export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyMap<ListedBackup, string>> {
   const now = Date.now();
-  const told = await inTurns(listed, (backup) => {
+  const candidates = await mapYielding(listed, (backup) => {
     const age = describeAge(backup.time, now);
     const [, time = ''] = describeTime(backup.time).split(' ');
     const name = backup.kind === 'set' ? nameOfSet(backup) : backup.path;
@@ -41,11 +41,11 @@ export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyM
   });
   const counts = new Map<string, number>();
   const keyOf = (name: string, text: string) => `${name}\0${text}`;
-  for (const { name, texts } of told) {
+  for (const { name, texts } of candidates) {
     for (const text of texts) counts.set(keyOf(name, text), (counts.get(keyOf(name, text)) ?? 0) + 1);
   }
   return new Map(
-    told.map(({ backup, name, texts }) => {
+    candidates.map(({ backup, name, texts }) => {
       const [shortest = ''] = texts.filter((text) => counts.get(keyOf(name, text)) === 1);
       return [backup, shortest === '' ? (texts.at(-1) ?? '') : shortest];
     }),
@@ -56,15 +56,15 @@ export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyM
  * Returns the message and byte counts of a stream backup from the manifest, or else from the state that the server
  * reported.
  */
-export function figuresOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
+export function streamCountsOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
   if (manifestEntry !== undefined) return manifestEntry;
   const [messages, bytes] = [state?.['messages'], state?.['bytes']];
   return typeof messages === 'number' && typeof bytes === 'number' ? { messages, bytes } : undefined;
 }
 
 /** Formats a stream's counts as `500 messages · 44 KiB`. Falls back to the archive size if they are unknown. */
-export function describeFigures(stream: SourceStream): string {
-  const figures = figuresOf(stream);
+export function describeStreamCounts(stream: SourceStream): string {
+  const figures = streamCountsOf(stream);
   if (figures === undefined) return stream.archiveBytes > 0 ? t('{0} archive', formatBytes(stream.archiveBytes)) : '';
   const { announced = 0, compared, error } = stream.manifestEntry ?? {};
   // Messages published during the backup can make the count exceed the announced one. Show both counts only for a

@@ -3,7 +3,7 @@ import type { MarkdownString, TreeItem } from 'vscode';
 import type { BackupError } from '../../../engine';
 import type { BackupFolder, BackupSets } from '../../services/backups/backupSets';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { backupRows } from './backupRows';
@@ -35,7 +35,7 @@ export class FolderRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(this.folder.name, [[t('Folder'), this.path]]);
+    return buildTooltip(this.folder.name, [[t('Folder'), this.path]]);
   }
 
   protected override async load(): Promise<Row[]> {

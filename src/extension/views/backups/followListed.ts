@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { commands, type Disposable } from 'vscode';
-import { OneAtATime } from '../../../engine';
+import { CoalescingRunner } from '../../../engine';
 import { contextKeys } from '../../ids';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
 
@@ -8,11 +8,11 @@ import type { BackupSets, ListedBackup } from '../../services/backups/backupSets
  * Calls a listener with the listed backups whenever they may have changed, and updates the context keys for the
  * Explorer menu. Also runs while the view is hidden.
  */
-export function followListed(sets: BackupSets, tell: (listed: readonly ListedBackup[]) => void): Disposable {
-  const reads = new OneAtATime();
+export function followListed(sets: BackupSets, onListed: (listed: readonly ListedBackup[]) => void): Disposable {
+  const reads = new CoalescingRunner();
   const read = async () => {
     const listed = await sets.listAll();
-    tell(listed);
+    onListed(listed);
     const withData = listed.filter(({ kind }) => !withoutData.has(kind)).map(({ path }) => path);
     await commands.executeCommand('setContext', contextKeys.backupFolders, withData);
     await commands.executeCommand('setContext', contextKeys.configurationFolders, listed.flatMap(configurationsOf));

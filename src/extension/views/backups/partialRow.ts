@@ -4,7 +4,7 @@ import type { ListedBackup } from '../../services/backups/backupSets';
 import { nameOfContextFolder } from '../../ui/describeAccount';
 import { describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { icons, treeItem } from './treeItem';
 
@@ -38,7 +38,7 @@ export class PartialRow extends Row {
           'The process that was writing this folder has exited. The folder contains no complete backup and can be removed.',
         )
       : t('A backup is being written here.');
-    return linesOf(describeTime(startOf(this.path)), [
+    return buildTooltip(describeTime(startOf(this.path)), [
       [t('State'), state],
       [t('Folder'), this.path],
     ]);

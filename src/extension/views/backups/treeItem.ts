@@ -1,6 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, workspace } from 'vscode';
 import { t } from '../../ui/l10n';
-import { shown } from '../../ui/shown';
+import { sanitizeLine } from '../../ui/sanitize';
 import type { Row } from '../row';
 
 /** Display properties of a row in the Backups view. */
@@ -29,8 +29,8 @@ export function treeItem(of: Row & { readonly path: string }, row: RowItem): Tre
   const inside = workspace.getWorkspaceFolder(Uri.file(of.path)) !== undefined;
   item.contextValue = `${row.contextValue} onDisk${inside ? ' inside' : ''}`;
   if (row.description !== undefined) item.description = row.description;
-  const said = [row.label, row.state, row.description].filter((part) => part !== undefined && part !== '');
-  item.accessibilityInformation = { label: shown(said.join(', ')) };
+  const labelParts = [row.label, row.state, row.description].filter((part) => part !== undefined && part !== '');
+  item.accessibilityInformation = { label: sanitizeLine(labelParts.join(', ')) };
   return item;
 }
 

@@ -1,6 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import type { AccountInfo } from '../../../engine';
-import { describeAccount, fullness } from '../../ui/describeAccount';
+import { describeAccount, maxUsageRatio } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
 import { accountTooltip } from './tooltips';
@@ -31,7 +31,7 @@ export class AccountRow extends Row {
     return item;
   }
 
-  override inWords() {
+  override accessibleDetails() {
     return [this.isNearlyFull ? t('nearly full') : ''];
   }
 
@@ -40,6 +40,6 @@ export class AccountRow extends Row {
   }
 
   private get isNearlyFull(): boolean {
-    return fullness(this.account) >= 0.9;
+    return maxUsageRatio(this.account) >= 0.9;
   }
 }

@@ -1,9 +1,9 @@
 import {
   compareNames,
-  inTurns,
+  mapYielding,
   toBackupError,
   type BackupError,
-  type FirstStreams,
+  type FirstStreamPage,
   type JetStreamApi,
   type StreamInfo,
   type StreamListing,
@@ -16,10 +16,10 @@ import { ErrorRow, InfoRow } from '../noteRows';
 import type { Row } from '../row';
 import { AccountRow } from './accountRow';
 import { StreamRow } from './streamRow';
-import { mostSingleRows, type RowServices } from './rowServices';
+import { maxIndividualRedraws, type RowServices } from './rowServices';
 
 /** Maximum number of streams that can be listed quickly enough to be rendered in a single step. */
-const listedSoon = 1000;
+const maxStreamsInOneStep = 1000;
 
 /** The account and stream rows of a context. They are loaded once and refreshed while they are visible. */
 export class AccountRows {
@@ -79,12 +79,12 @@ export class AccountRows {
   /**
    * Refreshes the rows, reusing the objects of rows that still exist.
    *
-   * @param told Whether the servers reported stream changes.
+   * @param hasStreamChanges Whether the servers reported stream changes.
    * @returns The rows to render again, including the parent if its children changed.
    * @throws BackupError if the current state cannot be read.
    */
-  async readAgain(api: JetStreamApi, told: boolean): Promise<Row[]> {
-    const { account, listing } = await this.reader.readAgain(api, told);
+  async readAgain(api: JetStreamApi, hasStreamChanges: boolean): Promise<Row[]> {
+    const { account, listing } = await this.reader.refresh(api, hasStreamChanges);
     const problem = problemOf(account) ?? problemOf(listing);
     if (problem !== undefined) throw problem;
     if (this.ended) return [];
@@ -93,8 +93,8 @@ export class AccountRows {
   }
 
   /** Shows the first streams of a large account, with a progress row in place of the account row. */
-  private learnFirst({ streams, total }: FirstStreams): void {
-    if (this.ended || total <= listedSoon) return;
+  private learnFirst({ streams, total }: FirstStreamPage): void {
+    if (this.ended || total <= maxStreamsInOneStep) return;
     this.hasFirstRows = true;
     const { parent, services } = this;
     const rows = streams.map((info) => new StreamRow(parent, services, parent.context, info.config.name, info));
@@ -123,7 +123,7 @@ export class AccountRows {
     const before = this.streams;
     const changed: Row[] = [];
     const outdated: Row[] = [];
-    const rows = await inTurns(infosOf(listing), ([name, info]): [string, StreamRow] => {
+    const rows = await mapYielding(infosOf(listing), ([name, info]): [string, StreamRow] => {
       const row = before.get(name);
       if (row?.learn(info) === true) changed.push(row);
       else if (row?.isOutdated === true) outdated.push(row);
@@ -135,7 +135,7 @@ export class AccountRows {
     const isSame = rows.length === before.size && rows.every(([name]) => before.has(name));
     if (isSame && this.account !== undefined && this.refusal === undefined) {
       // Backup ages become outdated in all rows at the same time, so update only a batch of rows on each refresh.
-      return [...changed, ...outdated.slice(0, Math.max(0, mostSingleRows / 2 - changed.length))];
+      return [...changed, ...outdated.slice(0, Math.max(0, maxIndividualRedraws / 2 - changed.length))];
     }
     this.streams = new Map(rows);
     this.refusal = undefined;

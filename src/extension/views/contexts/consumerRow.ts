@@ -1,5 +1,5 @@
 import { ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
-import { troubleOfGroup, type ConsumerInfo, type ReplicaTrouble } from '../../../engine';
+import { findGroupReplicaProblem, type ConsumerInfo, type ReplicaProblem } from '../../../engine';
 import type { Drift } from '../../services/configuration/drift';
 import { describeBacklog } from '../../ui/describeAccount';
 import { t } from '../../ui/l10n';
@@ -42,7 +42,7 @@ export class ConsumerRow extends Row {
     return item;
   }
 
-  override inWords() {
+  override accessibleDetails() {
     return [this.isPush ? t('push consumer') : t('pull consumer'), this.mark?.text];
   }
 
@@ -63,8 +63,8 @@ export class ConsumerRow extends Row {
     return this.allDrift.of(this.context, { stream: this.stream, consumer: this.consumer });
   }
 
-  private trouble(): ReplicaTrouble | undefined {
+  private trouble(): ReplicaProblem | undefined {
     const { cluster } = this.info;
-    return cluster === undefined ? undefined : troubleOfGroup(cluster, cluster.replicas.length + 1);
+    return cluster === undefined ? undefined : findGroupReplicaProblem(cluster, cluster.replicas.length + 1);
   }
 }

@@ -1,5 +1,5 @@
 import type { ConsumerInfo, JetStreamApi, StreamInfo } from '../../../engine';
-import { Pace } from '../../services/contexts/pace';
+import { DutyCycleThrottle } from '../../services/contexts/dutyCycleThrottle';
 import type { Drift } from '../../services/configuration/drift';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
@@ -15,7 +15,7 @@ export class ConsumerRows {
   private replicas: ReplicasRow | undefined;
   /** Consumer rows by name, in sorted order. Undefined until they have been listed. */
   private consumers: ReadonlyMap<string, ConsumerRow> | undefined;
-  private readonly pace = new Pace();
+  private readonly pace = new DutyCycleThrottle();
 
   constructor(
     private readonly parent: Row & { readonly context: string; readonly stream: string },
@@ -37,7 +37,7 @@ export class ConsumerRows {
     const [info, consumers] = await Promise.all([
       api.streamInfo(stream),
       this.consumers === undefined || this.pace.isDue(true)
-        ? this.pace.spend(() => api.listConsumers(stream))
+        ? this.pace.measure(() => api.listConsumers(stream))
         : undefined,
     ]);
     return { info, consumers };

@@ -6,14 +6,14 @@ import type { Protection } from '../../services/contexts/contextGuard';
 import { phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { describeNextBackup, hasWarning, scheduleLines, scheduleNote } from '../../ui/scheduleText';
-import { linesOf, type Line } from '../linesOf';
+import { buildTooltip, type Line } from '../buildTooltip';
 import { ErrorRow, withoutContext } from '../noteRows';
 import { Row } from '../row';
 import { AccountRows } from './accountRows';
-import { damagedFile, lookOf } from './connectionLook';
+import { damagedFile, connectionAppearanceOf } from './connectionAppearance';
 import { FilesRow } from './filesRow';
 import type { StreamRow } from './streamRow';
-import { mostSingleRows, type RowServices } from './rowServices';
+import { maxIndividualRedraws, type RowServices } from './rowServices';
 
 const warningIcon = new ThemeIcon('warning', new ThemeColor('list.warningForeground'));
 
@@ -51,7 +51,7 @@ export class ContextRow extends Row {
     const { file } = this.entry;
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
     item.id = this.context;
-    const look = file === undefined ? damagedFile : lookOf(this.connections.stateOf(this.context), this.protection);
+    const look = file === undefined ? damagedFile : connectionAppearanceOf(this.connections.stateOf(this.context), this.protection);
     const state = this.problem === undefined ? look.text : t('not up to date');
     const address = file && publicUrl(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);
@@ -71,7 +71,7 @@ export class ContextRow extends Row {
     return item;
   }
 
-  override inWords() {
+  override accessibleDetails() {
     const { kind } = this.connections.stateOf(this.context);
     return [this.protection === 'protected' ? t('protected') : '', kind === 'connected' ? t('connected') : ''];
   }
@@ -92,7 +92,7 @@ export class ContextRow extends Row {
       ...scheduleLines(schedule),
       [t('File'), path],
     ];
-    return linesOf(this.context, lines, scheduleNote(schedule));
+    return buildTooltip(this.context, lines, scheduleNote(schedule));
   }
 
   override async children(): Promise<readonly Row[]> {
@@ -101,7 +101,7 @@ export class ContextRow extends Row {
     const notes = await Promise.race(early === undefined ? [loaded] : [loaded, early]);
     const [first, ...others] = this.account?.rows ?? [];
     if (first === undefined) return notes;
-    return this.files.isThere ? [first, this.files, ...others] : [first, ...others];
+    return this.files.hasFolder ? [first, this.files, ...others] : [first, ...others];
   }
 
   /** Resolves when all streams are listed or listing fails. {@link children} may return the first streams earlier. */
@@ -124,19 +124,19 @@ export class ContextRow extends Row {
   /**
    * Refreshes the children and renders those that changed.
    *
-   * @param told Whether the servers reported stream changes.
+   * @param hasStreamChanges Whether the servers reported stream changes.
    * @param open Names of the expanded streams.
    */
-  async update(api: JetStreamApi, told: boolean, open: ReadonlySet<string>): Promise<void> {
+  async update(api: JetStreamApi, hasStreamChanges: boolean, open: ReadonlySet<string>): Promise<void> {
     const { account } = this;
     if (this.error !== undefined) return await this.tryAgain(api, this.error);
     if (account === undefined || account.rows.length === 0) return;
-    const changed = await account.readAgain(api, told).catch(onlyBackupError);
+    const changed = await account.readAgain(api, hasStreamChanges).catch(onlyBackupError);
     if (this.account !== account) return;
     const problem = isBackupError(changed) ? changed : undefined;
     if (this.hasChangedBy(() => (this.problem = problem))) this.services.redraw(this);
     if (isBackupError(changed)) return;
-    for (const row of changed.length > mostSingleRows ? [this] : changed) this.services.redraw(row);
+    for (const row of changed.length > maxIndividualRedraws ? [this] : changed) this.services.redraw(row);
     const streams = [...open].flatMap((stream) => account.streamRow(stream) ?? []);
     await Promise.allSettled(streams.map((row) => row.update(api)));
   }
@@ -144,7 +144,7 @@ export class ContextRow extends Row {
   protected override async load(): Promise<readonly Row[]> {
     if (this.entry.error !== undefined) throw this.entry.error;
     const account = (this.account = new AccountRows(this, this.services));
-    const read = this.connections.useUnasked(this.context, (api) => account.read(api));
+    const read = this.connections.useAutomatically(this.context, (api) => account.read(api));
     await read.finally(() => {
       // VS Code has only the first rows until a change event makes it fetch them again.
       if (!this.wasListed && account.hasFirstRows) this.services.redraw(this);

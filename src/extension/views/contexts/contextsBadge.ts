@@ -1,7 +1,7 @@
 import type { ViewBadge } from 'vscode';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { shown } from '../../ui/shown';
+import { sanitizeLine } from '../../ui/sanitize';
 import { driftBadge } from './driftBadge';
 
 /**
@@ -13,7 +13,7 @@ import { driftBadge } from './driftBadge';
 export function contextsBadge(warned: readonly string[], drifted: ReadonlyMap<string, number>): ViewBadge | undefined {
   const drift = driftBadge(drifted);
   if (warned.length === 0) return drift;
-  const tooltip = shown(t('Scheduled backup failed or overdue: {0}', joinNames(warned)));
+  const tooltip = sanitizeLine(t('Scheduled backup failed or overdue: {0}', joinNames(warned)));
   if (drift === undefined) return { value: warned.length, tooltip };
   return { value: warned.length + drift.value, tooltip: `${tooltip}\n${drift.tooltip}` };
 }

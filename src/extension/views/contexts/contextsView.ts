@@ -14,7 +14,7 @@ import { FileOnlyRow } from './filesRow';
 import { registerMarkDecorations } from './decorations';
 import { contextsBadge } from './contextsBadge';
 import { OpenRows, type UpdateContext } from './openRows';
-import { mostSingleRows, type AskedServices } from './rowServices';
+import { maxIndividualRedraws, type ContextsViewServices } from './rowServices';
 import { StreamDragging } from './streamDragging';
 
 /** The tree of the Contexts view, which service events keep up to date. */
@@ -24,7 +24,7 @@ export class ContextsTree extends RowTree {
 
   constructor(
     private readonly contexts: Contexts,
-    private readonly services: AskedServices,
+    private readonly services: ContextsViewServices,
     requests: RefreshRequests,
   ) {
     super(() => this.contextRows());
@@ -75,7 +75,7 @@ export class ContextsTree extends RowTree {
   private async driftChanged({ context, names, folder }: DriftChange): Promise<void> {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
-    if (folder || names.length > mostSingleRows) return this.redraw(row);
+    if (folder || names.length > maxIndividualRedraws) return this.redraw(row);
     this.redraw(row.files);
     for (const { stream, consumer } of names) {
       const streamRow = row.streamRow(stream);
@@ -90,7 +90,7 @@ export class ContextsTree extends RowTree {
   private backupsChanged({ context, streams }: LastBackupsChange): void {
     const row = this.rows.get(context);
     if (row === undefined || !row.isLoaded) return;
-    if (streams.length > mostSingleRows) return this.redraw(row);
+    if (streams.length > maxIndividualRedraws) return this.redraw(row);
     for (const stream of streams) {
       const changed = row.streamRow(stream);
       if (changed !== undefined) this.redraw(changed);
@@ -146,7 +146,7 @@ export class ContextsTree extends RowTree {
 /** Creates the Contexts view. */
 export function createContextsView(
   contexts: Contexts,
-  services: AskedServices & { live: LiveUpdates },
+  services: ContextsViewServices & { live: LiveUpdates },
   requests: RefreshRequests,
 ): Disposable {
   const { connections, drift, live, schedules } = services;

@@ -1,12 +1,12 @@
 import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode';
-import { redact, type ReplicaTroubleKind } from '../../../engine';
+import { redact, type ReplicaProblemKind } from '../../../engine';
 import type { DriftMarkKind } from './driftMarks';
 
 const scheme = 'jetstream-row';
 
 /** A decoration on a row. */
 export interface Mark {
-  kind: ReplicaTroubleKind | DriftMarkKind | 'reset';
+  kind: ReplicaProblemKind | DriftMarkKind | 'reset';
   /** One-sentence explanation for the tooltip. */
   text: string;
 }

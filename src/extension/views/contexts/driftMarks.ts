@@ -3,7 +3,7 @@ import type { FieldChange, PlainValue } from '../../../engine';
 import type { DriftState } from '../../services/configuration/contextDrift';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import type { Line, Note } from '../linesOf';
+import type { Line, Note } from '../buildTooltip';
 
 /** How a row differs from the files in the workspace. */
 export type DriftMarkKind = 'differs' | 'withoutFile' | 'onlyInFiles' | 'unreadable';
@@ -14,8 +14,8 @@ export interface DriftMark {
   text: string;
 }
 
-const fieldsShown = 6;
-const longestValue = 80;
+const maxFieldsShown = 6;
+const maxValueLength = 80;
 
 /** Returns the decoration for a drift state. Undefined if the state is unknown or matches the file. */
 export function markOf(state: DriftState | undefined): DriftMark | undefined {
@@ -41,7 +41,7 @@ export function noteOf(state: DriftState | undefined): Note | undefined {
   return mark && { icon: 'git-compare', text: `${mark.text}. ${nextStepOf(mark)}` };
 }
 
-export const goneMark: DriftMark = {
+export const onlyInFilesMark: DriftMark = {
   kind: 'onlyInFiles',
   text: t('Not on the server, only in the configuration files'),
 };
@@ -61,8 +61,8 @@ export function nextStepOf({ kind }: DriftMark): string {
 /** Formats the first differing fields, with the file's value first: `max_age: 0 → 3600000000000`. */
 export function changeLines(state: DriftState | undefined): Line[] {
   if (state?.kind !== 'differs') return [];
-  const lines = state.changes.slice(0, fieldsShown).map(lineOf);
-  const more = state.changes.length - fieldsShown;
+  const lines = state.changes.slice(0, maxFieldsShown).map(lineOf);
+  const more = state.changes.length - maxFieldsShown;
   return more > 0 ? [...lines, [t('And'), countOf(more, 'more field')]] : lines;
 }
 
@@ -74,5 +74,5 @@ function shown(value: PlainValue): string {
   if (value === null) return t('not set');
   // Integers above 2^53 arrive as decimal strings.
   const text = typeof value === 'string' && /^-?\d{16,}$/.test(value) ? value : JSON.stringify(value);
-  return text.length > longestValue ? `${text.slice(0, longestValue)}…` : text;
+  return text.length > maxValueLength ? `${text.slice(0, maxValueLength)}…` : text;
 }

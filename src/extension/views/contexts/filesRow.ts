@@ -7,11 +7,11 @@ import { nameOfKey } from '../../services/configuration/contextDrift';
 import type { Drift } from '../../services/configuration/drift';
 import { countOf, firstNames, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { markUri } from './decorations';
-import { changeLines, goneMark, markOf, nextStepOf, noteOf } from './driftMarks';
+import { changeLines, onlyInFilesMark, markOf, nextStepOf, noteOf } from './driftMarks';
 
 type Differing = Extract<DriftState, { kind: 'differs' }>;
 
@@ -30,7 +30,7 @@ export class FilesRow extends Row {
   }
 
   /** Whether the workspace has a configuration folder for this context. */
-  get isThere(): boolean {
+  get hasFolder(): boolean {
     return this.report !== undefined;
   }
 
@@ -47,7 +47,7 @@ export class FilesRow extends Row {
 
   override tooltip(): MarkdownString {
     const { report } = this;
-    return linesOf(t('Configuration files'), [
+    return buildTooltip(t('Configuration files'), [
       [t('State'), report && summaryOf(report)],
       [t('Without a file'), report && listed(withoutFile(report))],
       [t('Compared'), t('all streams, and the consumers of streams that you have expanded')],
@@ -112,7 +112,7 @@ class DifferenceRow extends Row {
 
   override tooltip(): MarkdownString {
     const { state, stream, consumer } = this;
-    return linesOf(consumer ?? stream, [...changeLines(state), [t('File'), state.file]], noteOf(state));
+    return buildTooltip(consumer ?? stream, [...changeLines(state), [t('File'), state.file]], noteOf(state));
   }
 }
 
@@ -145,14 +145,14 @@ export class FileOnlyRow extends Row {
     item.description = phrase(of, t('not on the server'), basename(path));
     item.iconPath = new ThemeIcon('json');
     item.contextValue = 'file only';
-    item.resourceUri = markUri(goneMark, item.id);
+    item.resourceUri = markUri(onlyInFilesMark, item.id);
     item.command = { command: 'vscode.open', title: t('Open'), arguments: [Uri.file(path), { preview: true }] };
     return item;
   }
 
   override tooltip(): MarkdownString {
-    const note = { icon: 'git-compare', text: `${goneMark.text}. ${nextStepOf(goneMark)}` };
-    return linesOf(this.consumer ?? this.stream, [[t('File'), this.path]], note);
+    const note = { icon: 'git-compare', text: `${onlyInFilesMark.text}. ${nextStepOf(onlyInFilesMark)}` };
+    return buildTooltip(this.consumer ?? this.stream, [[t('File'), this.path]], note);
   }
 }
 
@@ -182,7 +182,7 @@ class ProblemRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(basename(this.path), [[t('Cannot be used'), this.problem.error.message]]);
+    return buildTooltip(basename(this.path), [[t('Cannot be used'), this.problem.error.message]]);
   }
 }
 

@@ -1,7 +1,7 @@
 import type { Disposable } from 'vscode';
 import type { Connections } from '../../services/contexts/connections';
 import type { Contexts } from '../../services/contexts/contexts';
-import type { LiveUpdates, Update } from '../../services/contexts/liveUpdates';
+import type { LiveUpdates, RefreshCallback } from '../../services/contexts/liveUpdates';
 import type { Row } from '../row';
 import { ContextRow } from './contextRow';
 import { StreamRow } from './streamRow';
@@ -14,7 +14,7 @@ import { StreamRow } from './streamRow';
 export type UpdateContext = (
   context: string,
   streams: ReadonlySet<string>,
-  ...more: Parameters<Update>
+  ...more: Parameters<RefreshCallback>
 ) => Promise<void>;
 
 interface OpenContext {
@@ -41,7 +41,7 @@ export class OpenRows implements Disposable {
     private readonly update: UpdateContext,
   ) {
     // VS Code fires no collapse event for a removed row.
-    this.listener = contexts.onDidChange(({ gone }) => gone.forEach((context) => this.forget(context)));
+    this.listener = contexts.onDidChange(({ removed: gone }) => gone.forEach((context) => this.forget(context)));
   }
 
   opened(row: Row): void {
@@ -60,7 +60,7 @@ export class OpenRows implements Disposable {
 
   show(visible: boolean): void {
     this.visible = visible;
-    this.live.show(visible);
+    this.live.setVisible(visible);
     this.holdVisible();
   }
 

@@ -1,5 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import { groupDigits, troubleOfGroup, type ClusterInfo, type ReplicaInfo, type ReplicaTrouble } from '../../../engine';
+import { groupDigits, findGroupReplicaProblem, type ClusterInfo, type ReplicaInfo, type ReplicaProblem } from '../../../engine';
 import { countOf, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';
@@ -32,7 +32,7 @@ export class ReplicasRow extends Row {
     return item;
   }
 
-  override inWords() {
+  override accessibleDetails() {
     return [this.trouble?.text];
   }
 
@@ -46,8 +46,8 @@ export class ReplicasRow extends Row {
     return [super.appearance(item), ...rows].join('\n');
   }
 
-  private get trouble(): ReplicaTrouble | undefined {
-    return troubleOfGroup(this.cluster, this.count);
+  private get trouble(): ReplicaProblem | undefined {
+    return findGroupReplicaProblem(this.cluster, this.count);
   }
 
   private replicaRows(): ReplicaRow[] {

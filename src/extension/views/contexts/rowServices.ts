@@ -5,10 +5,10 @@ import type { Schedules } from '../../services/schedules/schedules';
 import type { Row } from '../row';
 
 /** Maximum number of rows to render individually. If more have changed, the entire context is rendered. */
-export const mostSingleRows = 50;
+export const maxIndividualRedraws = 50;
 
 /** Services that the rows of the Contexts view query. */
-export interface AskedServices {
+export interface ContextsViewServices {
   connections: Connections;
   drift: Drift;
   lastBackups: LastBackups;
@@ -17,7 +17,7 @@ export interface AskedServices {
 }
 
 /** Services for the rows, including a callback to request rendering. */
-export interface RowServices extends AskedServices {
+export interface RowServices extends ContextsViewServices {
   /** Renders a row again after its data has changed. */
   redraw(row: Row): void;
 }

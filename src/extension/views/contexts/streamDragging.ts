@@ -3,7 +3,7 @@ import { commandId, type CommandTarget } from '../../ids';
 import type { Row } from '../row';
 
 /** MIME type that VS Code assigns to rows dragged from the Contexts view. */
-const rowsOfContexts = 'application/vnd.code.tree.jetstream.contexts';
+const contextRowsMimeType = 'application/vnd.code.tree.jetstream.contexts';
 
 /**
  * A dragged stream or the context it was dropped on. It is a class so that it can be distinguished from an options
@@ -22,8 +22,8 @@ class DragTarget implements CommandTarget {
 
 /** Copies streams that are dragged onto another context. Nothing is copied until the user has reviewed the plan. */
 export class StreamDragging implements TreeDragAndDropController<Row> {
-  readonly dragMimeTypes = [rowsOfContexts];
-  readonly dropMimeTypes = [rowsOfContexts];
+  readonly dragMimeTypes = [contextRowsMimeType];
+  readonly dropMimeTypes = [contextRowsMimeType];
   private dragged: DragTarget[] = [];
 
   handleDrag(rows: readonly Row[], data: DataTransfer): void {
@@ -31,7 +31,7 @@ export class StreamDragging implements TreeDragAndDropController<Row> {
       context === undefined || stream === undefined || consumer !== undefined ? [] : [new DragTarget(context, stream)],
     );
     // VS Code requires a serializable value, and rows are not serializable.
-    data.set(rowsOfContexts, new DataTransferItem(String(this.dragged.length)));
+    data.set(contextRowsMimeType, new DataTransferItem(String(this.dragged.length)));
   }
 
   async handleDrop(target: Row | undefined): Promise<void> {

@@ -4,8 +4,8 @@ import {
   extentOf,
   latestOf,
   mayBeLeftByRestore,
-  troubleOfStream,
-  unansweredStream,
+  findStreamReplicaProblem,
+  unavailableStreamProblem,
   type BackupError,
   type JetStreamApi,
   type StreamInfo,
@@ -16,7 +16,7 @@ import { describeStream, kindOf, streamKindNames, type StreamKind } from '../../
 import { countOf, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { ErrorRow, InfoRow } from '../noteRows';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { ConsumerRows } from './consumerRows';
 import { markUri, type Mark } from './decorations';
@@ -39,7 +39,7 @@ const sealedIcon = new ThemeIcon('lock');
 /** A stream. No per-stream request is sent until the row is expanded. */
 export class StreamRow extends Row {
   /** Child rows. Set once the row has been expanded and loaded successfully. */
-  private below: ConsumerRows | undefined;
+  private childRows: ConsumerRows | undefined;
   private hasFailed = false;
   /** When {@link info} was read, in milliseconds since 1970. */
   private readAt = Date.now();
@@ -71,7 +71,7 @@ export class StreamRow extends Row {
     return item;
   }
 
-  override inWords() {
+  override accessibleDetails() {
     const { info, mark } = this;
     return [info && streamKindNames[kindOf(info.config)], info?.config.sealed ? t('sealed') : '', mark?.text];
   }
@@ -82,10 +82,10 @@ export class StreamRow extends Row {
     const backup = backupLines(latestOf(this.backup));
     const overdue = this.isOverdue ? overdueNote(lastBackups.days) : undefined;
     return info === undefined
-      ? linesOf(stream, backup, unansweredStream, overdue)
+      ? buildTooltip(stream, backup, unavailableStreamProblem, overdue)
       : streamTooltip(info, {
           changes: changeLines(drift),
-          notes: [resetMark(this.backup), troubleOfStream(info), overdue, noteOf(drift)],
+          notes: [resetMark(this.backup), findStreamReplicaProblem(info), overdue, noteOf(drift)],
           backup,
         });
   }
@@ -97,7 +97,7 @@ export class StreamRow extends Row {
   override async children(): Promise<readonly Row[]> {
     const notes = await super.children();
     const gone = this.services.drift.consumersOnlyInFiles(this.context, this.stream);
-    return [...(this.below?.rows ?? notes), ...gone.map((file) => new FileOnlyRow(this, this.context, file))];
+    return [...(this.childRows?.rows ?? notes), ...gone.map((file) => new FileOnlyRow(this, this.context, file))];
   }
 
   /** Returns the row of a consumer, if the consumers have been listed. */
@@ -108,7 +108,7 @@ export class StreamRow extends Row {
 
   override forget(): void {
     super.forget();
-    this.below = undefined;
+    this.childRows = undefined;
     this.hasFailed = false;
   }
 
@@ -128,17 +128,17 @@ export class StreamRow extends Row {
 
   /** Refreshes an expanded stream and renders the rows that changed. */
   async update(api: JetStreamApi): Promise<void> {
-    const { below } = this;
+    const { childRows: below } = this;
     if (this.hasFailed) return await this.tryAgain(api);
     if (below === undefined) return;
     const found = await below.ask(api);
-    if (this.below !== below) return;
+    if (this.childRows !== below) return;
     const own = this.learn(found.info) ? [this] : [];
     for (const row of [...own, ...below.learn(found)]) this.services.redraw(row);
   }
 
   private get mark(): Mark | undefined {
-    const trouble = this.info === undefined ? unansweredStream : troubleOfStream(this.info);
+    const trouble = this.info === undefined ? unavailableStreamProblem : findStreamReplicaProblem(this.info);
     // Failures take precedence over drift.
     return resetMark(this.backup) ?? trouble ?? markOf(this.drift);
   }
@@ -167,11 +167,11 @@ export class StreamRow extends Row {
     const below = new ConsumerRows(this, this.services.drift);
     const found = await this.services.connections.use(this.context, (api) => below.ask(api));
     // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
-    if (this.info === undefined && (await this.isStillMissing())) return [new InfoRow(this, partial(found.info))];
+    if (this.info === undefined && (await this.isStillMissing())) return [new InfoRow(this, describePartialStream(found.info))];
     below.learn(found);
     // Keep the stream's row consistent with its children.
     if (this.hasChangedBy(() => (this.info = found.info))) this.services.redraw(this);
-    this.below = below;
+    this.childRows = below;
     return below.rows;
   }
 
@@ -198,7 +198,7 @@ export class StreamRow extends Row {
 
 const nameOnly = t('The name is in use, but the stream does not exist: a restore failed or is in progress');
 
-function partial({ state }: StreamInfo): string {
+function describePartialStream({ state }: StreamInfo): string {
   return t(
     'Contains {0} and accepts no new ones: a restore failed or is in progress',
     countOf(state.messages, 'message'),

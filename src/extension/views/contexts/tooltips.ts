@@ -11,7 +11,7 @@ import {
 import { bytesOfLimit, describeConsumer } from '../../ui/describeAccount';
 import { countOf, describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf, type Line, type Note } from '../linesOf';
+import { buildTooltip, type Line, type Note } from '../buildTooltip';
 import type { Mark } from './decorations';
 
 /** Warnings and drift details that are shown at the top of a tooltip. */
@@ -61,7 +61,7 @@ export function streamTooltip(
 ): MarkdownString {
   const mirror = config.mirror?.['name'];
   const sources = config.sources?.map((source) => source['name']).filter((name) => typeof name === 'string');
-  return linesOf(
+  return buildTooltip(
     config.name,
     [
       ...remarks.changes,
@@ -88,7 +88,7 @@ export function streamTooltip(
 export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): MarkdownString {
   const { position, config } = consumer;
   const filter = config['filter_subject'];
-  return linesOf(
+  return buildTooltip(
     consumer.name,
     [
       ...remarks.changes,
@@ -112,7 +112,7 @@ export function consumerTooltip(consumer: ConsumerInfo, remarks: Remarks): Markd
 
 export function accountTooltip(account: AccountInfo, server: string): MarkdownString {
   const { limits } = account;
-  return linesOf(t('JetStream account'), [
+  return buildTooltip(t('JetStream account'), [
     [t('File storage'), bytesOfLimit(account.storage, limits.maxStorage)],
     [t('Memory storage'), bytesOfLimit(account.memory, limits.maxMemory)],
     [t('Streams'), String(account.streams)],
@@ -124,7 +124,7 @@ export function accountTooltip(account: AccountInfo, server: string): MarkdownSt
 
 export function replicaTooltip(replica: ReplicaInfo): MarkdownString {
   const seconds = Number(replica.active) / 1e9;
-  return linesOf(replica.name, [
+  return buildTooltip(replica.name, [
     [t('State'), replica.offline ? t('offline') : replica.current ? t('current') : t('not current')],
     [t('Behind the leader'), replica.lag > 0 ? t('{0} operations', groupDigits(replica.lag)) : ''],
     [t('Last seen'), replica.active === 0 ? '' : t('{0} s before the last refresh', seconds.toFixed(1))],

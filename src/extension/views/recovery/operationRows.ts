@@ -2,7 +2,7 @@ import { ThemeColor, ThemeIcon, TreeItem, type MarkdownString } from 'vscode';
 import { describeOperation, type UnfinishedOperation } from '../../../engine';
 import type { Operations } from '../../services/runs/operations';
 import { operationLabel } from '../../ui/operationLabel';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow } from '../noteRows';
 import { Row } from '../row';
 
@@ -31,6 +31,6 @@ class OperationRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return linesOf(operationLabel(this.operation), [], { text: describeOperation(this.operation), icon: 'warning' });
+    return buildTooltip(operationLabel(this.operation), [], { text: describeOperation(this.operation), icon: 'warning' });
   }
 }

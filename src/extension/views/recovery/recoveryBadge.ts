@@ -17,14 +17,14 @@ export function recoveryBadge(
   const { report, supposed = [], context: assessed = '' } = shown ?? {};
   const streams = supposed.length > 0 ? [] : (report?.streams ?? []);
   const saved = supposed.length > 0 ? [] : (report?.onlyInBackups ?? []);
-  const waiting = [
+  const needingAttention = [
     ...streams.filter(({ verdict }) => verdict !== 'healthy' && verdict !== 'healsByItself'),
     ...saved.filter(({ lastVerifiedBackup }) => lastVerifiedBackup.reset !== undefined),
   ];
-  const counted = new Set(waiting.map(({ name }) => name));
+  const counted = new Set(needingAttention.map(({ name }) => name));
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },
-    { count: waiting.length, text: t('{0} in {1} needing attention', countOf(waiting.length, 'stream'), assessed) },
+    { count: needingAttention.length, text: t('{0} in {1} needing attention', countOf(needingAttention.length, 'stream'), assessed) },
   ];
   for (const [context, names] of overdue) {
     const isAssessed = context === assessed && counted.size > 0;
@@ -32,7 +32,7 @@ export function recoveryBadge(
     const what = countOf(count, isAssessed ? 'other stream' : 'stream');
     counts.push({ count, text: t('{0} in {1} overdue for a backup', what, context) });
   }
-  const told = counts.filter(({ count }) => count > 0);
-  const value = told.reduce((sum, { count }) => sum + count, 0);
-  return value === 0 ? undefined : { value, tooltip: told.map(({ text }) => text).join(', ') };
+  const nonZero = counts.filter(({ count }) => count > 0);
+  const value = nonZero.reduce((sum, { count }) => sum + count, 0);
+  return value === 0 ? undefined : { value, tooltip: nonZero.map(({ text }) => text).join(', ') };
 }

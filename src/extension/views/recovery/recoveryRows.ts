@@ -14,7 +14,7 @@ import { backupAge } from '../../ui/backupAge';
 import { countOf, joinWithAnd, phrase, withLocalTimes } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { countVerdicts, streamOrders, verdictText, type StreamOrder } from '../../ui/verdicts';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { ErrorRow, InfoRow } from '../noteRows';
 import { Row } from '../row';
 import { SavedStreamsRow } from './savedRows';
@@ -66,7 +66,7 @@ class AccountRow extends Row {
   override tooltip(): MarkdownString {
     const { at, serverVersion, notKnown } = this.report;
     const notes = notKnown.map((text) => ({ text, icon: 'info' }));
-    return linesOf(
+    return buildTooltip(
       this.context,
       [
         [t('Checked'), at],
@@ -113,7 +113,7 @@ class ServerRow extends Row {
   override item(): TreeItem {
     const { name, online, version, cluster, offlineSince } = this.seen;
     const item = new TreeItem(name);
-    item.description = phrase(online ? t('online') : away(offlineSince), version, cluster);
+    item.description = phrase(online ? t('online') : describeOffline(offlineSince), version, cluster);
     item.iconPath = stateIcon(online ? 'met' : 'notMet', 'server');
     item.contextValue = online ? 'server' : 'server offline';
     return item;
@@ -162,7 +162,7 @@ class StreamRow extends Row {
 
   override tooltip(): MarkdownString {
     const { name, verdict, why, leader, mirrors, sourcedBy, quorumNeeded } = this.recovery;
-    return linesOf(
+    return buildTooltip(
       name,
       [
         [t('Recovery status'), verdictText[verdict]],
@@ -230,7 +230,7 @@ class PeerRow extends Row {
     const { server, state, lag, offlineSince, holds } = this.peer;
     const item = new TreeItem(server);
     const behind = lag === undefined ? t('lagging') : t('lagging by {0}', countOf(lag, 'entry'));
-    const text = state === 'offline' ? away(offlineSince) : state === 'lagging' ? behind : t('current');
+    const text = state === 'offline' ? describeOffline(offlineSince) : state === 'lagging' ? behind : t('current');
     item.description = phrase(text, holds && countOf(holds.messages, 'message'));
     item.iconPath = stateIcon(state === 'current' ? 'met' : 'notMet', 'server');
     item.contextValue = state === 'offline' ? 'peer offline' : 'peer';
@@ -238,7 +238,7 @@ class PeerRow extends Row {
   }
 }
 
-function away(since: string | undefined): string {
+function describeOffline(since: string | undefined): string {
   return since === undefined ? t('offline') : t('offline since {0}', withLocalTimes(since));
 }
 

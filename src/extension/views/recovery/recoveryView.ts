@@ -48,7 +48,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
   owned.add(
     recoveries.onDidChange(() => {
       count();
-      tell(recoveries.shown);
+      updateContextKey(recoveries.shown);
       tree.redraw();
     }),
   );
@@ -56,7 +56,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
     requests.onDidRequest(({ context }) => {
       const { shown } = recoveries;
       if (shown === undefined || shown.supposed.length > 0) return;
-      if (context === shown.context || (context === undefined && guard.mayConnectUnasked(shown.context))) {
+      if (context === shown.context || (context === undefined && guard.canAutoConnect(shown.context))) {
         void recoveries.show(shown.context);
       }
     }),
@@ -65,7 +65,7 @@ export function createRecoveryView(services: RecoveryServices): Disposable {
 }
 
 /** Sets the context key that enables the view's commands in the Command Palette. */
-function tell(shown: ShownRecovery | undefined): void {
+function updateContextKey(shown: ShownRecovery | undefined): void {
   const state = shown?.report === undefined ? undefined : shown.supposed.length === 0 ? 'is' : 'supposed';
   void commands.executeCommand('setContext', contextKeys.recovery, state);
   if (state !== undefined) completeStep('recovery');

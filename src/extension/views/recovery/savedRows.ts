@@ -3,13 +3,13 @@ import type { SavedStream } from '../../../engine';
 import { backupAge } from '../../ui/backupAge';
 import { countOf, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
-import { linesOf } from '../linesOf';
+import { buildTooltip } from '../buildTooltip';
 import { Row } from '../row';
 import { safetyLabel } from '../../ui/safetyLabel';
 import { verdictIcons } from './verdictIcons';
 
 /** Maximum number of streams for which the row starts expanded. More would push the existing streams out of view. */
-const mostAtOnce = 5;
+const maxExpandedStreams = 5;
 
 /**
  * Groups the streams that exist only in backups. Most were deleted on purpose, so this row is not shown as a warning.
@@ -25,7 +25,7 @@ export class SavedStreamsRow extends Row {
 
   override item(): TreeItem {
     const { Collapsed, Expanded } = TreeItemCollapsibleState;
-    const item = new TreeItem(t('Only in backups'), this.streams.length > mostAtOnce ? Collapsed : Expanded);
+    const item = new TreeItem(t('Only in backups'), this.streams.length > maxExpandedStreams ? Collapsed : Expanded);
     item.description = countOf(this.streams.length, 'stream');
     item.iconPath = new ThemeIcon('archive');
     item.contextValue = 'savedStreams';
@@ -72,8 +72,8 @@ class SavedStreamRow extends Row {
       [t('Contents'), countOf(messages, 'message')],
       [t('Folder'), directory],
     ] as const;
-    if (reset === undefined) return linesOf(this.stream, lines, { text, icon: 'info' });
-    return linesOf(this.stream, lines, {
+    if (reset === undefined) return buildTooltip(this.stream, lines, { text, icon: 'info' });
+    return buildTooltip(this.stream, lines, {
       text: t('The stream was reset: {0}. Restore it, or accept the reset.', reset.reason),
     });
   }

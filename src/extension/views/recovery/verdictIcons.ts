@@ -1,18 +1,18 @@
 import { ThemeColor, ThemeIcon } from 'vscode';
 import type { RecoveryVerdict } from '../../../engine';
 
-const bad = new ThemeColor('list.errorForeground');
-const waits = new ThemeColor('list.warningForeground');
+const errorColor = new ThemeColor('list.errorForeground');
+const warningColor = new ThemeColor('list.warningForeground');
 
 export const verdictIcons: Readonly<Record<RecoveryVerdict, ThemeIcon>> = {
-  noWayBack: new ThemeIcon('error', bad),
-  behindBackup: new ThemeIcon('error', bad),
-  leftByRestore: new ThemeIcon('debug-disconnect', bad),
-  restoreFromBackup: new ThemeIcon('history', bad),
-  restoreFromMirror: new ThemeIcon('history', bad),
-  noFreeServer: new ThemeIcon('warning', waits),
-  waitsForPeerRemoval: new ThemeIcon('warning', waits),
-  needsNewerServer: new ThemeIcon('warning', waits),
-  healsByItself: new ThemeIcon('sync', waits),
+  noWayBack: new ThemeIcon('error', errorColor),
+  behindBackup: new ThemeIcon('error', errorColor),
+  leftByRestore: new ThemeIcon('debug-disconnect', errorColor),
+  restoreFromBackup: new ThemeIcon('history', errorColor),
+  restoreFromMirror: new ThemeIcon('history', errorColor),
+  noFreeServer: new ThemeIcon('warning', warningColor),
+  waitsForPeerRemoval: new ThemeIcon('warning', warningColor),
+  needsNewerServer: new ThemeIcon('warning', warningColor),
+  healsByItself: new ThemeIcon('sync', warningColor),
   healthy: new ThemeIcon('pass', new ThemeColor('testing.iconPassed')),
 };

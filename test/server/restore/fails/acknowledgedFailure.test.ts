@@ -7,7 +7,7 @@ import { connectServer } from '../../../../src/engine/nats/connection/connect';
 import { restoreStream, type UploadSource } from '../../../../src/engine/nats/stream/restoreStream';
 import { backupRequest, plainSettings, runBackup } from '../../../support/engine/engineRun';
 import { eachServer } from '../../../support/servers/eachServer';
-import { makeBigStream } from '../../../support/streams/bigStream';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { hasArchiveV2 } from '../../../support/servers/tools';
@@ -20,7 +20,7 @@ eachServer('an archive that a server cannot read', (server, version) => {
 
   it("fails with the server's error even if its chunks are acknowledged", async () => {
     const settings = plainSettings(server().url);
-    await makeBigStream(server().url, { name: 'BIG', megabytes: 4 });
+    await createBigStream(server().url, { name: 'BIG', megabytes: 4 });
     const { result } = await runBackup(backupRequest(settings, temp()));
     await deleteStream(server().url, 'BIG');
     const data = join(result.directory ?? '', 'data', 'BIG');

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
-import { keptTempDir } from '../../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { startRelay, type Relay } from '../../../support/servers/relay';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { makeBigStream } from '../../../support/streams/bigStream';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 const version = natsServerVersions.at(-1) ?? '';
@@ -15,14 +15,14 @@ const never = new AbortController().signal;
 const bytesPerSecond = 200 * 1024;
 
 describe('a restore with a brief connection loss @full', () => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
   let server: NatsServer;
   let set: string;
   let relay: Relay;
 
   before(async () => {
     server = await startNatsServer({ version });
-    await makeBigStream(server.url, { name: 'SMALL', megabytes: 0.2 });
+    await createBigStream(server.url, { name: 'SMALL', megabytes: 0.2 });
     set = (await runBackup(backupRequest(plainSettings(server.url), folder()))).result.directory ?? '';
     await deleteStream(server.url, 'SMALL');
   });
@@ -37,12 +37,12 @@ describe('a restore with a brief connection loss @full', () => {
       const request = restoreRequest(plainSettings(relay.url), set);
       const plan = (await finishRun(planRestore(request, never))).result;
       void relay.passed(relay.sent + relay.received + 100 * 1024).then(() => relay.drop());
-      const questions = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
+      const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
       const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
-      assert.ok(questions.getReceived() > 10, 'it was asked until it had given up');
-      assert.ok(questions.getReceived() < 40, `it was asked ${questions.getReceived()} times`);
+      assert.ok(infoRequests.getReceived() > 10, 'it was asked until it had given up');
+      assert.ok(infoRequests.getReceived() < 40, `it was asked ${infoRequests.getReceived()} times`);
     });
   });
 

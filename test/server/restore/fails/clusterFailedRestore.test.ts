@@ -7,7 +7,7 @@ import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
 import type { RestoreResult } from '../../../../src/engine/results';
-import { makeBigStream } from '../../../support/streams/bigStream';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { eachCluster } from '../../../support/servers/cluster';
 import {
   backupRequest,
@@ -51,7 +51,7 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
-    await makeBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
+    await createBigStream(cluster().url, { name: 'BIG', megabytes, replicas: 3 });
     const { result } = await runBackup(backupRequest(plainSettings(cluster().url), folder));
     assert.equal(result.streams[0]?.outcome, 'backedUp', result.streams[0]?.error?.message);
     set = result.directory ?? '';
@@ -66,18 +66,18 @@ eachCluster('a restore that fails', (cluster, version) => {
   /**
    * Starts a throttled relay to the first server, so that a restore can be canceled, stalled or disconnected midway.
    */
-  const link = async (bytesPerSecond: number) =>
+  const startThrottledRelay = async (bytesPerSecond: number) =>
     (relay = await startRelay({ target: new URL(cluster().url).host, bytesPerSecond }));
 
   async function cancelled(cleanUp: string[]): Promise<RestoreResult> {
-    const slow = await link(slowLink);
+    const slow = await startThrottledRelay(slowLink);
     const cancel = new AbortController();
     void slow.passed(someBytes).then(() => cancel.abort());
     return (await runRestore({ ...request({ cleanUp }), settings: plainSettings(slow.url) }, cancel.signal)).result;
   }
 
   /** Cancels the restore while its request is in flight, before the server has accepted it. */
-  async function cancelledAtOnce(cleanUp: string[]): Promise<RestoreResult> {
+  async function cancelImmediately(cleanUp: string[]): Promise<RestoreResult> {
     const cancel = new AbortController();
     const wanted = request({ cleanUp });
     const plan = (await finishRun(planRestore(wanted, cancel.signal))).result;
@@ -89,13 +89,13 @@ eachCluster('a restore that fails', (cluster, version) => {
   }
 
   async function stalled(cleanUp: string[]): Promise<RestoreResult> {
-    const { url } = await link(tooSlowLink);
+    const { url } = await startThrottledRelay(tooSlowLink);
     return (await runRestore({ ...request({ cleanUp, idleTimeoutMs: 8000 }), settings: plainSettings(url) })).result;
   }
 
   /** Cuts the connection midway. The other servers stay reachable, so that the client can check for leftovers. */
   async function cut(cleanUp: string[]): Promise<RestoreResult> {
-    const slow = await link(slowLink);
+    const slow = await startThrottledRelay(slowLink);
     void slow.passed(someBytes).then(() => slow.cut());
     const settings = plainSettings(slow.url);
     const others = cluster().servers.map((server) => new URL(server.url).host);
@@ -105,7 +105,7 @@ eachCluster('a restore that fails', (cluster, version) => {
 
   type Fail = (cleanUp: string[]) => Promise<RestoreResult>;
 
-  async function tells(fail: Fail, code: ErrorCode): Promise<void> {
+  async function assertReportsLeftovers(fail: Fail, code: ErrorCode): Promise<void> {
     const [stream] = (await fail([])).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     if (code === 'cancelled') {
@@ -121,44 +121,44 @@ eachCluster('a restore that fails', (cluster, version) => {
       assert.match(again?.error?.code ?? '', /^(streamExists|timeout)$/, again?.error?.message);
     }
     await remove();
-    await restoresWhole();
+    await assertRestoreSucceeds();
   }
 
-  async function isCleanedUp(fail: Fail, code: ErrorCode): Promise<void> {
+  async function assertCleanedUp(fail: Fail, code: ErrorCode): Promise<void> {
     const [stream] = (await fail(['BIG'])).streams;
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     assert.equal(stream.leftBehind, 'nothing');
     assert.deepEqual(await names(), []);
-    await restoresWhole();
+    await assertRestoreSucceeds();
   }
 
   it('because it was canceled reports its leftovers and can be repeated after a delete', () =>
-    tells(cancelled, 'cancelled'));
+    assertReportsLeftovers(cancelled, 'cancelled'));
 
-  it('because it was canceled is cleaned up if requested', () => isCleanedUp(cancelled, 'cancelled'));
+  it('because it was canceled is cleaned up if requested', () => assertCleanedUp(cancelled, 'cancelled'));
 
   it('because it was canceled before the server replied is cleaned up if requested', () =>
-    isCleanedUp(cancelledAtOnce, 'cancelled'));
+    assertCleanedUp(cancelImmediately, 'cancelled'));
 
   // 2.9.10 sometimes stops responding for tens of seconds after these failures.
   if (version !== natsServerVersions[0]) {
     it('because it stalled reports its leftovers and can be repeated after a delete @full', () =>
-      tells(stalled, 'stalled'));
+      assertReportsLeftovers(stalled, 'stalled'));
 
     it('because the connection was lost reports its leftovers and can be repeated after a delete @full', () =>
-      tells(cut, 'connectionLost'));
+      assertReportsLeftovers(cut, 'connectionLost'));
 
-    it('because the connection was lost is cleaned up if requested @full', () => isCleanedUp(cut, 'connectionLost'));
+    it('because the connection was lost is cleaned up if requested @full', () => assertCleanedUp(cut, 'connectionLost'));
   }
 
   /**
    * Asserts that a complete restore succeeds. On a busy machine, the cluster can exceed its own 5 s timeout, so a
    * restore that stalls or times out is cleaned up and retried.
    */
-  async function restoresWhole(attempts = 3): Promise<void> {
+  async function assertRestoreSucceeds(attempts = 3): Promise<void> {
     const [stream] = (await runRestore(request({ cleanUp: ['BIG'] }))).result.streams;
     if (attempts > 1 && /stalled|timeout/.test(`${stream?.error?.code} ${stream?.error?.message}`)) {
-      return await restoresWhole(attempts - 1);
+      return await assertRestoreSucceeds(attempts - 1);
     }
     assert.equal(stream?.outcome, 'restored', stream?.error?.message);
     assert.deepEqual(stream.differences, []);

@@ -8,7 +8,7 @@ import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
 import type { StreamRestoreResult } from '../../../../src/engine/results';
-import { makeBigStream } from '../../../support/streams/bigStream';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import {
   backupRequest,
@@ -47,7 +47,7 @@ eachServerTiered(
   (server, version) => {
     const folder = useTempDir();
     /** Expected leftover on the server after an interrupted upload. */
-    const inTheMiddle = hasArchiveV2(version) ? 'partial' : 'nothing';
+    const expectedLeftover = hasArchiveV2(version) ? 'partial' : 'nothing';
     /** Variant of `it` that runs only on the newest server, for tests that do not depend on the version. */
     const itOnce = version === natsServerVersions.at(-1) ? it : () => undefined;
     let original: string;
@@ -67,7 +67,7 @@ eachServerTiered(
     };
 
     before(async () => {
-      await makeBigStream(server().url, { name: 'BIG', megabytes, credentials: admin });
+      await createBigStream(server().url, { name: 'BIG', megabytes, credentials: admin });
       original = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
       await runBackup(backupRequest(settings(server().url), original));
       await deleteBig();
@@ -92,8 +92,8 @@ eachServerTiered(
       const { result } = await runRestore(request(), cancel.signal);
       assertFailed(result.streams[0], 'cancelled', /cancelled/);
       // The leftover is unknown if the server is too busy to reply within the cancellation grace period.
-      assert.ok([inTheMiddle, 'unknown'].includes(result.streams[0]?.leftBehind ?? ''));
-      assert.deepEqual(await names(), inTheMiddle === 'partial' ? ['BIG'] : []);
+      assert.ok([expectedLeftover, 'unknown'].includes(result.streams[0]?.leftBehind ?? ''));
+      assert.deepEqual(await names(), expectedLeftover === 'partial' ? ['BIG'] : []);
     });
 
     it('deletes the leftovers of a canceled restore if requested', async () => {

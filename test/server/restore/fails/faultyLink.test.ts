@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { isBackupError, toPlainError } from '../../../../src/engine/errors';
 import type { StreamRestoreResult } from '../../../../src/engine/results';
-import { keptTempDir } from '../../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { withFault } from '../../../support/faults/withFault';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
@@ -11,7 +11,7 @@ import { readStream, withClient, type ReadStream } from '../../../support/stream
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('a restore whose connection fails @full', () => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
   let server: NatsServer;
   let set: string;
   let original: ReadStream;
@@ -36,7 +36,7 @@ describe('a restore whose connection fails @full', () => {
       // Fail only every second call to keep the test short.
       for (let nth = 1; ; nth += 2) {
         const fault = { calls: [call], place: server.port, nth, effect: { fail: 'ECONNRESET' } };
-        const { value, hit } = await withFault(fault, restoreIt);
+        const { value, hit } = await withFault(fault, attemptRestore);
         if (hit === undefined) {
           assert.ok(nth > 10, `only ${nth} calls were found`);
           return await remove();
@@ -52,7 +52,7 @@ describe('a restore whose connection fails @full', () => {
   }
 
   /** Runs the restore. A run that cannot start rejects without sending anything, and is returned as a failure. */
-  async function restoreIt(): Promise<Pick<StreamRestoreResult, 'outcome' | 'error' | 'leftBehind'>> {
+  async function attemptRestore(): Promise<Pick<StreamRestoreResult, 'outcome' | 'error' | 'leftBehind'>> {
     try {
       const { result } = await runRestore(restoreRequest(plainSettings(server.url), set, { cleanUp: ['ORDERS'] }));
       const [stream] = result.streams;

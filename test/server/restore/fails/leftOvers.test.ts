@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
-import { tidyUp } from '../../../../src/engine/jobs/restore/leftOvers';
+import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/cleanUpFailedRestore';
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { Left } from '../../../../src/engine/jobs/restore/whoseStream';
+import type { PossibleLeftover } from '../../../../src/engine/jobs/restore/classifyLeftover';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import {
   backupRequest,
@@ -37,7 +37,7 @@ describe('a stream that exists after a failed restore', () => {
       const { upload } = (await finishRun(planRestore(request, never))).result.streams[0] ?? {};
       assert.ok(upload);
 
-      const cases: [whose: string, make: () => Promise<unknown>, left: Left, told: string, stays: boolean][] = [
+      const cases: [whose: string, make: () => Promise<unknown>, left: PossibleLeftover, told: string, stays: boolean][] = [
         ["another client's", make, 'nothing', 'nothing', true],
         ["another client's", make, 'part', 'unknown', true],
         ["another client's", make, 'all', 'unknown', true],
@@ -48,12 +48,12 @@ describe('a stream that exists after a failed restore', () => {
       ];
       const api = await JetStreamApi.open(await connectForRun(settings, never));
       try {
-        for (const [whose, makeIt, left, told, stays] of cases) {
-          await makeIt();
-          const leftBehind = await tidyUp(api, upload, left, true, never);
-          const isThere = (await api.streamNames()).includes('ORDERS');
-          assert.deepEqual([leftBehind, isThere], [told, stays], `${whose}, ${left}`);
-          if (isThere) await deleteStream(url, 'ORDERS');
+        for (const [owner, createStream, left, expectedLeftover, isKept] of cases) {
+          await createStream();
+          const leftBehind = await cleanUpFailedRestore(api, upload, left, true, never);
+          const exists = (await api.streamNames()).includes('ORDERS');
+          assert.deepEqual([leftBehind, exists], [expectedLeftover, isKept], `${owner}, ${left}`);
+          if (exists) await deleteStream(url, 'ORDERS');
         }
       } finally {
         await api.connection.close();

@@ -22,7 +22,7 @@ eachServerTiered(
     let set: string;
 
     const settings = (user: string) => ({ ...plainSettings(server().url), credentials: { user, password: 'secret' } });
-    const there = () => withClient(server().url, (_, jsm) => jsm.streams.names().next(), admin);
+    const listStreamNames = () => withClient(server().url, (_, jsm) => jsm.streams.names().next(), admin);
 
     beforeEach(async () => {
       await withClient(
@@ -41,17 +41,17 @@ eachServerTiered(
     afterEach(async () => {
       await withClient(
         server().url,
-        async (_, jsm) => void (await inParallel(await there(), 8, (name) => jsm.streams.delete(name))),
+        async (_, jsm) => void (await inParallel(await listStreamNames(), 8, (name) => jsm.streams.delete(name))),
         admin,
       );
     });
 
-    async function run(user: string, signal: AbortSignal, heard: () => void): Promise<RestoreResult> {
+    async function run(user: string, signal: AbortSignal, onUpload: () => void): Promise<RestoreResult> {
       const request = restoreRequest(settings(user), set);
       const plan = (await finishRun(planRestore(request, signal))).result;
       for await (const event of restore(request, plan, signal)) {
         if (event.kind === 'finished') return event.result;
-        if (event.kind === 'progress' && event.progress.phase === 'upload') heard();
+        if (event.kind === 'progress' && event.progress.phase === 'upload') onUpload();
       }
       throw new Error('the run ended without a result');
     }
@@ -64,7 +64,7 @@ eachServerTiered(
         ['S07', 'S11'].map((name) => [name, 'nothing', 'permissionDenied']),
       );
       assert.deepEqual(
-        (await there()).sort(),
+        (await listStreamNames()).sort(),
         names.filter((name) => name !== 'S07' && name !== 'S11'),
       );
     });
@@ -76,7 +76,7 @@ eachServerTiered(
         streams.map(({ name }) => name),
         names,
       );
-      const held = new Set(await there());
+      const held = new Set(await listStreamNames());
       const untrue = streams.filter(({ name, outcome, leftBehind }) =>
         held.has(name) ? outcome !== 'restored' && leftBehind === 'nothing' : outcome === 'restored',
       );

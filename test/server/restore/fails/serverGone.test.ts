@@ -48,7 +48,7 @@ describe('an operation on 40 streams', () => {
 
   it('ends and reports every unstarted stream if the server is killed', async () => {
     const planned = await plan();
-    const ended = await after3(restoring(planned), () => server.signal('SIGKILL'));
+    const ended = await afterThreeStreams(restoring(planned), () => server.signal('SIGKILL'));
     const begun = ended.streams.filter(({ outcome }) => outcome === 'restored').length;
     assert.ok(begun >= 3 && begun < 40, `${begun} were restored`);
     const others = ended.streams.slice(-20);
@@ -62,7 +62,7 @@ describe('an operation on 40 streams', () => {
   it('can be canceled during a restore if the server hangs', async () => {
     const planned = await plan();
     const cancel = new AbortController();
-    const ended = await after3(restoring(planned, cancel.signal), () => {
+    const ended = await afterThreeStreams(restoring(planned, cancel.signal), () => {
       server.signal('SIGSTOP');
       cancel.abort();
     });
@@ -73,7 +73,7 @@ describe('an operation on 40 streams', () => {
     // Use large streams, because small ones would all be in progress concurrently.
     await makeStreams(server.url, 300_000);
     const cancel = new AbortController();
-    const ended = await after3(
+    const ended = await afterThreeStreams(
       backup(backupRequest(plainSettings(server.url), join(folder, 'more')), cancel.signal),
       () => {
         server.signal('SIGSTOP');
@@ -97,7 +97,7 @@ describe('ServerWatch with an unresponsive server', () => {
   });
 
   /** Advances the mocked timers by `milliseconds`, independently of machine load. */
-  async function pass(milliseconds: number): Promise<void> {
+  async function advanceTimers(milliseconds: number): Promise<void> {
     for (let passed = 0; passed < milliseconds; passed += 100) {
       mock.timers.tick(100);
       await turn();
@@ -113,24 +113,24 @@ describe('ServerWatch with an unresponsive server', () => {
     const lost = () => [cancelled, patient].map(({ connection }) => connection.lost?.code);
     server.signal('SIGSTOP');
     cancel.abort();
-    await pass(1900);
+    await advanceTimers(1900);
     assert.deepEqual(lost(), ['cancelled', undefined]);
-    await pass(17_000);
+    await advanceTimers(17_000);
     assert.deepEqual(lost(), ['cancelled', undefined]);
-    await pass(3000);
+    await advanceTimers(3000);
     assert.deepEqual(lost(), ['cancelled', 'connectionLost']);
-    await assert.rejects(patient.reachable('The next stream'), /The next stream was not begun/);
+    await assert.rejects(patient.waitUntilReachable('The next stream'), /The next stream was not begun/);
   });
 });
 
-/** Calls `happens` once three streams are done, and returns the result of the run. */
-async function after3<T>(run: AsyncIterable<RunEvent<T>>, happens: () => void): Promise<T> {
+/** Calls `action` once three streams are done, and returns the result of the run. */
+async function afterThreeStreams<T>(run: AsyncIterable<RunEvent<T>>, action: () => void): Promise<T> {
   let hasHappened = false;
   for await (const event of run) {
     if (event.kind === 'finished') return event.result;
     if (hasHappened || event.kind !== 'progress' || event.progress.streamsDone < 3) continue;
     hasHappened = true;
-    happens();
+    action();
   }
   throw new Error('the run ended without a result');
 }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../../src/engine/jobs/restore/restore';
-import { keptTempDir } from '../../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { withFault } from '../../../support/faults/withFault';
 import { withNatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { makeBigStream } from '../../../support/streams/bigStream';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream } from '../../../support/streams/sampleStreams';
 
 /** The oldest server version, which accepts the largest chunks. */
@@ -18,11 +18,11 @@ const megabytes = 16;
 const never = new AbortController().signal;
 
 describe(`a restore to nats-server ${version} from a disk`, () => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
 
   it("succeeds even if one read takes longer than the server's timeout", async () => {
     await withNatsServer({ version }, async ({ url }) => {
-      await makeBigStream(url, { name: 'BIG', megabytes });
+      await createBigStream(url, { name: 'BIG', megabytes });
       const set = (await runBackup(backupRequest(plainSettings(url), folder()))).result.directory ?? '';
       await deleteStream(url, 'BIG');
       const request = restoreRequest(plainSettings(url), set);

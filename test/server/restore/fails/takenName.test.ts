@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { startRelay, type Relay } from '../../../support/servers/relay';
-import { makeBigStream } from '../../../support/streams/bigStream';
+import { createBigStream } from '../../../support/streams/bigStream';
 import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
 
 /** Transfer rate at which the first block of an archive takes half a second. */
 const slowLink = 2 * 1024 * 1024;
-const theirs = 10;
+const otherClientMessageCount = 10;
 
 eachServerTiered('a stream that another client creates during a restore of the same name', (server) => {
   let folder: string;
@@ -19,7 +19,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
 
   before(async () => {
     folder = mkdtempSync(join(tmpdir(), 'jetstream-backup-original-'));
-    await makeBigStream(server().url, { name: 'MID', megabytes: 4 });
+    await createBigStream(server().url, { name: 'MID', megabytes: 4 });
     set = (await runBackup(backupRequest(plainSettings(server().url), folder))).result.directory ?? '';
   });
   after(() => rmSync(folder, { recursive: true, force: true }));
@@ -32,13 +32,13 @@ eachServerTiered('a stream that another client creates during a restore of the s
   /**
    * Restores MID with cleanup confirmed while another client creates it first, and asserts that its messages survive.
    */
-  async function restoreBeside(signal?: AbortSignal) {
+  async function restoreWithRace(signal?: AbortSignal) {
     return await withClient(server().url, async (nc, jsm) => {
       const made = new Promise<void>((resolve, reject) => {
         const callback = () => {
           const make = async () => {
             await jsm.streams.add({ name: 'MID', subjects: ['other.>'] });
-            for (let id = 0; id < theirs; id += 1) await nc.jetstream().publish('other.a', `${id}`);
+            for (let id = 0; id < otherClientMessageCount; id += 1) await nc.jetstream().publish('other.a', `${id}`);
           };
           make().then(resolve, reject);
         };
@@ -48,13 +48,13 @@ eachServerTiered('a stream that another client creates during a restore of the s
       const request = restoreRequest(plainSettings(relay.url), set, { cleanUp: ['MID'] });
       const { result } = await runRestore(request, signal);
       await made;
-      assert.equal((await jsm.streams.info('MID')).state.messages, theirs);
+      assert.equal((await jsm.streams.info('MID')).state.messages, otherClientMessageCount);
       return result.streams[0];
     });
   }
 
   it('is neither deleted nor reported as a leftover', async () => {
-    const stream = await restoreBeside();
+    const stream = await restoreWithRace();
     assert.equal(stream?.error?.code, 'streamExists', stream?.error?.message);
     assert.equal(stream.leftBehind, 'nothing');
   });
@@ -62,7 +62,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
   it('is neither deleted nor reported as a leftover after a cancellation', async () => {
     const cancel = new AbortController();
     void relay.passed(2.5 * 1024 * 1024).then(() => cancel.abort());
-    const stream = await restoreBeside(cancel.signal);
+    const stream = await restoreWithRace(cancel.signal);
     assert.equal(stream?.outcome, 'cancelled', stream?.error?.message);
     assert.match(stream.leftBehind, /^(nothing|unknown)$/);
   });

@@ -15,19 +15,19 @@ describe('UploadWindow', () => {
   const subject = parseSubject('chunks');
   const patient: UploadLimit = { chunks: 2, bytes: 100, idleTimeoutMs: 60_000 };
   let server: NatsServer;
-  let taker: NatsConnection;
+  let receiver: NatsConnection;
   let connection: ServerConnection;
-  let taken: Msg[];
+  let received: Msg[];
   let window: UploadWindow;
   let acknowledged: number[];
 
   const open = (limit: UploadLimit) => (window = new UploadWindow(connection, limit, 'Restoring stream S'));
   const send = (bytes: number) => window.send(subject, new Uint8Array(bytes), (size) => acknowledged.push(size));
-  const arrived = (count: number) => eventually(() => assert.equal(taken.length, count));
+  const arrived = (count: number) => eventually(() => assert.equal(received.length, count));
   /** Flushes both connections in order, so that the receiver has every chunk published so far. */
   const settled = async () => {
     await connection.flush();
-    await taker.flush();
+    await receiver.flush();
   };
   const rejects = (run: Promise<unknown>, code: string, text: RegExp) =>
     assert.rejects(run, (error) => isBackupError(error) && error.code === code && text.test(error.message));
@@ -38,16 +38,16 @@ describe('UploadWindow', () => {
   after(() => server.stop());
   beforeEach(async () => {
     acknowledged = [];
-    taken = [];
-    taker = await connect({ servers: server.url });
-    taker.subscribe(subject, { callback: (_, message) => void taken.push(message) });
-    await taker.flush();
+    received = [];
+    receiver = await connect({ servers: server.url });
+    receiver.subscribe(subject, { callback: (_, message) => void received.push(message) });
+    await receiver.flush();
     connection = await connectServer(plainSettings(server.url), { purpose: 'transfer' });
   });
   afterEach(async () => {
     window.dispose();
     await connection.close();
-    await taker.close();
+    await receiver.close();
   });
 
   it('limits the chunks in flight and sends the next one after an acknowledgment', async () => {
@@ -56,8 +56,8 @@ describe('UploadWindow', () => {
     const third = send(3);
     await arrived(2);
     await settled();
-    assert.equal(taken.length, 2);
-    taken[0]?.respond();
+    assert.equal(received.length, 2);
+    received[0]?.respond();
     await third;
     await arrived(3);
     assert.deepEqual(acknowledged, [1]);
@@ -69,15 +69,15 @@ describe('UploadWindow', () => {
     const second = send(60);
     await arrived(1);
     await settled();
-    assert.equal(taken.length, 1);
-    taken[0]?.respond();
+    assert.equal(received.length, 1);
+    received[0]?.respond();
     await second;
     await send(40);
     const fourth = send(1);
     await arrived(3);
     await settled();
-    assert.equal(taken.length, 3);
-    taken[2]?.respond();
+    assert.equal(received.length, 3);
+    received[2]?.respond();
     await fourth;
     assert.deepEqual(acknowledged, [500, 40]);
   });
@@ -88,10 +88,10 @@ describe('UploadWindow', () => {
     let drained = false;
     const end = window.drained().then(() => (drained = true));
     await arrived(3);
-    for (const index of [2, 0]) taken[index]?.respond();
+    for (const index of [2, 0]) received[index]?.respond();
     await eventually(() => assert.deepEqual(acknowledged, [3, 1]));
     assert.equal(drained, false);
-    taken[1]?.respond();
+    received[1]?.respond();
     await end;
   });
 
@@ -100,18 +100,18 @@ describe('UploadWindow', () => {
     await send(1);
     await arrived(1);
     const error = { code: 500, err_code: 10062, description: 'restore failed: s2: corrupt input' };
-    taken[0]?.respond(Buffer.from(JSON.stringify({ type: 'io.nats.jetstream.api.v1.stream_create_response', error })));
+    received[0]?.respond(Buffer.from(JSON.stringify({ type: 'io.nats.jetstream.api.v1.stream_create_response', error })));
     await rejects(window.drained(), 'serverError', /s2: corrupt input/);
     await rejects(send(2), 'serverError', /s2: corrupt input/);
     await settled();
-    assert.equal(taken.length, 1);
+    assert.equal(received.length, 1);
   });
 
   it('parses the plain-text errors of older servers', async () => {
     open(patient);
     await send(1);
     await arrived(1);
-    taken[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
+    received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
     await rejects(window.drained(), 'serverError', /storage failure during restore\. Is the server's disk full\?/);
   });
 
@@ -128,8 +128,8 @@ describe('UploadWindow', () => {
     await settled();
     const refused = rejects(send(3), 'serverError', /storage failure/);
     await settled();
-    assert.equal(taken.length, 1);
-    taken[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
+    assert.equal(received.length, 1);
+    received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
     await refused;
   });
 
@@ -150,9 +150,9 @@ describe('UploadWindow', () => {
     open({ ...patient, idleTimeoutMs: 100 });
     const answer = window.sendEnd(subject, 60_000);
     await arrived(1);
-    assert.equal(taken[0]?.data.length, 0);
+    assert.equal(received[0]?.data.length, 0);
     await new Promise((resolve) => setTimeout(resolve, 400));
-    taken[0]?.respond(Buffer.from('{"created":"now"}'));
+    received[0]?.respond(Buffer.from('{"created":"now"}'));
     assert.equal(Buffer.from(await answer).toString(), '{"created":"now"}');
     await rejects(window.sendEnd(subject, 200), 'timeout', /did not finish its part/);
   });

@@ -7,7 +7,7 @@ import {
   backupRequest,
   finishRun,
   plainSettings,
-  restoreRefused,
+  forceRejectedRestore,
   restoreRequest,
   runBackup,
   runRestore,
@@ -66,16 +66,16 @@ eachServerTiered(
       return (await finishRun(planRestore(wanted, new AbortController().signal))).result;
     }
 
-    async function refuses(wanted: RestoreRequest, text: RegExp, said: RegExp): Promise<void> {
+    async function assertRejected(wanted: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
       const plan = await planOf(wanted);
-      const [forced] = await restoreRefused(wanted, plan);
+      const [forced] = await forceRejectedRestore(wanted, plan);
       assert.equal(forced?.outcome, 'failed', 'the server takes it');
-      assert.match(forced.error?.message ?? '', said);
+      assert.match(forced.error?.message ?? '', serverError);
       assert.equal(plan.streams[0]?.action, 'refused');
       assert.match(plan.streams[0].error?.message ?? '', text);
     }
 
-    async function restores(wanted: RestoreRequest): Promise<void> {
+    async function assertRestored(wanted: RestoreRequest): Promise<void> {
       const { result } = await runRestore(wanted);
       for (const each of result.streams) {
         assert.equal(each.outcome, 'restored', each.error?.message);
@@ -85,22 +85,22 @@ eachServerTiered(
 
     it('is rejected by the plan if the server would reject it', async () => {
       const set = await backUp('JOBS');
-      await refuses(request('CONSUMERS', set), /Consumer C of stream JOBS.* 2 consumers/, /10026|maximum consumers/);
-      await refuses(
+      await assertRejected(request('CONSUMERS', set), /Consumer C of stream JOBS.* 2 consumers/, /10026|maximum consumers/);
+      await assertRejected(
         request('PENDING', set),
         /Consumer A of stream JOBS.*max_ack_pending is at most 100/,
         /ack pending/,
       );
-      await refuses(request('SIZED', set), /Stream JOBS.*Set max_bytes/, /10113|max bytes/);
-      await refuses(request('NO_FILES', set), /Stream JOBS.*no file storage/, /10047|insufficient storage/);
-      await restores(request('OPEN', set));
-      await restores(request('SIZED', set, { overrides: { config: { max_bytes: 100_000 } } }));
+      await assertRejected(request('SIZED', set), /Stream JOBS.*Set max_bytes/, /10113|max bytes/);
+      await assertRejected(request('NO_FILES', set), /Stream JOBS.*no file storage/, /10047|insufficient storage/);
+      await assertRestored(request('OPEN', set));
+      await assertRestored(request('SIZED', set, { overrides: { config: { max_bytes: 100_000 } } }));
     });
 
     it('requires space for its data in addition to max_bytes if the server counts both', async () => {
       const wanted = request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } });
-      if (version.startsWith('2.14.')) return await refuses(wanted, /Stream ROOM.*max_bytes/, /insufficient storage/);
-      await restores(wanted);
+      if (version.startsWith('2.14.')) return await assertRejected(wanted, /Stream ROOM.*max_bytes/, /insufficient storage/);
+      await assertRestored(wanted);
     });
 
     it('counts memory and file storage separately', async function () {
@@ -108,9 +108,9 @@ eachServerTiered(
       const sets = [await backUp('FILES'), await backUp('MEMORY', StorageType.Memory)] as const;
       const before = (await planOf(request('SMALL_FILES', sets[1]))).streams;
       assert.equal(before[0]?.action, 'restore');
-      await restores(request('SMALL_FILES', sets[0], { before }));
-      await restores(request('SMALL_FILES', sets[1]));
-      await refuses(request('SMALL_MEMORY', sets[1]), /Stream MEMORY needs .* of memory/, /insufficient memory/);
+      await assertRestored(request('SMALL_FILES', sets[0], { before }));
+      await assertRestored(request('SMALL_FILES', sets[1]));
+      await assertRejected(request('SMALL_MEMORY', sets[1]), /Stream MEMORY needs .* of memory/, /insufficient memory/);
     });
   },
   { config: `accounts { ${accounts.join('\n')} }` },

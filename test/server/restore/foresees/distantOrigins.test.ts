@@ -11,7 +11,7 @@ import { deleteStream, readStream, withClient } from '../../../support/streams/s
 const newest = natsServerVersions.filter(hasArchiveV2);
 const older = natsServerVersions.filter((version) => !hasArchiveV2(version));
 
-async function makeReader(url: string, config: Partial<StreamConfig>): Promise<void> {
+async function createSourcingStream(url: string, config: Partial<StreamConfig>): Promise<void> {
   await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ALL', storage: StorageType.File, ...config }));
 }
 
@@ -25,7 +25,7 @@ async function publish(url: string, first: number, last: number): Promise<void> 
  * Waits for message `last`, after which the origin has nothing more to send, and asserts that ALL has each message
  * once.
  */
-async function holdsEachOnce(url: string, last: number): Promise<void> {
+async function assertEachMessageOnce(url: string, last: number): Promise<void> {
   const found = await eventually(async () => {
     const bodies = (await readStream(url, 'ALL')).messages.map(({ body }) => Number(Buffer.from(body, 'base64')));
     assert.ok(bodies.includes(last), `${bodies.join()} lacks ${last}`);
@@ -47,9 +47,9 @@ describe('a restored stream that sources another domain @full', () => {
         const origin = JSON.stringify({ name: 'ORDERS', subjects: ['orders'], storage: 'file' });
         await withClient(url, (nc) => nc.request(`${hub.apiPrefix}.STREAM.CREATE.ORDERS`, origin));
         const external = { api: hub.apiPrefix, deliver: '' };
-        await makeReader(url, { sources: [{ name: 'ORDERS', external }] });
+        await createSourcingStream(url, { sources: [{ name: 'ORDERS', external }] });
         await publish(url, 1, 5);
-        await holdsEachOnce(url, 5);
+        await assertEachMessageOnce(url, 5);
         const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups')));
         await deleteStream(url, 'ALL');
         const { plan } = await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''));
@@ -70,9 +70,9 @@ describe('a restored sourcing stream whose server was upgraded before the backup
       const storeDirectory = folder(`store-${version}`);
       await withNatsServer({ version, storeDirectory }, async ({ url }) => {
         await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
-        await makeReader(url, { sources: [{ name: 'ORDERS' }] });
+        await createSourcingStream(url, { sources: [{ name: 'ORDERS' }] });
         await publish(url, 1, 5);
-        await holdsEachOnce(url, 5);
+        await assertEachMessageOnce(url, 5);
       });
       const server = await startNatsServer({ version: target, storeDirectory });
       try {
@@ -82,7 +82,7 @@ describe('a restored sourcing stream whose server was upgraded before the backup
         for (const name of ['ALL', 'ORDERS']) await deleteStream(url, name);
         await runRestore(restoreRequest(settings, set));
         await publish(url, 6, 8);
-        await holdsEachOnce(url, 8);
+        await assertEachMessageOnce(url, 8);
       } finally {
         await server.stop();
       }

@@ -3,7 +3,7 @@ import { AckPolicy, RetentionPolicy, StorageType, type JetStreamManager } from '
 import type { BackupRequest } from '../../../../src/engine/jobs/backup/backupRequest';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
-import { patienceMs } from '../../../support/patience';
+import { waitTimeoutMs } from '../../../support/waitTimeout';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { natsCliOk } from '../../../support/servers/natsCli';
 import { hasArchiveV2 } from '../../../support/servers/tools';
@@ -30,7 +30,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   const backUp = async (more: Partial<BackupRequest> = {}) =>
     (await runBackup(backupRequest(settings(), folder('backups'), more))).result.directory ?? '';
   /** Deletes and restores the stream, and returns the plan's warnings. */
-  const restored = async (source: string) => {
+  const restoreAndGetWarnings = async (source: string) => {
     await deleteStream(server().url, 'JOBS');
     const { plan, result } = await runRestore(restoreRequest(settings(), source));
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
@@ -38,21 +38,21 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   };
 
   it('warns that messages can be lost if the backup has no consumers', async () => {
-    assert.match(await restored(await backUp({ consumers: false })), /^JOBS keeps only what .* has none of them\. Let/);
+    assert.match(await restoreAndGetWarnings(await backUp({ consumers: false })), /^JOBS keeps only what .* has none of them\. Let/);
 
     // Confirm the warning: a new message is dropped, and a message that the first consumer acknowledges is removed.
     await client(async (nc, jsm) => {
       await nc.jetstream().publish('jobs', 'job 4');
       assert.equal((await jsm.streams.info('JOBS')).state.messages, 3);
       await addConsumer(jsm, 'FIRST');
-      const message = await (await nc.jetstream().consumers.get('JOBS', 'FIRST')).next({ expires: patienceMs });
+      const message = await (await nc.jetstream().consumers.get('JOBS', 'FIRST')).next({ expires: waitTimeoutMs });
       await message?.ackAck();
       assert.equal((await addConsumer(jsm, 'LATE')).num_pending, 2);
     });
   });
 
   it('warns only about consumers that must be created after the messages are restored', async () => {
-    const warnings = await restored(await backUp());
+    const warnings = await restoreAndGetWarnings(await backUp());
     if (hasArchiveV2(version)) assert.equal(warnings, '');
     else assert.match(warnings, /^JOBS keeps only what .* the restore can create LATE only after the messages/);
   });
@@ -60,7 +60,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   it('counts the consumers that are missing from a NATS CLI backup', async () => {
     const saved = folder('theirs');
     await natsCliOk(['--server', server().url, 'stream', 'backup', 'JOBS', saved, '--no-progress']);
-    const warnings = await restored(saved);
+    const warnings = await restoreAndGetWarnings(saved);
     if (hasArchiveV2(version)) assert.equal(warnings, '');
     else assert.match(warnings, /^JOBS keeps only what .* the backup has 1 of 2\. Let nobody publish/);
   });

@@ -3,7 +3,7 @@ import { copyFileSync, createReadStream, createWriteStream, mkdirSync } from 'no
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { StorageType } from 'nats';
-import { forServer } from '../../../../src/engine/archive/forServer';
+import { adaptArchiveForServer } from '../../../../src/engine/archive/adaptArchiveForServer';
 import { backupJsonName } from '../../../../src/engine/backupSet/layout/layout';
 import type { PlannedUpload } from '../../../../src/engine/jobs/restore/restorePlan';
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
@@ -11,12 +11,12 @@ import {
   backupRequest,
   finishRun,
   plainSettings,
-  restoreRefused,
+  forceRejectedRestore,
   restoreRequest,
   runBackup,
   runRestore,
 } from '../../../support/engine/engineRun';
-import { keptTempDir } from '../../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 
@@ -24,7 +24,7 @@ const newestWithV1 = '2.14.9';
 const never = new AbortController().signal;
 
 describe('a restore to an older server', () => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
   let server: NatsServer;
   let set: string;
   let upload: PlannedUpload;
@@ -61,7 +61,7 @@ describe('a restore to an older server', () => {
     const older = folder('older');
     mkdirSync(older);
     copyFileSync(join(dirname(archivePath), backupJsonName), join(older, backupJsonName));
-    const chunks = forServer(createReadStream(archivePath), 'LIFTED', upload.summary, 1);
+    const chunks = adaptArchiveForServer(createReadStream(archivePath), 'LIFTED', upload.summary, 1);
     await pipeline(chunks, createWriteStream(join(older, basename(archivePath))));
 
     const { plan, result } = await runRestore(restoreRequest(plainSettings(server.url), older));
@@ -94,7 +94,7 @@ describe('a restore to an older server', () => {
     await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), result.directory ?? '');
       const plan = (await finishRun(planRestore(request, never))).result;
-      await restoreRefused(request, plan);
+      await forceRejectedRestore(request, plan);
       await withClient(url, async (_, jsm) => {
         assert.ok((await jsm.streams.info('LATEST')).state.messages > 60);
         await assert.rejects(jsm.streams.getMessage('LATEST', { last_by_subj: 'kv.9' }), /no message found/);

@@ -12,7 +12,7 @@ import {
   backupRequest,
   finishRun,
   plainSettings,
-  restoreRefused,
+  forceRejectedRestore,
   restoreRequest,
   runBackup,
   runRestore,
@@ -56,7 +56,7 @@ eachServer('a restore plan @full', (server, version) => {
   /**
    * Asserts that the plan rejects the restore, the run fails without leftovers, and the server's streams are unchanged.
    */
-  async function refuses(more: Partial<RestoreRequest>, code: string, text: RegExp, url = server().url): Promise<void> {
+  async function assertRestoreRejected(more: Partial<RestoreRequest>, code: string, text: RegExp, url = server().url): Promise<void> {
     const before = await withClient(url, async (_, jsm) => await jsm.streams.names().next());
     const { plan, result } = await runRestore({ ...request(more), settings: plainSettings(url) });
     assertRefused(plan, result, code, text);
@@ -65,7 +65,7 @@ eachServer('a restore plan @full', (server, version) => {
 
   it('rejects an existing stream, or skips it if requested', async () => {
     await addStream({ name: 'ORDERS' });
-    await refuses({}, 'streamExists', /^Stream ORDERS already exist$/);
+    await assertRestoreRejected({}, 'streamExists', /^Stream ORDERS already exist$/);
     const { plan, result } = await runRestore(request({ existing: 'skip' }));
     assert.equal(plan.streams[0]?.action, 'skip');
     assert.deepEqual(
@@ -76,7 +76,7 @@ eachServer('a restore plan @full', (server, version) => {
 
   it('rejects subjects that overlap those of another stream', async () => {
     await addStream({ name: 'OTHER', subjects: ['ORDERS.1', 'OTHER.*'] });
-    await refuses({}, 'serverError', /ORDERS.*overlaps.*OTHER/);
+    await assertRestoreRejected({}, 'serverError', /ORDERS.*overlaps.*OTHER/);
     const { result } = await runRestore(request({ overrides: { config: { subjects: ['ORDERS.2'] } } }));
     assert.equal(result.streams[0]?.outcome, 'restored');
   });
@@ -99,12 +99,12 @@ eachServer('a restore plan @full', (server, version) => {
   });
 
   it('rejects multiple replicas on a standalone server', async () => {
-    await refuses({ overrides: { replicas: 3 } }, 'notSupported', /3 replicas.*not in a cluster.*replicas 1/);
+    await assertRestoreRejected({ overrides: { replicas: 3 } }, 'notSupported', /3 replicas.*not in a cluster.*replicas 1/);
   });
 
   it('rejects restoring a V1 archive to memory storage, which would yield an empty stream', async () => {
     const more = { overrides: { config: { storage: 'memory' } } };
-    if (!hasArchiveV2(version)) return await refuses(more, 'notSupported', /memory.*empty.*storage "file"/);
+    if (!hasArchiveV2(version)) return await assertRestoreRejected(more, 'notSupported', /memory.*empty.*storage "file"/);
     const { result } = await runRestore(request(more));
     assert.equal(result.streams[0]?.outcome, 'restored');
     assert.equal(result.streams[0].actual?.messages, 20);
@@ -112,10 +112,10 @@ eachServer('a restore plan @full', (server, version) => {
   });
 
   it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
-    await refuses(aged(1e8), 'archiveMismatch', /max_age is 100 ms .* drop all/);
+    await assertRestoreRejected(aged(1e8), 'archiveMismatch', /max_age is 100 ms .* drop all/);
     const refused = request(aged(1e8));
     const { result: planned } = await finishRun(planRestore(refused, new AbortController().signal));
-    await restoreRefused(refused, planned);
+    await forceRejectedRestore(refused, planned);
     // With a V2 archive, the messages exist briefly after the server's success reply.
     await eventually(async () => {
       assert.equal(await client(async (_, jsm) => (await jsm.streams.info('ORDERS')).state.messages), 0);
@@ -185,7 +185,7 @@ eachServer('a restore plan @full', (server, version) => {
   it('rejects a restore that exceeds the account quota', async () => {
     const config = `accounts { A { users: [{ user: a, password: a }], jetstream: { max_file: 500 } } }\nno_auth_user: a`;
     await withNatsServer({ version, config }, async (small) => {
-      await refuses({}, 'serverError', /ORDERS needs .* of 500 B/, small.url);
+      await assertRestoreRejected({}, 'serverError', /ORDERS needs .* of 500 B/, small.url);
     });
   });
 
@@ -220,7 +220,7 @@ eachServer('a restore plan @full', (server, version) => {
     await client((_, jsm) => jsm.streams.delete('OTHER'));
     const before = (await finishRun(planRestore(request(), new AbortController().signal))).result.streams;
     const source = result.directory ?? '';
-    await refuses(
+    await assertRestoreRejected(
       { source, before },
       'serverError',
       /OTHER takes subject ORDERS\.1, which overlaps .* of stream ORDERS/,

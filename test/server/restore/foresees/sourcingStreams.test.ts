@@ -12,7 +12,7 @@ import {
   runRestore,
 } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';
-import { patienceMs } from '../../../support/patience';
+import { waitTimeoutMs } from '../../../support/waitTimeout';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { hasArchiveV2 } from '../../../support/servers/tools';
 import { deleteStream, readStream, withClient } from '../../../support/streams/sampleStreams';
@@ -41,7 +41,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
    * Waits for the last expected message, then compares all messages. They arrive in the origin's order, so none can
    * follow it.
    */
-  const holds = async (name: string, expected: string[]) => {
+  const assertMessages = async (name: string, expected: string[]) => {
     const last = expected.at(-1) ?? '';
     const messages = await eventually(async () => {
       const found = await messagesOf(name);
@@ -87,13 +87,13 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     await add({ name: 'BOTH', sources: [{ name: 'ORDERS' }, { name: 'OTHERS' }] });
     await add({ name: 'MIRROR', mirror: { name: 'ORDERS' } });
     await add({ name: 'DONE', retention: RetentionPolicy.Workqueue, sources: [{ name: 'ORDERS' }] });
-    await holds('DONE', orders(1, 5));
+    await assertMessages('DONE', orders(1, 5));
     await client(async (nc, jsm) => {
       await jsm.consumers.add('DONE', { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit });
       const worker = await nc.jetstream().consumers.get('DONE', 'WORKER');
-      for await (const job of await worker.fetch({ max_messages: 5, expires: patienceMs })) await job.ackAck();
+      for await (const job of await worker.fetch({ max_messages: 5, expires: waitTimeoutMs })) await job.ackAck();
     });
-    await holds('CHAIN', orders(1, 5));
+    await assertMessages('CHAIN', orders(1, 5));
     const before = new Map<string, string[]>();
     for (const name of ['HALVES', 'BOTH']) {
       const all = name === 'BOTH' ? 7 : isOld ? 3 : 5;
@@ -106,7 +106,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
         }),
       );
     }
-    await holds('MIRROR', orders(1, 5));
+    await assertMessages('MIRROR', orders(1, 5));
 
     const set = await backUp();
     await deleteAll();
@@ -114,11 +114,11 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     await publish('orders', 6, 9);
     await publish('others', 3, 4);
 
-    await holds('ORDERS', orders(1, 9));
-    await holds('ALL', orders(1, 9));
-    await holds('CHAIN', orders(1, 9));
-    await holds('MIRROR', orders(1, 9));
-    await holds('DONE', orders(6, 9));
+    await assertMessages('ORDERS', orders(1, 9));
+    await assertMessages('ALL', orders(1, 9));
+    await assertMessages('CHAIN', orders(1, 9));
+    await assertMessages('MIRROR', orders(1, 9));
+    await assertMessages('DONE', orders(6, 9));
     const more = {
       HALVES: [...odd(6, 9), ...(isOld ? [] : ['even 6', 'even 8'])],
       BOTH: [...orders(6, 9), 'others.1 3', 'others.0 4'],
@@ -131,12 +131,12 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
         assert.deepEqual(found.sort(), expected, name);
       });
     }
-    const told = result.streams.flatMap(({ name, explained }) =>
+    const explanations = result.streams.flatMap(({ name, explained }) =>
       explained.map(({ what, actual }) => [name, what, actual]),
     );
-    if (!hasArchiveV2(version)) return assert.deepEqual(told, []);
+    if (!hasArchiveV2(version)) return assert.deepEqual(explanations, []);
     assert.deepEqual(
-      told.filter(([name]) => name === 'ALL' || name === 'DONE'),
+      explanations.filter(([name]) => name === 'ALL' || name === 'DONE'),
       [
         ['ALL', 'source ORDERS: opt_start_seq', '6'],
         ['DONE', 'source ORDERS: opt_start_seq', '6'],
@@ -146,7 +146,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
 
   it('receives every message of an origin that was restored earlier', async () => {
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
-    await holds('ALL', orders(1, 5));
+    await assertMessages('ALL', orders(1, 5));
     const set = await backUp('ALL');
     await publish('orders', 6, 7);
     const origin = await backUp('ORDERS');
@@ -154,12 +154,12 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     await restore(origin);
     await publish('orders', 8, 9);
     await restore(set);
-    await holds('ALL', orders(1, 9));
+    await assertMessages('ALL', orders(1, 9));
   });
 
   it('resumes from an origin that was never deleted', async () => {
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
-    await holds('ALL', orders(1, 5));
+    await assertMessages('ALL', orders(1, 5));
     const set = await backUp('ALL');
     await deleteStream(server().url, 'ALL');
     await publish('orders', 6, 9);
@@ -168,7 +168,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
       result.streams[0]?.explained.filter(({ what }) => what.startsWith('source')),
       [],
     );
-    await holds('ALL', orders(1, 9));
+    await assertMessages('ALL', orders(1, 9));
   });
 
   it('is backed up before its origin, so that concurrent publishing never puts it ahead', async () => {
@@ -191,7 +191,7 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
 
   it('warns about the restore order if its origin does not exist yet', async () => {
     await add({ name: 'ALL', sources: [{ name: 'ORDERS' }] });
-    await holds('ALL', orders(1, 5));
+    await assertMessages('ALL', orders(1, 5));
     const set = await backUp('ALL');
     await deleteAll();
     const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), never))).result;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { giveUp } from '../../../../src/engine/jobs/replace/giveUp';
+import { deleteLostStream } from '../../../../src/engine/jobs/replace/deleteLostStream';
 import { promoteInPlace } from '../../../../src/engine/jobs/replace/promoteInPlace';
 import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
@@ -13,7 +13,7 @@ import { eventually } from '../../../support/eventually';
 import { startCluster, type Cluster } from '../../../support/servers/cluster';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { requireNewerServer } from '../../../support/streams/keptOffline';
+import { requireNewerServer } from '../../../support/streams/requireNewerServer';
 import { withClient } from '../../../support/streams/sampleStreams';
 import { fullTierUnlessNewest } from '../../../support/tiers';
 
@@ -72,7 +72,7 @@ describe('replacing a stream that is listed as missing', () => {
       assert.equal(planned.unanswered, undefined);
       assert.match(planned.warnings[0] ?? '', /up to 90 messages that are newer than the backup/);
       // The cluster may place a stream on the killed server for minutes, which is not the subject of this test.
-      keep(await leader.again());
+      keep(await leader.restart());
       const source = (await run()).replaced?.savedIn ?? '';
       const { result } = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, never));
       assert.equal(result.archives[0]?.messages, 100);
@@ -83,7 +83,7 @@ describe('replacing a stream that is listed as missing', () => {
       leader.signal('SIGKILL');
       const { error } = await (await plan()).run();
       assert.deepEqual([error?.code, error?.option], ['confirmationRequired', 'assumeLost']);
-      keep(await leader.again());
+      keep(await leader.restart());
       assert.equal((await readInfo(url)).state.messages, 100);
     });
 
@@ -92,13 +92,13 @@ describe('replacing a stream that is listed as missing', () => {
       await leader.end();
       const { planned, run } = await plan();
       assert.equal(planned.action, 'replace', planned.error?.message);
-      const returned = keep(await leader.again());
+      const returned = keep(await leader.restart());
       await publish(url, 101, 101);
       returned.signal('SIGKILL');
       const { error, replaced } = await run();
       assert.equal(replaced?.now, 'asItWas');
       assert.match(error?.message ?? '', /ORDERS was not deleted/);
-      keep(await returned.again());
+      keep(await returned.restart());
       assert.equal((await readInfo(url)).state.messages, 101);
     });
   }
@@ -125,7 +125,7 @@ describe('replacing a stream that is listed as missing', () => {
     const placement = { cluster: cluster.name, tags: ['n1'] };
     await withClient(url, (_, jsm) => jsm.streams.add({ name: 'COPY', mirror: { name: 'ORDERS' }, placement }));
     await leader.end();
-    const returned = keep(await leader.again());
+    const returned = keep(await leader.restart());
     await readInfo(url);
     returned.signal('SIGKILL');
     await eventually(() =>
@@ -134,7 +134,7 @@ describe('replacing a stream that is listed as missing', () => {
     const wanted = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
     const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...wanted }, never));
     await assert.rejects(promoted, { code: 'confirmationRequired', option: 'assumeLost' });
-    keep(await returned.again());
+    keep(await returned.restart());
     assert.equal((await readInfo(url)).state.messages, 100);
   });
 
@@ -146,14 +146,14 @@ describe('replacing a stream that is listed as missing', () => {
       const plan = await backUpForReplace(server.url, 'ORDERS', temp());
       await server.end();
       requireNewerServer(server, 'ORDERS');
-      keep(await server.again());
+      keep(await server.restart());
       const { outcome, error } = await (await plan({ assumeLost: ['ORDERS'] })).run();
       assert.equal(outcome, 'failed');
       assert.match(error?.message ?? '', /keeps it offline: .*required API level: 99.*Upgrade the server/);
       assert.ok(existsSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk')));
 
       const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), never));
-      const deleted = giveUp(api, 'ORDERS', never, { isAssumedLost: true }).finally(() => api.connection.close());
+      const deleted = deleteLostStream(api, 'ORDERS', never, { isAssumedLost: true }).finally(() => api.connection.close());
       await assert.rejects(deleted, /keeps it offline: .*required API level: 99/);
     });
   }

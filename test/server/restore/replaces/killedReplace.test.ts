@@ -50,7 +50,7 @@ eachServerTiered('an operation that is killed', (server, version) => {
 
   /** Resolves once the server has carried out a request. The reply never reaches the operation. */
   const after = async (request: 'UPDATE' | 'DELETE') => {
-    await relay.holdAnswerTo(`STREAM.${request}.ORDERS`);
+    await relay.dropRepliesAfter(`STREAM.${request}.ORDERS`);
     await eventually(async () => {
       const names = await withClient(server().url, (_, jsm) => jsm.streams.names('orders').next());
       assert.deepEqual(request === 'UPDATE' ? names : await streamNames(), []);

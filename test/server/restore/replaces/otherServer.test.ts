@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { lookAtMirror } from '../../../../src/engine/jobs/replace/lookAtMirror';
+import { inspectMirror } from '../../../../src/engine/jobs/replace/inspectMirror';
 import { planRemoval } from '../../../../src/engine/jobs/replace/planRemoval';
 import { promoteInPlace } from '../../../../src/engine/jobs/replace/promoteInPlace';
 import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/replace/removeFromStreams';
 import { withApi } from '../../../../src/engine/jobs/replace/withApi';
-import { keptTempDir } from '../../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { backUpStream, deleteRequest, planReplace, runReplace } from '../../../support/engine/replaceRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
@@ -16,7 +16,7 @@ const never = new AbortController().signal;
 const version = natsServerVersions.at(-1) ?? '';
 
 describe('an operation whose context points to a different server than it was planned for', () => {
-  const folder = keptTempDir();
+  const folder = useSuiteTempDir();
   let planned: NatsServer;
   let other: NatsServer;
   const readOther = () =>
@@ -58,7 +58,7 @@ describe('an operation whose context points to a different server than it was pl
   it('is not confused with a restart of a server that has only the replaced stream @full', async () => {
     const replace = await plan(folder('safe'));
     await planned.stop();
-    planned = await planned.again();
+    planned = await planned.restart();
     const result = await runReplace(replace);
     assert.equal(result.replaced?.now, 'replaced', result.error?.message);
   });
@@ -82,7 +82,7 @@ describe('an operation whose context points to a different server than it was pl
     }
     untouched = await readOther();
     const mirror = { settings: plainSettings(planned.url), stream: 'MIRROR' };
-    const { server } = (await finishRun(lookAtMirror(mirror, never))).result;
+    const { server } = (await finishRun(inspectMirror(mirror, never))).result;
     assert.ok(server);
     const wanted = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
     const promotion = promoteInPlace({ ...mirror, ...wanted, server, settings: plainSettings(other.url) }, never);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
 import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
-import { keptTempDir } from '../../../support/disk/tempDir';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
   finishRun,
@@ -12,20 +12,20 @@ import {
 } from '../../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
-import { deleteStream, makeSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
 for (const version of natsServerVersions) {
   describe(`a restore under a new name on nats-server ${version}`, () => {
-    const temp = keptTempDir();
+    const temp = useSuiteTempDir();
     let server: NatsServer;
     let source: string;
     const request = (more: Partial<RestoreRequest>) => restoreRequest(plainSettings(server.url), source, more);
 
     before(async () => {
       server = await startNatsServer({ version, storeDirectory: temp('store') });
-      await makeSampleStreams(server.url);
+      await createSampleStreams(server.url);
       // Only the index records which messages a limit removed.
       await withClient(server.url, async (nc, jsm) => {
         await jsm.streams.add({ name: 'LIMITED', subjects: ['limited.*'], max_msgs: 10 });
@@ -51,7 +51,7 @@ for (const version of natsServerVersions) {
       assert.deepEqual(restored, original);
       // On startup, the server verifies every checksum in its store.
       await server.stop();
-      server = await server.again();
+      server = await server.restart();
       assert.deepEqual(await readStream(server.url, copy), restored);
     };
 

@@ -20,7 +20,7 @@ import {
 } from '../../../support/engine/engineRun';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import type { NatsServer } from '../../../support/servers/natsServer';
-import { deleteStream, makeSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 
 const never = new AbortController().signal;
 
@@ -45,7 +45,7 @@ const body = (server: () => NatsServer) => {
   const prepare = async (): Promise<{ source: string; backedUp: Awaited<ReturnType<typeof current>> }> => {
     await withClient(server().url, (_, jsm) => jsm.streams.delete('ORDERS')).catch(() => undefined);
     for (const stream of ['EVENTS', 'KV_settings']) await deleteStream(server().url, stream).catch(() => undefined);
-    await makeSampleStreams(server().url);
+    await createSampleStreams(server().url);
     const backedUp = await current();
     const wanted = { streams: ['ORDERS'] };
     const { result } = await runBackup(backupRequest(settings(), temp('sets'), wanted));

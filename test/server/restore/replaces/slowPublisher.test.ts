@@ -11,7 +11,7 @@ import { EventEmitter } from 'node:events';
 import type { NatsConnection } from 'nats';
 import { BackupMessages } from '../../../../src/engine/jobs/messages/backupMessages';
 import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
-import { follow } from '../../../../src/engine/jobs/run/follow';
+import { forwardRunEvents } from '../../../../src/engine/jobs/run/forwardRunEvents';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
 import { backUpStream, planReplace, readPayloads, type PlannedReplace } from '../../../support/engine/replaceRun';
@@ -76,7 +76,7 @@ describe('replaces under a slow publisher @full', () => {
       await publisher.publish();
       let retries = 0;
       link.once('delete', () => publisher.resume(0));
-      const { streams } = await follow(replaceStreams(request, plan, never), (event) => {
+      const { streams } = await forwardRunEvents(replaceStreams(request, plan, never), (event) => {
         if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries) publisher.resume();
         if (event.kind !== 'message') return;
         const isRetry = event.text.includes('changed during its safety backup');

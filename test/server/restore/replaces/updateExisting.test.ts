@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
-import { deleteStream, makeSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
+import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 
 eachServerTiered('a restore that updates existing streams', (server) => {
   const temp = useTempDir();
-  before(() => makeSampleStreams(server().url));
+  before(() => createSampleStreams(server().url));
 
   it("applies the backup's configuration and restores missing streams with their messages", async () => {
     const settings = plainSettings(server().url);

@@ -18,9 +18,9 @@ describe('highwayHash', () => {
       size,
       hash: new RunningHash(hashKeys.block('S', 1)),
     }));
-    const most = Math.max(...running.map(({ size }) => size));
-    for (let begin = 0; begin < bytes.length; begin += most) {
-      const part = bytes.subarray(begin, begin + most);
+    const maxSize = Math.max(...running.map(({ size }) => size));
+    for (let begin = 0; begin < bytes.length; begin += maxSize) {
+      const part = bytes.subarray(begin, begin + maxSize);
       for (const { size, hash } of running) {
         for (let at = 0; at < part.length; at += size) hash.append(part.subarray(at, at + size));
       }

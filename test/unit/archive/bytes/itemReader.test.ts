@@ -35,9 +35,9 @@ describe('itemReader', () => {
   });
 
   it('reports when the input ends inside an item', () => {
-    const whole = [4, 5, 226, 326];
+    const itemBoundaries = [4, 5, 226, 326];
     for (let size = 1; size < bytes.length; size++) {
-      assert.equal(itemsOf(bytes.subarray(0, size), 3).inItem, !whole.includes(size), `${size} bytes`);
+      assert.equal(itemsOf(bytes.subarray(0, size), 3).inItem, !itemBoundaries.includes(size), `${size} bytes`);
     }
   });
 

@@ -7,10 +7,10 @@ describe('message distribution statistics', () => {
     for (const count of [1, 1024, 1025, 50_001]) {
       const parts = new MessageParts();
       for (let seq = 1; seq <= count; seq++) parts.add(0, seq, 100 + (seq % 2), seq * 1e6);
-      const told = parts.parts(parts.messages());
-      assert.ok(told.length <= 1024 && told.length >= Math.min(count, 512), `${told.length} parts`);
+      const summary = parts.parts(parts.messages());
+      assert.ok(summary.length <= 1024 && summary.length >= Math.min(count, 512), `${summary.length} parts`);
       let next = 1;
-      for (const [at, { messages, bytes, oldest }] of told.entries()) {
+      for (const [at, { messages, bytes, oldest }] of summary.entries()) {
         assert.equal(oldest, next);
         assert.ok(Math.abs(bytes - 100.5 * messages) <= 0.5);
         next += messages;

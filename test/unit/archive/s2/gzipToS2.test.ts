@@ -15,9 +15,9 @@ describe('gzipToS2', () => {
         await Promise.resolve();
       }
     }
-    const made: Buffer[] = [];
-    for await (const bytes of gzipToS2(pieces())) made.push(Buffer.from(bytes));
-    return Buffer.concat(made);
+    const converted: Buffer[] = [];
+    for await (const bytes of gzipToS2(pieces())) converted.push(Buffer.from(bytes));
+    return Buffer.concat(converted);
   }
 
   function content(s2: Buffer): { plain: Buffer; chunks: number } {
@@ -85,11 +85,11 @@ describe('gzipToS2', () => {
       for await (const bytes of gzipToS2(failing())) void bytes;
     };
     await assert.rejects(read(), { code: 'fileAccess', message: 'The disk is gone.' });
-    let given = 0;
+    let piecesRead = 0;
     const endless = async function* () {
       const gzip = gzipSync(tar(8 * MiB), { level: 0 });
       for (let at = 0; at < gzip.length; at += 64 * 1024) {
-        given += 1;
+        piecesRead += 1;
         yield gzip.subarray(at, at + 64 * 1024);
         await Promise.resolve();
       }
@@ -98,6 +98,6 @@ describe('gzipToS2', () => {
     await chunks.next();
     await chunks.next();
     await chunks.return();
-    assert.ok(given < 60, `${given} pieces were read for the first MiB`);
+    assert.ok(piecesRead < 60, `${piecesRead} pieces were read for the first MiB`);
   });
 });

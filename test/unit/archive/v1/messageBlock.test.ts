@@ -54,10 +54,10 @@ describe('messageBlock', () => {
 
   it('builds a test record with the same layout as a real one', async () => {
     const hashed = Buffer.from(realRecord);
-    const made = await record('TEST', 1, { seq: 1, subject: 'foo', body: 'msg#1' });
-    hashed.copy(made, 12, 12, 20);
+    const built = await record('TEST', 1, { seq: 1, subject: 'foo', body: 'msg#1' });
+    hashed.copy(built, 12, 12, 20);
     // Only the timestamp and the resulting hash differ.
-    assert.deepEqual(made.subarray(0, 30), hashed.subarray(0, 30));
+    assert.deepEqual(built.subarray(0, 30), hashed.subarray(0, 30));
   });
 
   it('rejects a record from another stream or block', async () => {

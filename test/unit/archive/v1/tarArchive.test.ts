@@ -47,7 +47,7 @@ async function twoBlocks(change: Partial<TestIndex> = {}): Promise<TestFile[]> {
   return [...files, await indexFile('S', index)];
 }
 
-async function figures(files: TestFile[], config: object = {}) {
+async function readCounts(files: TestFile[], config: object = {}) {
   const { messages, bytes, firstSeq, lastSeq, exact } = await verify(await archive(files, config), { stream: 'S' });
   return { messages, bytes, firstSeq, lastSeq, exact };
 }
@@ -121,8 +121,8 @@ describe('tarArchive', () => {
         blocks: [deleted, { index: 2, bytes: 126, first: 4, last: 6 }],
       });
       const expected = { messages: 5, bytes: 210, firstSeq: 1n, lastSeq: 6n, exact: true };
-      assert.deepEqual(await figures([one!, two!, index!], { max_msgs: 10 }), expected);
-      assert.deepEqual(await figures([index!, one!, two!], { max_msgs: 10 }), expected);
+      assert.deepEqual(await readCounts([one!, two!, index!], { max_msgs: 10 }), expected);
+      assert.deepEqual(await readCounts([index!, one!, two!], { max_msgs: 10 }), expected);
     }
   });
 
@@ -131,7 +131,7 @@ describe('tarArchive', () => {
       ...{ messages: 2, bytes: 84, first: 5 },
       blocks: [{ index: 2, bytes: 84, first: 5, last: 6 }],
     });
-    assert.deepEqual(await figures(files), { messages: 2, bytes: 84, firstSeq: 5n, lastSeq: 6n, exact: true });
+    assert.deepEqual(await readCounts(files), { messages: 2, bytes: 84, firstSeq: 5n, lastSeq: 6n, exact: true });
   });
 
   it('rebuilds from the blocks if index.db is stale, as a server does', async () => {
@@ -145,17 +145,17 @@ describe('tarArchive', () => {
       { version: 5 },
     ];
     for (const change of stale)
-      assert.deepEqual(await figures(await twoBlocks(change)), rebuilt, JSON.stringify(change));
-    assert.deepEqual(await figures([one!, two!]), rebuilt);
+      assert.deepEqual(await readCounts(await twoBlocks(change)), rebuilt, JSON.stringify(change));
+    assert.deepEqual(await readCounts([one!, two!]), rebuilt);
     // A stale index can still record a last sequence that is in no block.
     const later = await twoBlocks({ last: 9, lastContent: one!.content as Uint8Array });
-    assert.equal((await figures(later)).lastSeq, 9n);
+    assert.equal((await readCounts(later)).lastSeq, 9n);
     // Without a valid index, removals by limits are unknown, so the result is inexact.
     for (const config of [{ max_msgs: 5 }, { max_bytes: 9 }, { max_age: 1 }, { max_msgs_per_subject: 1 }]) {
-      assert.equal((await figures([one!, two!], config)).exact, false);
-      assert.equal((await figures(await twoBlocks(), config)).exact, true);
+      assert.equal((await readCounts([one!, two!], config)).exact, false);
+      assert.equal((await readCounts(await twoBlocks(), config)).exact, true);
     }
-    assert.equal((await figures([one!, two!], { max_msgs: -1, max_age: 0 })).exact, true);
+    assert.equal((await readCounts([one!, two!], { max_msgs: -1, max_age: 0 })).exact, true);
   });
 
   it('rejects an up-to-date index.db that claims missing messages', async () => {
@@ -196,17 +196,17 @@ describe('tarArchive', () => {
   });
 
   it('distinguishes a purged stream from one that was never used', async () => {
-    assert.deepEqual(await figures(await blocks([])), {
+    assert.deepEqual(await readCounts(await blocks([])), {
       messages: 0,
       bytes: 0,
       firstSeq: 0n,
       lastSeq: 0n,
       exact: true,
     });
-    assert.deepEqual(await figures([]), { messages: 0, bytes: 0, firstSeq: 0n, lastSeq: 0n, exact: true });
-    const purged = await figures(await blocks([{ seq: 50, kind: 'tombstone' }]));
+    assert.deepEqual(await readCounts([]), { messages: 0, bytes: 0, firstSeq: 0n, lastSeq: 0n, exact: true });
+    const purged = await readCounts(await blocks([{ seq: 50, kind: 'tombstone' }]));
     assert.deepEqual(purged, { messages: 0, bytes: 0, firstSeq: 51n, lastSeq: 50n, exact: true });
-    const begun = await figures(await blocks([]), { first_seq: 1000 });
+    const begun = await readCounts(await blocks([]), { first_seq: 1000 });
     assert.deepEqual(begun, { messages: 0, bytes: 0, firstSeq: 1000n, lastSeq: 999n, exact: true });
   });
 
@@ -214,23 +214,23 @@ describe('tarArchive', () => {
     const content = await block('S', 1, messages(1, 5));
     const trusted = blockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [4] });
     const expected = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: true };
-    assert.deepEqual(await figures([trusted, blockFile(1, content)], { max_msgs: 3 }), expected);
+    assert.deepEqual(await readCounts([trusted, blockFile(1, content)], { max_msgs: 3 }), expected);
     const fss = { path: 'msgs/1.fss', content: 'anything' };
-    assert.deepEqual(await figures([trusted, fss, blockFile(1, content)], { max_msgs: 3 }), expected);
+    assert.deepEqual(await readCounts([trusted, fss, blockFile(1, content)], { max_msgs: 3 }), expected);
 
     // The block is newer than its index. The deletes still apply, and later messages are added.
     const older = blockIndexFile(1, content.subarray(0, 168), { bytes: 84, first: 2, last: 4, deleted: [3] });
     const rebuilt = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n };
-    assert.deepEqual(await figures([older, blockFile(1, content)]), { ...rebuilt, exact: true });
-    assert.deepEqual(await figures([older, blockFile(1, content)], { max_msgs: 3 }), { ...rebuilt, exact: false });
+    assert.deepEqual(await readCounts([older, blockFile(1, content)]), { ...rebuilt, exact: true });
+    assert.deepEqual(await readCounts([older, blockFile(1, content)], { max_msgs: 3 }), { ...rebuilt, exact: false });
 
     // The index counts a delete before its first message that it does not list. The server trusts the count.
     const short = blockIndexFile(1, content, { bytes: 126, first: 2, last: 5, deleted: [2] });
     const counted = { messages: 3, bytes: 126, firstSeq: 2n, lastSeq: 5n, exact: false };
-    assert.deepEqual(await figures([short, blockFile(1, content)]), counted);
+    assert.deepEqual(await readCounts([short, blockFile(1, content)]), counted);
 
     const empty = blockIndexFile(1, new Uint8Array(0), { bytes: 0, first: 51, last: 50 });
-    assert.deepEqual(await figures([empty, blockFile(1, new Uint8Array(0))]), {
+    assert.deepEqual(await readCounts([empty, blockFile(1, new Uint8Array(0))]), {
       ...{ messages: 0, bytes: 0, firstSeq: 51n, lastSeq: 50n },
       exact: true,
     });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ConfigurationFiles } from '../../../../src/engine/backupSet/configuration/folder';
-import { goneConfigurations } from '../../../../src/engine/backupSet/configuration/gone';
+import { ConfigurationFiles } from '../../../../src/engine/backupSet/configuration/configurationFolder';
+import { findOrphanedConfigurations } from '../../../../src/engine/backupSet/configuration/orphanedConfigurations';
 import { readConfigurations } from '../../../../src/engine/backupSet/sources/readConfigurations';
-import { Turns } from '../../../../src/engine/util/turns';
+import { EventLoopYielder } from '../../../../src/engine/util/eventLoopYielder';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { neverLong } from '../../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 
 describe('the files of 4,000 consumers of one stream', () => {
   const temp = useTempDir();
@@ -15,12 +15,12 @@ describe('the files of 4,000 consumers of one stream', () => {
   const files = (of = names) => new ConfigurationFiles(['S']).of({ name: 'S' }, of.map(consumer));
 
   it('are generated without blocking the event loop', async () => {
-    const made = await neverLong('making them', async () => {
-      const turns = new Turns();
+    const made = await assertNonBlocking('making them', async () => {
+      const turns = new EventLoopYielder();
       let count = 0;
       for (const { text } of files()) {
         count += text === '' ? 0 : 1;
-        await turns.next();
+        await turns.yieldIfDue();
       }
       return count;
     });
@@ -32,7 +32,7 @@ describe('the files of 4,000 consumers of one stream', () => {
     for (const { name, text } of files()) writeFileSync(join(temp('config'), name), text);
     const half = names.length / 2;
     const live = { streams: new Set(['S']), consumers: new Map([['S', new Set(names.slice(0, half))]]) };
-    const gone = await neverLong('looking', () => goneConfigurations(temp('config'), live));
+    const gone = await assertNonBlocking('looking', () => findOrphanedConfigurations(temp('config'), live));
     assert.equal(gone.length, half);
   });
 
@@ -41,7 +41,7 @@ describe('the files of 4,000 consumers of one stream', () => {
     // These names are too long for a file name, so they are truncated and given a hash suffix.
     const long = names.map((name) => name.padStart(150, 'Long'));
     for (const { name, text } of files(long)) writeFileSync(join(temp('config'), name), text);
-    const { configurations } = await neverLong('reading', () => readConfigurations(temp('config')));
+    const { configurations } = await assertNonBlocking('reading', () => readConfigurations(temp('config')));
     assert.equal(configurations.length, names.length + 1);
   });
 });

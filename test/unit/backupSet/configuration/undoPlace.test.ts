@@ -1,40 +1,40 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { findUndoPlace } from '../../../../src/engine/backupSet/configuration/undoPlace';
+import { findUndoFolder } from '../../../../src/engine/backupSet/configuration/findUndoFolder';
 import { useTempDir } from '../../../support/disk/tempDir';
 
-describe('findUndoPlace', () => {
+describe('findUndoFolder', () => {
   const temp = useTempDir();
   const root = (name: string) => ({ path: temp(name), backupFolder: temp(name, 'backups') });
 
   it('uses the folder next to the source files, whether or not they are in a workspace folder', async () => {
     const roots = [root('first'), root('second')];
     const undo = temp('second', 'backups', 'prod', 'undo');
-    for (const below of [
+    for (const subpath of [
       'config',
       'config/stream_A.json',
       '2026-11-23T12-00-00Z/config',
       'undo/2026-11-23T12-00-00Z',
     ]) {
-      const source = temp('second', 'backups', 'prod', below);
-      assert.equal(await findUndoPlace('prod', [source], roots), undo);
-      assert.equal(await findUndoPlace('prod', [source], []), undo);
+      const source = temp('second', 'backups', 'prod', subpath);
+      assert.equal(await findUndoFolder('prod', [source], roots), undo);
+      assert.equal(await findUndoFolder('prod', [source], []), undo);
     }
   });
 
   it('falls back to the workspace folder of the source files, then to one that has a folder for the context', async () => {
     const roots = [root('first'), root('second')];
     const staging = temp('second', 'backups', 'staging', 'config');
-    assert.equal(await findUndoPlace('prod', [staging], roots), temp('second', 'backups', 'prod', 'undo'));
-    assert.equal(await findUndoPlace('prod', [], roots), temp('first', 'backups', 'prod', 'undo'));
+    assert.equal(await findUndoFolder('prod', [staging], roots), temp('second', 'backups', 'prod', 'undo'));
+    assert.equal(await findUndoFolder('prod', [], roots), temp('first', 'backups', 'prod', 'undo'));
     mkdirSync(temp('second', 'backups', 'prod'), { recursive: true });
-    assert.equal(await findUndoPlace('prod', [], roots), temp('second', 'backups', 'prod', 'undo'));
+    assert.equal(await findUndoFolder('prod', [], roots), temp('second', 'backups', 'prod', 'undo'));
   });
 
   it('skips unwritable locations and returns undefined if none is left', async () => {
     writeFileSync(temp('file'), '');
     const source = temp('file', 'prod', 'config');
-    assert.equal(await findUndoPlace('prod', [source], [root('first')]), temp('first', 'backups', 'prod', 'undo'));
-    assert.equal(await findUndoPlace('prod', [source], []), undefined);
+    assert.equal(await findUndoFolder('prod', [source], [root('first')]), temp('first', 'backups', 'prod', 'undo'));
+    assert.equal(await findUndoFolder('prod', [source], []), undefined);
   });
 });

@@ -12,7 +12,7 @@ const archive = 'data/A/stream.tar.s2';
 describe('detecting changes to a set without reading its archives', () => {
   const temp = useTempDir();
 
-  async function makeSet(): Promise<string> {
+  async function createTestSet(): Promise<string> {
     const set = await newSet(temp(), ['A', 'B']);
     for (const stream of ['A', 'B']) {
       await set.writeConfiguration(stream, { name: stream }, [{ durable_name: 'C' }]);
@@ -22,7 +22,7 @@ describe('detecting changes to a set without reading its archives', () => {
   }
 
   /** Flips one bit of a file without changing its size, and sets its modification time one minute ahead. */
-  function change(file: string): void {
+  function flipBit(file: string): void {
     const bytes = readFileSync(file);
     bytes[3]! ^= 1;
     writeFileSync(file, bytes);
@@ -31,7 +31,7 @@ describe('detecting changes to a set without reading its archives', () => {
   }
 
   it('finds no changes in a new set, and reuses the result while file names and times are unchanged', async () => {
-    const set = await makeSet();
+    const set = await createTestSet();
     const first = await changesOfSet(set);
     assert.deepEqual([first.problems, first.added, [...first.unproved]], [[], [], []]);
     assert.equal(await changesOfSet(set, first), first);
@@ -42,8 +42,8 @@ describe('detecting changes to a set without reading its archives', () => {
   });
 
   it('reports modified, truncated, missing and added files with their streams', async () => {
-    const set = await makeSet();
-    change(join(set, 'config', 'stream_A_consumer_C.json'));
+    const set = await createTestSet();
+    flipBit(join(set, 'config', 'stream_A_consumer_C.json'));
     truncateSync(join(set, archive), 4);
     rmSync(join(set, 'data', 'B', 'backup.json'));
     mkdirSync(join(set, 'data', 'OTHER'));
@@ -71,7 +71,7 @@ describe('detecting changes to a set without reading its archives', () => {
     await set.writeConfiguration('A', { name: 'A' }, []);
     const path = await set.finish(content(['A']));
     assert.deepEqual([...(await changesOfSet(path)).unproved], []);
-    change(join(path, archive));
+    flipBit(join(path, archive));
     const { problems, unproved } = await changesOfSet(path);
     assert.deepEqual(problems, []);
     assert.deepEqual([...unproved.keys()], [join(path, archive)]);

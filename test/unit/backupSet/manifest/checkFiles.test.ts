@@ -9,7 +9,7 @@ import { content, newSet, writeData } from '../sampleSet';
 describe('checkFiles', () => {
   const temp = useTempDir();
 
-  async function makeSet(): Promise<string> {
+  async function createTestSet(): Promise<string> {
     const set = await newSet(temp(), ['A', 'B']);
     await set.writeConfiguration('A', { name: 'A' }, []);
     await set.writeConfiguration('B', { name: 'B' }, []);
@@ -19,12 +19,12 @@ describe('checkFiles', () => {
   }
 
   it('finds no problems in an unmodified set', async () => {
-    const path = await makeSet();
+    const path = await createTestSet();
     assert.deepEqual(await checkFiles(path, await readManifest(path)), []);
   });
 
   it('reports each file that is missing or modified', async () => {
-    const path = await makeSet();
+    const path = await createTestSet();
     const manifest = await readManifest(path);
     const flipped = join(path, 'data', 'A', 'stream.tar.s2');
     const bytes = readFileSync(flipped);
@@ -46,7 +46,7 @@ describe('checkFiles', () => {
   });
 
   it('stops when it is canceled', async () => {
-    const path = await makeSet();
+    const path = await createTestSet();
     const abort = new AbortController();
     abort.abort();
     const check = checkFiles(path, await readManifest(path), { signal: abort.signal });

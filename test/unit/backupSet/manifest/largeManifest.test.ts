@@ -6,7 +6,7 @@ import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import type { Manifest } from '../../../../src/engine/backupSet/manifest/manifest';
 import { readManifest, writeManifest } from '../../../../src/engine/backupSet/manifest/manifestFile';
 import { useTempDir } from '../../../support/disk/tempDir';
-import { neverLong } from '../../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { content } from '../sampleSet';
 
 const names = Array.from({ length: 10_000 }, (_, index) => `STREAM_${index}_of_a_large_account`);
@@ -54,22 +54,22 @@ describe('the manifest of 10,000 streams', () => {
 
   it('round-trips without blocking the event loop for more than 50 ms', async () => {
     let round = 0;
-    await neverLong('writing', () => {
+    await assertNonBlocking('writing', () => {
       const folder = temp(String((round += 1)));
       mkdirSync(folder);
       return writeManifest(folder, manifest);
     });
-    assert.deepEqual(await neverLong('reading', () => readManifest(temp('1'))), manifest);
+    assert.deepEqual(await assertNonBlocking('reading', () => readManifest(temp('1'))), manifest);
   });
 
   it('is found and summarized without blocking the event loop', async () => {
     await writeManifest(temp(), manifest);
-    const found = await neverLong('finding', () => firstOf(findBackups(temp())));
+    const found = await assertNonBlocking('finding', () => firstOf(findBackups(temp())));
     assert.equal(found?.kind === 'set' && found.summary.verified, names.length);
   });
 
   it('is checked for unlisted files without blocking the event loop', async () => {
-    assert.deepEqual(await neverLong('looking through', () => unlistedFiles(manifest)), []);
+    assert.deepEqual(await assertNonBlocking('looking through', () => unlistedFiles(manifest)), []);
   });
 });
 
@@ -82,9 +82,9 @@ describe('an artificially large manifest', () => {
     const fileAt = (id: number) => `{"path":"config/${id}","size":1,"sha256":"${'0'.repeat(64)}"}`;
     const files = Array.from({ length: 300_000 }, (_, id) => fileAt(id)).join();
     writeFileSync(temp('manifest.json'), `${JSON.stringify(head).slice(0, -1)},"files":[${files}]}`);
-    assert.equal((await neverLong('finding 300,000 files', () => firstOf(findBackups(temp()))))?.kind, 'set');
+    assert.equal((await assertNonBlocking('finding 300,000 files', () => firstOf(findBackups(temp()))))?.kind, 'set');
     writeFileSync(temp('manifest.json'), '['.repeat(95_000_000));
-    assert.equal((await neverLong('finding brackets', () => firstOf(findBackups(temp()))))?.kind, 'damaged');
+    assert.equal((await assertNonBlocking('finding brackets', () => firstOf(findBackups(temp()))))?.kind, 'damaged');
   });
 });
 

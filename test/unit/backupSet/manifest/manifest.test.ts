@@ -61,9 +61,9 @@ describe('manifest', () => {
 
   it('is reported as damaged if it is truncated at any point', async () => {
     await writeManifest(temp(), manifest);
-    const whole = readFileSync(file());
+    const original = readFileSync(file());
     // Start two bytes short, because the manifest is still valid without its trailing newline.
-    for (let length = whole.length - 2; length >= 0; length -= 7) {
+    for (let length = original.length - 2; length >= 0; length -= 7) {
       truncateSync(file(), length);
       await assert.rejects(readManifest(temp()), { code: 'archiveDamaged' });
     }
@@ -86,13 +86,13 @@ describe('manifest', () => {
       [() => '['.repeat(100_000), 'archiveDamaged', 'is damaged'],
     ];
     await writeManifest(temp(), manifest);
-    const whole = readFileSync(file(), 'utf8');
-    for (const [change, code, place] of cases) {
-      assert.notEqual(change(whole), whole);
-      writeFileSync(file(), change(whole));
+    const original = readFileSync(file(), 'utf8');
+    for (const [change, code, location] of cases) {
+      assert.notEqual(change(original), original);
+      writeFileSync(file(), change(original));
       await assert.rejects(readManifest(temp()), (error: Error & { code: string }) => {
         assert.equal(error.code, code, error.message);
-        assert.ok(error.message.includes(place) && error.message.includes(file()), error.message);
+        assert.ok(error.message.includes(location) && error.message.includes(file()), error.message);
         return true;
       });
     }

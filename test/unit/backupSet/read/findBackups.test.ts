@@ -15,16 +15,16 @@ describe('findBackups', () => {
   }
 
   /** Returns the kind of each backup and its path relative to the searched folder. */
-  const places = (found: FoundBackup[]) => found.map(({ kind, path }) => `${kind} ${relative(temp(), path)}`);
+  const kindsAndPaths = (found: FoundBackup[]) => found.map(({ kind, path }) => `${kind} ${relative(temp(), path)}`);
 
-  function makeStreamFolder(...parts: string[]): void {
+  function createStreamFolder(...parts: string[]): void {
     mkdirSync(temp(...parts), { recursive: true });
     writeFileSync(temp(...parts, 'backup.json'), JSON.stringify({ config: { name: 'ORDERS' }, state: {} }));
     writeFileSync(temp(...parts, 'stream.tar.s2'), archiveBytes);
   }
 
   it('finds archives next to configuration files, as the old NATS CLI wrote them', async () => {
-    makeStreamFolder('old');
+    createStreamFolder('old');
     writeFileSync(temp('old', 'stream_ORDERS.json'), '{}');
     mkdirSync(temp('tgz'));
     writeFileSync(temp('tgz', 'stream_A.tgz'), archiveBytes);
@@ -95,31 +95,31 @@ describe('findBackups', () => {
   });
 
   it('finds NATS CLI backups, and treats a folder as an account only if each subfolder is named after its stream', async () => {
-    makeStreamFolder('one', 'deep', 'ORDERS');
+    createStreamFolder('one', 'deep', 'ORDERS');
     mkdirSync(temp('one', 'deep', 'MEMORY'));
     assert.deepEqual(await find(), [{ kind: 'accountFolder', path: temp('one', 'deep'), streamFolders: 1 }]);
-    makeStreamFolder('one', 'deep', 'ORDERS-before-migration');
-    assert.deepEqual(places(await find()), [
+    createStreamFolder('one', 'deep', 'ORDERS-before-migration');
+    assert.deepEqual(kindsAndPaths(await find()), [
       `streamFolder ${join('one', 'deep', 'ORDERS')}`,
       `streamFolder ${join('one', 'deep', 'ORDERS-before-migration')}`,
     ]);
-    makeStreamFolder('one', 'deep');
-    assert.deepEqual(places(await find()), [`streamFolder ${join('one', 'deep')}`]);
+    createStreamFolder('one', 'deep');
+    assert.deepEqual(kindsAndPaths(await find()), [`streamFolder ${join('one', 'deep')}`]);
   });
 
   it('keeps searching if stream folders are directly in the backup folder', async () => {
-    makeStreamFolder('ORDERS');
-    makeStreamFolder('prod', 'x', 'ORDERS');
-    assert.deepEqual(places(await find()), ['streamFolder ORDERS', `accountFolder ${join('prod', 'x')}`]);
+    createStreamFolder('ORDERS');
+    createStreamFolder('prod', 'x', 'ORDERS');
+    assert.deepEqual(kindsAndPaths(await find()), ['streamFolder ORDERS', `accountFolder ${join('prod', 'x')}`]);
   });
 
   it('respects the depth limit and skips .git, node_modules and link loops', async () => {
-    makeStreamFolder('1', '2', '3', 'ORDERS');
-    makeStreamFolder('.git', 'ORDERS');
-    makeStreamFolder('node_modules', 'x', 'ORDERS');
+    createStreamFolder('1', '2', '3', 'ORDERS');
+    createStreamFolder('.git', 'ORDERS');
+    createStreamFolder('node_modules', 'x', 'ORDERS');
     symlinkSync(temp(), temp('1', 'round'), 'junction');
-    assert.deepEqual(places(await find({ depth: 3 })), []);
-    assert.deepEqual(places(await find({ depth: 4 })), [`accountFolder ${join('1', '2', '3')}`]);
+    assert.deepEqual(kindsAndPaths(await find({ depth: 3 })), []);
+    assert.deepEqual(kindsAndPaths(await find({ depth: 4 })), [`accountFolder ${join('1', '2', '3')}`]);
   });
 
   it('reports a damaged manifest and continues', async () => {

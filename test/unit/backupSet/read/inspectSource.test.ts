@@ -10,7 +10,7 @@ describe('inspectSource', () => {
   const temp = useTempDir();
 
   /** Creates a finished set of the given streams. The last stream uses archive format V2. */
-  async function makeSet(...streams: string[]): Promise<string> {
+  async function createTestSet(...streams: string[]): Promise<string> {
     const set = await newSet(temp('backups'), streams);
     for (const stream of streams) {
       await set.writeConfiguration(stream, { name: stream }, []);
@@ -20,7 +20,7 @@ describe('inspectSource', () => {
   }
 
   /** Creates a stream folder as the NATS CLI writes it. */
-  function makeStreamFolder(path: string, name: string, archive = 'stream.tar.s2'): void {
+  function createStreamFolder(path: string, name: string, archive = 'stream.tar.s2'): void {
     mkdirSync(path, { recursive: true });
     writeFileSync(join(path, 'backup.json'), JSON.stringify({ config: { name }, state: { messages: 2 }, edit: {} }));
     writeFileSync(join(path, archive), archiveBytes);
@@ -29,7 +29,7 @@ describe('inspectSource', () => {
   const problems = (streams: SourceStream[]) => streams.map(({ name, problem }) => [name, problem?.code]);
 
   it('reads a set together with the details in its manifest', async () => {
-    const path = await makeSet('ORDERS', 'a:b');
+    const path = await createTestSet('ORDERS', 'a:b');
     const source = await inspectSource(path);
     assert.equal(source.kind, 'set');
     assert.equal(source.path, path);
@@ -48,7 +48,7 @@ describe('inspectSource', () => {
   });
 
   it('resolves a data folder to its set, and a stream folder to that stream of the set', async () => {
-    const path = await makeSet('ORDERS', 'NEW');
+    const path = await createTestSet('ORDERS', 'NEW');
     assert.deepEqual(await inspectSource(join(path, 'data')), await inspectSource(path));
     const source = await inspectSource(join(path, 'data', 'ORDERS'));
     assert.equal(source.kind, 'streamFolder');
@@ -56,7 +56,7 @@ describe('inspectSource', () => {
   });
 
   it('reads a stream folder of any name and takes the stream name from its content', async () => {
-    makeStreamFolder(temp('anything'), 'ORDERS', 'stream.arc.s2');
+    createStreamFolder(temp('anything'), 'ORDERS', 'stream.arc.s2');
     const { kind, manifest, streams } = await inspectSource(temp('anything'));
     assert.equal(kind, 'streamFolder');
     assert.equal(manifest, undefined);
@@ -65,16 +65,16 @@ describe('inspectSource', () => {
   });
 
   it('reads an account folder and reports the entries that cannot be restored', async () => {
-    makeStreamFolder(temp('account', 'A'), 'ORDERS');
-    makeStreamFolder(temp('account', 'B'), 'B');
+    createStreamFolder(temp('account', 'A'), 'ORDERS');
+    createStreamFolder(temp('account', 'B'), 'B');
     writeFileSync(temp('account', 'B', 'stream.arc.s2'), archiveBytes);
     mkdirSync(temp('account', 'MEMORY'));
-    makeStreamFolder(temp('account', 'OTHER'), 'ORDERS');
-    makeStreamFolder(temp('account', 'ENDED'), 'ENDED');
+    createStreamFolder(temp('account', 'OTHER'), 'ORDERS');
+    createStreamFolder(temp('account', 'ENDED'), 'ENDED');
     writeFileSync(temp('account', 'ENDED', 'backup.json'), '');
-    makeStreamFolder(temp('account', 'BARE'), 'BARE');
+    createStreamFolder(temp('account', 'BARE'), 'BARE');
     rmSync(temp('account', 'BARE', 'backup.json'));
-    makeStreamFolder(temp('account', 'CUT'), 'CUT');
+    createStreamFolder(temp('account', 'CUT'), 'CUT');
     rmSync(temp('account', 'CUT', 'stream.tar.s2'));
     mkdirSync(temp('account', 'notes'));
     writeFileSync(temp('account', 'notes', 'readme.md'), '');
@@ -100,13 +100,13 @@ describe('inspectSource', () => {
   });
 
   it('preserves configuration integers above 2^53', async () => {
-    makeStreamFolder(temp('A'), 'A');
+    createStreamFolder(temp('A'), 'A');
     writeFileSync(temp('A', 'backup.json'), '{"config":{"name":"A","max_bytes":9223372036854775807},"state":{}}');
     assert.equal((await inspectSource(temp('A'))).streams[0]?.config?.max_bytes, 9223372036854775807n);
   });
 
   it('lists the streams of a set whose manifest is damaged', async () => {
-    const path = await makeSet('A', 'B');
+    const path = await createTestSet('A', 'B');
     writeFileSync(join(path, 'manifest.json'), '{"kind":"jetstream-backup-set"');
     const source = await inspectSource(path);
     assert.equal(source.kind, 'set');
@@ -120,13 +120,13 @@ describe('inspectSource', () => {
   });
 
   it("does not mistake another program's manifest.json for a set", async () => {
-    makeStreamFolder(temp('A'), 'A');
+    createStreamFolder(temp('A'), 'A');
     writeFileSync(temp('A', 'manifest.json'), '{"name":"my app"}');
     assert.equal((await inspectSource(temp('A'))).kind, 'streamFolder');
   });
 
   it('reports data that does not match the manifest', async () => {
-    const path = await makeSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
+    const path = await createTestSet('CUT', 'LONG', 'SWAPPED', 'LOST', 'RENAMED', 'EDITED', 'LAST');
     const data = (...parts: string[]) => join(path, 'data', ...parts);
     writeFileSync(data('CUT', 'stream.tar.s2'), archiveBytes.subarray(1));
     appendFileSync(data('LONG', 'stream.tar.s2'), 'x');
@@ -135,7 +135,7 @@ describe('inspectSource', () => {
     renameSync(data('RENAMED', 'stream.tar.s2'), data('RENAMED', 'stream.arc.s2'));
     const edited = { config: { name: 'EDITED', max_age: 1 }, state: {} };
     writeFileSync(data('EDITED', 'backup.json'), JSON.stringify(edited));
-    makeStreamFolder(data('EXTRA'), 'EXTRA');
+    createStreamFolder(data('EXTRA'), 'EXTRA');
     assert.deepEqual(problems((await inspectSource(path)).streams), [
       ['CUT', 'archiveTruncated'],
       ['LONG', 'archiveMismatch'],
@@ -150,8 +150,8 @@ describe('inspectSource', () => {
 
   if (process.platform !== 'win32') {
     it('does not follow a symlink out of a set', async () => {
-      const path = await makeSet('FILE', 'FOLDER');
-      makeStreamFolder(temp('elsewhere'), 'FOLDER', 'stream.arc.s2');
+      const path = await createTestSet('FILE', 'FOLDER');
+      createStreamFolder(temp('elsewhere'), 'FOLDER', 'stream.arc.s2');
       writeFileSync(temp('secret'), archiveBytes);
       rmSync(join(path, 'data', 'FILE', 'stream.tar.s2'));
       symlinkSync(temp('secret'), join(path, 'data', 'FILE', 'stream.tar.s2'));
@@ -164,9 +164,9 @@ describe('inspectSource', () => {
   }
 
   it('does not follow a symlink out of a folder whose manifest is missing or damaged', async () => {
-    const set = await makeSet('FILE');
-    makeStreamFolder(temp('elsewhere'), 'FOLDER');
-    makeStreamFolder(temp('account', 'FILE'), 'FILE');
+    const set = await createTestSet('FILE');
+    createStreamFolder(temp('elsewhere'), 'FOLDER');
+    createStreamFolder(temp('account', 'FILE'), 'FILE');
     rmSync(temp('account', 'FILE', 'stream.tar.s2'));
     symlinkSync(temp('elsewhere', 'stream.tar.s2'), temp('account', 'FILE', 'stream.tar.s2'));
     symlinkSync(temp('elsewhere'), temp('account', 'FOLDER'));
@@ -183,7 +183,7 @@ describe('inspectSource', () => {
   });
 
   it('reads standalone archives together with the configuration files next to them', async () => {
-    makeStreamFolder(temp('old'), 'LAST');
+    createStreamFolder(temp('old'), 'LAST');
     const config = (name: string) => JSON.stringify({ name, subjects: [name] });
     for (const name of ['S2', 'LAST', 'ONLY']) writeFileSync(temp('old', `stream_${name}.json`), config(name));
     writeFileSync(temp('old', 'stream_S2.tgz'), archiveBytes);
@@ -228,7 +228,7 @@ describe('inspectSource', () => {
     mkdirSync(temp('config'));
     writeFileSync(temp('config', 'stream_ORDERS.json'), '{}');
     await rejects(temp('config'), /1 stream_\*\.json files are a backup of configuration/);
-    makeStreamFolder(temp('one'), 'ONE');
+    createStreamFolder(temp('one'), 'ONE');
     await rejects(temp('one', 'stream.tar.s2'), /is an archive by itself, not a folder .* Choose its folder/);
     await rejects(temp('one', 'backup.json'), /is a JSON file/);
     await assert.rejects(inspectSource(temp('gone')), { code: 'fileAccess' });

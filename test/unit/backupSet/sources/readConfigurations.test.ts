@@ -9,7 +9,7 @@ import { archiveBytes, content, newSet, writeData } from '../sampleSet';
 
 describe('readConfigurations', () => {
   const temp = useTempDir();
-  const placeOf = (path: string) => relative(temp(), path).replaceAll('\\', '/');
+  const relativePathOf = (path: string) => relative(temp(), path).replaceAll('\\', '/');
 
   function write(path: string, text: string | Buffer | object): void {
     mkdirSync(dirname(temp(path)), { recursive: true });
@@ -26,7 +26,7 @@ describe('readConfigurations', () => {
   }
 
   /** Formats each configuration as `form stream[/consumer]`. */
-  const held = ({ configurations }: ConfigurationSource) =>
+  const listConfigurations = ({ configurations }: ConfigurationSource) =>
     configurations.map((each) => {
       const name = each.kind === 'stream' ? each.stream : `${each.stream}/${each.consumer}`;
       return `${each.form} ${name}`;
@@ -35,14 +35,14 @@ describe('readConfigurations', () => {
   const problems = (source: ConfigurationSource) =>
     source.problems.map(({ file, line, error }) => {
       assert.ok(error.message.includes(file), error.message);
-      return [placeOf(file), line, error.code];
+      return [relativePathOf(file), line, error.code];
     });
   const archives = (source: ConfigurationSource) =>
-    source.archives.map(({ path, stream: name, configurationKnown }) => [placeOf(path), name, configurationKnown]);
+    source.archives.map(({ path, stream: name, configurationKnown }) => [relativePathOf(path), name, configurationKnown]);
   const warnings = ({ configurations }: ConfigurationSource) => configurations.flatMap((each) => each.warnings ?? []);
 
   /** Creates a set in which each stream has a configuration, one consumer and data. */
-  async function makeSet(...streams: string[]): Promise<string> {
+  async function createTestSet(...streams: string[]): Promise<string> {
     const set = await newSet(temp('backups'), streams);
     for (const name of streams) {
       await set.writeConfiguration(name, { name, subjects: [`${name}.>`] }, [
@@ -65,7 +65,7 @@ describe('readConfigurations', () => {
     write('f/plain.json', stream('PLAIN'));
     const source = await readConfigurations(temp('f'));
     assert.equal(source.kind, 'configurationFolder');
-    assert.deepEqual(held(source), [
+    assert.deepEqual(listConfigurations(source), [
       'plain A',
       'plain A/C',
       'plain A_consumer_B',
@@ -81,10 +81,10 @@ describe('readConfigurations', () => {
     write('f/stream_A.json', stream('A'));
     write('f/stream_A_consumer_C.json', consumer('C'));
     const one = await readConfigurations(temp('f/stream_A.json'));
-    assert.deepEqual([one.kind, ...held(one)], ['file', 'plain A']);
-    assert.deepEqual(held(await readConfigurations(temp('f/stream_A_consumer_C.json'))), ['plain A/C']);
+    assert.deepEqual([one.kind, ...listConfigurations(one)], ['file', 'plain A']);
+    assert.deepEqual(listConfigurations(await readConfigurations(temp('f/stream_A_consumer_C.json'))), ['plain A/C']);
     write('g/backup.json', { config: stream('G'), state: {} });
-    assert.deepEqual(held(await readConfigurations(temp('g/backup.json'))), ['backupJson G']);
+    assert.deepEqual(listConfigurations(await readConfigurations(temp('g/backup.json'))), ['backupJson G']);
     write('stream_T.tgz', archiveBytes);
     assert.deepEqual(archives(await readConfigurations(temp('stream_T.tgz'))), [['stream_T.tgz', 'T', false]]);
   });
@@ -94,9 +94,9 @@ describe('readConfigurations', () => {
     write('p/site.json', other);
     write('p/stream_site.json', { ...other, name: 'S' });
     write('p/stream_T.json', { name: 'T' });
-    assert.deepEqual(held(await readConfigurations(temp('p'))), ['plain S', 'plain T']);
+    assert.deepEqual(listConfigurations(await readConfigurations(temp('p'))), ['plain S', 'plain T']);
     const alone = await readConfigurations(temp('p/site.json'));
-    assert.deepEqual([held(alone), problems(alone)], [[], [['p/site.json', 1, 'notABackup']]]);
+    assert.deepEqual([listConfigurations(alone), problems(alone)], [[], [['p/site.json', 1, 'notABackup']]]);
     assert.match(alone.problems[0]?.error.message ?? '', /stream_site\.json/);
   });
 
@@ -123,7 +123,7 @@ describe('readConfigurations', () => {
     write('old/below/stream_D.json', envelope('stream', stream('D')));
     const source = await readConfigurations(temp('old'));
     assert.equal(source.kind, 'configurationFolder');
-    assert.deepEqual(held(source), ['envelope A', 'envelope A/C', 'envelope B', 'envelope D']);
+    assert.deepEqual(listConfigurations(source), ['envelope A', 'envelope A/C', 'envelope B', 'envelope D']);
     assert.deepEqual(problems(source), [['old/stream_template_T.json', 1, 'notSupported']]);
     assert.deepEqual([archives(source), warnings(source)], [[], []]);
   });
@@ -137,14 +137,14 @@ describe('readConfigurations', () => {
     write('x/lone/stream_L.tgz', archiveBytes);
     write('x/lone/stream_not.tgz', 'text');
     const one = await readConfigurations(temp('x/acc/A'));
-    assert.deepEqual([one.kind, ...held(one)], ['streamFolder', 'backupJson A']);
+    assert.deepEqual([one.kind, ...listConfigurations(one)], ['streamFolder', 'backupJson A']);
     assert.deepEqual(archives(one), [['x/acc/A/stream.tar.s2', 'A', true]]);
     const account = await readConfigurations(temp('x/acc'));
-    assert.deepEqual([account.kind, ...held(account)], ['accountFolder', 'backupJson A']);
+    assert.deepEqual([account.kind, ...listConfigurations(account)], ['accountFolder', 'backupJson A']);
     assert.deepEqual(problems(account), [['x/acc/B/backup.json', undefined, 'archiveDamaged']]);
     write('x/config/stream_C.json', stream('C'));
     const all = await readConfigurations(temp('x'));
-    assert.deepEqual([all.kind, ...held(all)], ['configurationFolder', 'backupJson A', 'plain C']);
+    assert.deepEqual([all.kind, ...listConfigurations(all)], ['configurationFolder', 'backupJson A', 'plain C']);
     assert.deepEqual(archives(all), [
       ['x/acc/A/stream.tar.s2', 'A', true],
       ['x/acc/B/stream.tar.s2', 'B', false],
@@ -153,17 +153,17 @@ describe('readConfigurations', () => {
   });
 
   it('reads a set from its folder or from any path inside it', async () => {
-    const path = await makeSet('A', 'B');
+    const path = await createTestSet('A', 'B');
     const all = ['plain A', 'plain A/NEW', 'plain B', 'plain B/NEW'];
     for (const at of [path, join(path, 'config'), join(path, 'data')]) {
       const source = await readConfigurations(at);
       assert.deepEqual([source.kind, source.path, source.context], ['set', path, 'local']);
-      assert.deepEqual([held(source), problems(source), warnings(source)], [all, [], []]);
+      assert.deepEqual([listConfigurations(source), problems(source), warnings(source)], [all, [], []]);
     }
     const one = await readConfigurations(join(path, 'data', 'A'));
-    assert.deepEqual([one.kind, ...held(one)], ['streamFolder', 'plain A', 'plain A/NEW']);
+    assert.deepEqual([one.kind, ...listConfigurations(one)], ['streamFolder', 'plain A', 'plain A/NEW']);
     const file = await readConfigurations(join(path, 'config', 'stream_B_consumer_NEW.json'));
-    assert.deepEqual(held(file), ['plain B/NEW']);
+    assert.deepEqual(listConfigurations(file), ['plain B/NEW']);
   });
 
   it('falls back to the data folder of a set, and adds consumers that only the manifest lists', async () => {
@@ -181,39 +181,39 @@ describe('readConfigurations', () => {
     }));
     const path = await set.finish({ ...content(['A']), streams: [{ ...entry, missingConsumers: missing }] });
     const source = await readConfigurations(path);
-    assert.deepEqual(held(source), ['backupJson A', 'manifest A/LEFT']);
+    assert.deepEqual(listConfigurations(source), ['backupJson A', 'manifest A/LEFT']);
     assert.equal(source.archives.length, 1);
-    assert.deepEqual(held(await readConfigurations(join(path, 'data', 'A'))), held(source));
+    assert.deepEqual(listConfigurations(await readConfigurations(join(path, 'data', 'A'))), listConfigurations(source));
   });
 
   it('reports modified, missing and added files of a set, and reads it even if its manifest is damaged', async () => {
-    const path = await makeSet('A', 'B');
+    const path = await createTestSet('A', 'B');
     writeFileSync(join(path, 'config', 'stream_A.json'), JSON.stringify(stream('A', { max_msgs: 5 })));
     writeFileSync(join(path, 'config', 'stream_C.json'), JSON.stringify(stream('C')));
     rmSync(join(path, 'config', 'stream_B_consumer_NEW.json'));
     const source = await readConfigurations(path);
-    assert.deepEqual(held(source), ['plain A', 'plain A/NEW', 'plain B', 'plain C']);
+    assert.deepEqual(listConfigurations(source), ['plain A', 'plain A/NEW', 'plain B', 'plain C']);
     assert.deepEqual(problems(source), [
-      [placeOf(join(path, 'config', 'stream_B_consumer_NEW.json')), undefined, 'fileAccess'],
+      [relativePathOf(join(path, 'config', 'stream_B_consumer_NEW.json')), undefined, 'fileAccess'],
     ]);
     const [changed, added] = warnings(source);
     assert.match(changed ?? '', /stream_A\.json is not as it was backed up/);
     assert.match(added ?? '', /stream_C\.json is not in the manifest/);
     writeFileSync(join(path, 'manifest.json'), '{"kind":"jetstream-backup-set"');
     const damaged = await readConfigurations(path);
-    assert.deepEqual(held(damaged), held(source));
-    assert.deepEqual(problems(damaged), [[placeOf(join(path, 'manifest.json')), undefined, 'archiveDamaged']]);
+    assert.deepEqual(listConfigurations(damaged), listConfigurations(source));
+    assert.deepEqual(problems(damaged), [[relativePathOf(join(path, 'manifest.json')), undefined, 'archiveDamaged']]);
   });
 
   if (process.platform !== 'win32') {
     it('does not follow a symlink out of a set', async () => {
-      const path = await makeSet('A', 'B');
+      const path = await createTestSet('A', 'B');
       write('elsewhere/stream_A.json', stream('A'));
       rmSync(join(path, 'config', 'stream_A.json'));
       symlinkSync(temp('elsewhere', 'stream_A.json'), join(path, 'config', 'stream_A.json'));
-      const link = [placeOf(join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
+      const link = [relativePathOf(join(path, 'config', 'stream_A.json')), undefined, 'archiveMismatch'];
       const source = await readConfigurations(path);
-      assert.ok(held(source).includes('plain B'));
+      assert.ok(listConfigurations(source).includes('plain B'));
       assert.deepEqual(problems(source)[0], link);
       assert.deepEqual(problems(await readConfigurations(join(path, 'config', 'stream_A.json'))), [link]);
       renameSync(join(path, 'config'), temp('away'));
@@ -239,7 +239,7 @@ describe('readConfigurations', () => {
     write('f/stream_EMPTY.json', '');
     mkdirSync(temp('f/stream_FOLDER.json'));
     const source = await readConfigurations(temp('f'));
-    assert.deepEqual(held(source), ['plain A', 'plain BOM']);
+    assert.deepEqual(listConfigurations(source), ['plain A', 'plain BOM']);
     assert.deepEqual(problems(source), [
       ['f/stream_APP.json', 1, 'notABackup'],
       ['f/stream_BYTES.json', undefined, 'notABackup'],
@@ -270,7 +270,7 @@ describe('readConfigurations', () => {
     write('f/stream_C_consumer_D.json', consumer('D'));
     write('f/stream_C_consumer_E.json', '{"ack_policy":"none",\n"durable_name":"D"}');
     const source = await readConfigurations(temp('f'));
-    assert.deepEqual(held(source), ['plain C']);
+    assert.deepEqual(listConfigurations(source), ['plain C']);
     assert.deepEqual(problems(source), [
       ['f/stream_B.json', 2, 'notABackup'],
       ['f/stream_C_consumer_E.json', 2, 'notABackup'],
@@ -284,28 +284,28 @@ describe('readConfigurations', () => {
     write('x/1/stream_B.json', stream('B'));
     write('x/2/stream_B.json', stream('B', { max_msgs: 1 }));
     const source = await readConfigurations(temp('x'));
-    assert.deepEqual(held(source), ['plain A']);
+    assert.deepEqual(listConfigurations(source), ['plain A']);
     assert.deepEqual(problems(source), [['x/2/stream_B.json', 1, 'notABackup']]);
   });
 
   it('rejects a folder with several sets, or with a set and configuration files, and names the sets', async () => {
-    const first = await makeSet('A');
+    const first = await createTestSet('A');
     const context = dirname(first);
-    assert.deepEqual(held(await readConfigurations(context)), ['plain A', 'plain A/NEW']);
-    write(placeOf(join(context, 'config', 'stream_B.json')), stream('B'));
-    const refused = (message: RegExp) => assert.rejects(readConfigurations(context), { code: 'notABackup', message });
-    await refused(/holds a backup set \(2026-11-23T12-00-00Z\), and configuration beside\. Choose/);
+    assert.deepEqual(listConfigurations(await readConfigurations(context)), ['plain A', 'plain A/NEW']);
+    write(relativePathOf(join(context, 'config', 'stream_B.json')), stream('B'));
+    const assertRejected = (message: RegExp) => assert.rejects(readConfigurations(context), { code: 'notABackup', message });
+    await assertRejected(/holds a backup set \(2026-11-23T12-00-00Z\), and configuration beside\. Choose/);
     rmSync(join(context, 'config'), { recursive: true });
     renameSync(first, join(context, '2026-11-22T12-00-00Z'));
-    await makeSet('A', 'B');
-    await refused(/holds 2 backup sets \(2026-11-23T12-00-00Z, 2026-11-22T12-00-00Z\)\. Choose/);
+    await createTestSet('A', 'B');
+    await assertRejected(/holds 2 backup sets \(2026-11-23T12-00-00Z, 2026-11-22T12-00-00Z\)\. Choose/);
   });
 
   it('warns if a file name does not match the stream or consumer in the file', async () => {
     write('f/stream_A.json', '{\n"name": "B"}');
     write('f/stream_A_consumer_C.json', consumer('D'));
     const source = await readConfigurations(temp('f'));
-    assert.deepEqual(held(source), ['plain B', 'plain B/D']);
+    assert.deepEqual(listConfigurations(source), ['plain B', 'plain B/D']);
     const [first, second] = warnings(source);
     assert.match(first ?? '', /stream_A\.json, line 2, is stream B, although/);
     assert.match(second ?? '', /stream_A_consumer_C\.json, line 1, is consumer D, although/);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { ConfigurationReader, type FolderContent } from '../../../../src/engine/backupSet/sources/reader';
+import { ConfigurationReader, type FolderContent } from '../../../../src/engine/backupSet/sources/configurationReader';
 import { useTempDir } from '../../../support/disk/tempDir';
 
 describe('ConfigurationReader', () => {

@@ -134,14 +134,14 @@ describe('createSet', () => {
       const set = await newSet(temp('backups'), ['A', 'B', 'C']);
       await set.writeConfiguration('A', { name: 'A' }, []);
       for (const stream of ['A', 'B', 'C']) await writeData(set, stream);
-      const inTheWay = set.path;
-      await withFullDisk(join(inTheWay, 'data', 'B', 'held'), 1, async () => {
+      const partialPath = set.path;
+      await withFullDisk(join(partialPath, 'data', 'B', 'held'), 1, async () => {
         await set.discardStream('B');
         const path = await set.finish(content(['A', 'B', 'C'], { B: 'failed' }));
         assert.equal(path, final());
         assert.deepEqual(readdirSync(join(path, 'data')).sort(), ['A', 'C']);
         assert.deepEqual(await checkFiles(path, await readManifest(path)), []);
-        assert.ok(existsSync(inTheWay), 'what is held is where it was, to be offered for removal');
+        assert.ok(existsSync(partialPath), 'what is held is where it was, to be offered for removal');
       });
     });
   } else {

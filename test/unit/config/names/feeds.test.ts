@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { originsFirst } from '../../../../src/engine/config/names/feeds';
+import { sortOriginsFirst } from '../../../../src/engine/config/names/feeds';
 import type { StreamConfig } from '../../../../src/engine/model';
 
 describe('sortOriginsFirst', () => {
-  const names = (streams: StreamConfig[]) => originsFirst(streams, (stream) => stream).map((stream) => stream.name);
+  const names = (streams: StreamConfig[]) => sortOriginsFirst(streams, (stream) => stream).map((stream) => stream.name);
 
   it('sorts mirrors and streams with sources after their direct and indirect origins', () => {
     const copy: StreamConfig = { name: 'COPY', mirror: { name: 'ALL' } };
@@ -15,10 +15,10 @@ describe('sortOriginsFirst', () => {
     assert.deepEqual(names([{ name: 'Z' }, { name: 'A' }]), ['Z', 'A']);
     const foreign: StreamConfig = { name: 'M', mirror: { name: 'N', external: { api: '$JS.x.API' } } };
     assert.deepEqual(names([foreign, { name: 'N' }]), ['M', 'N']);
-    const circle: StreamConfig[] = [
+    const cycle: StreamConfig[] = [
       { name: 'X', sources: [{ name: 'Y' }] },
       { name: 'Y', sources: [{ name: 'X' }] },
     ];
-    assert.deepEqual(names(circle).sort(), ['X', 'Y']);
+    assert.deepEqual(names(cycle).sort(), ['X', 'Y']);
   });
 });

@@ -46,7 +46,7 @@ describe('draft schema', () => {
 const stream = (fields: object) => ({ name: 'S', storage: 'file', ...fields });
 const consumer = (fields: object) => ({ durable_name: 'C', ack_policy: 'explicit', ...fields });
 
-const right: [what: string, kind: ConfigurationKind, config: unknown][] = [
+const valid: [what: string, kind: ConfigurationKind, config: unknown][] = [
   ['a stream with what a person writes', 'stream', stream({ subjects: ['a.>'], max_age: 3_600_000_000_000 })],
   ['limits beyond 2^53', 'stream', stream({ max_bytes: 9007199254740994, first_seq: Number('18446744073709551615') })],
   ['fields that nobody knows', 'stream', stream({ tomorrow: { a: 1 }, mirror: { name: 'M', later: true } })],
@@ -60,7 +60,7 @@ const right: [what: string, kind: ConfigurationKind, config: unknown][] = [
   ["a stream's configuration under a consumer's name", 'consumer', stream({ max_bytes: -1, num_replicas: 1 })],
 ];
 
-const wrong: [what: string, kind: ConfigurationKind, config: unknown, problem: string][] = [
+const invalid: [what: string, kind: ConfigurationKind, config: unknown, problem: string][] = [
   ['an unknown retention', 'stream', stream({ retention: 'forever' }), '/retention must be equal to one of'],
   ['an unknown storage', 'stream', stream({ storage: 'disk' }), '/storage must be equal to one of'],
   ['an unknown discard', 'stream', stream({ discard: 'none' }), '/discard must be equal to one of'],
@@ -90,10 +90,10 @@ const wrong: [what: string, kind: ConfigurationKind, config: unknown, problem: s
 ];
 
 describe('configuration schemas', () => {
-  for (const [what, kind, config] of right) {
+  for (const [what, kind, config] of valid) {
     it(`accept ${what}`, () => assert.deepEqual(schemaProblems(kind, config), []));
   }
-  for (const [what, kind, config, problem] of wrong) {
+  for (const [what, kind, config, problem] of invalid) {
     it(`reject ${what}`, () => {
       const found = schemaProblems(kind, config);
       assert.ok(

@@ -7,7 +7,7 @@ const file = '/backup/stream_ORDERS.json';
 
 describe('parseConfiguration', () => {
   /** Parses invalid text and returns the error's code, line and message. */
-  function fault(text: string): { code: string; line: number | undefined; message: string } {
+  function parseError(text: string): { code: string; line: number | undefined; message: string } {
     try {
       parseConfiguration(text, file);
     } catch (error) {
@@ -20,8 +20,8 @@ describe('parseConfiguration', () => {
     throw new Error('it was read');
   }
 
-  function assertFault(text: string, code: string, line: number | undefined, message: RegExp): void {
-    const found = fault(text);
+  function assertParseError(text: string, code: string, line: number | undefined, message: RegExp): void {
+    const found = parseError(text);
     assert.deepEqual([found.code, found.line], [code, line], found.message);
     assert.match(found.message, message);
   }
@@ -93,24 +93,24 @@ describe('parseConfiguration', () => {
 
   it('rejects a modified or invalid envelope, a template, and a stream owned by a template', () => {
     const wrong = envelope('stream', { name: 'A' }, 'ab'.repeat(32));
-    assertFault(wrong, 'archiveDamaged', 5, /checksum/);
+    assertParseError(wrong, 'archiveDamaged', 5, /checksum/);
     const text = envelope('stream', { name: 'ORDERS', max_msgs: 10 });
     const inside = text.replace(
       /"configuration": "(.)/,
       (_, first: string) => `"configuration": "${first === 'e' ? 'f' : 'e'}`,
     );
-    assertFault(inside, 'archiveDamaged', 5, /checksum/);
-    assertFault(envelope('stream_template', { name: 'T' }), 'notSupported', 2, /template "T"/);
-    assertFault(
+    assertParseError(inside, 'archiveDamaged', 5, /checksum/);
+    assertParseError(envelope('stream_template', { name: 'T' }), 'notSupported', 2, /template "T"/);
+    assertParseError(
       envelope('stream', { name: 'A', template_owner: 'T' }),
       'notSupported',
       undefined,
       /"A" of the template "T"/,
     );
-    assertFault(envelope('account', { name: 'A' }), 'notABackup', 2, /"account"/);
-    assertFault(envelope('stream', 'no json'), 'notABackup', 1, /is not JSON/);
-    assertFault(envelope('consumer', { name: 'A', config: {} }), 'notABackup', undefined, /without its stream/);
-    assertFault(envelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two dots/);
+    assertParseError(envelope('account', { name: 'A' }), 'notABackup', 2, /"account"/);
+    assertParseError(envelope('stream', 'no json'), 'notABackup', 1, /is not JSON/);
+    assertParseError(envelope('consumer', { name: 'A', config: {} }), 'notABackup', undefined, /without its stream/);
+    assertParseError(envelope('stream', { name: '../../etc' }), 'notABackup', undefined, /two dots/);
   });
 
   it('reads stream info and consumer info responses', () => {
@@ -123,58 +123,58 @@ describe('parseConfiguration', () => {
     assert.deepEqual(named('{"durable_name":"C"}'), { ...durable, config: { durable_name: 'C' } });
     // Older servers report an ephemeral consumer's name only outside its configuration.
     assert.deepEqual(named('{"ack_policy":"none"}').config, { ack_policy: 'none', name: 'C' });
-    assertFault('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /a space/);
+    assertParseError('{"stream_name":"a b","name":"C","config":{}}', 'notABackup', 1, /a space/);
   });
 
   it('reports a configuration field that is outside the "config" object', () => {
     const inside = '{"config":{"name":"A"},\n"sources":[{"name":"B"}]}';
-    assertFault(inside, 'notABackup', 2, /has "sources" beside "config"/);
-    assertFault('{"ack_wait":1,"config":{"durable_name":"A"}}', 'notABackup', 1, /has "ack_wait" beside "config"/);
+    assertParseError(inside, 'notABackup', 2, /has "sources" beside "config"/);
+    assertParseError('{"ack_wait":1,"config":{"durable_name":"A"}}', 'notABackup', 1, /has "ack_wait" beside "config"/);
   });
 
   it('reports the line and cause of invalid JSON', () => {
-    assertFault('', 'notABackup', undefined, /is empty/);
-    assertFault(' \n', 'notABackup', undefined, /is empty/);
-    assertFault('{\n  "name": "A",\n  "max_msgs": }', 'notABackup', 3, /a value is missing/);
-    assertFault('{\n  "name": "A",\n}', 'notABackup', 3, /is not JSON/);
-    assertFault('{\n  // mine\n  "name": "A"}', 'notABackup', 2, /comment/);
-    assertFault('{"name": "A"}\n{"name": "B"}', 'notABackup', 2, /more text after the end/);
-    assertFault('{"name": "A",\n"subjects": ["a"', 'notABackup', 2, /is not JSON/);
-    assertFault('name: ORDERS\nsubjects:\n  - orders.>\n', 'notABackup', 1, /is not JSON/);
-    assertFault('["name"]', 'notABackup', 1, /no JSON object/);
-    assertFault('{"name":\n"A\0"}', 'notABackup', 2, /NUL byte/);
-    assertFault(`{"name":"A","x":\n${'['.repeat(5000)}`, 'notABackup', 2, /levels deep/);
+    assertParseError('', 'notABackup', undefined, /is empty/);
+    assertParseError(' \n', 'notABackup', undefined, /is empty/);
+    assertParseError('{\n  "name": "A",\n  "max_msgs": }', 'notABackup', 3, /a value is missing/);
+    assertParseError('{\n  "name": "A",\n}', 'notABackup', 3, /is not JSON/);
+    assertParseError('{\n  // mine\n  "name": "A"}', 'notABackup', 2, /comment/);
+    assertParseError('{"name": "A"}\n{"name": "B"}', 'notABackup', 2, /more text after the end/);
+    assertParseError('{"name": "A",\n"subjects": ["a"', 'notABackup', 2, /is not JSON/);
+    assertParseError('name: ORDERS\nsubjects:\n  - orders.>\n', 'notABackup', 1, /is not JSON/);
+    assertParseError('["name"]', 'notABackup', 1, /no JSON object/);
+    assertParseError('{"name":\n"A\0"}', 'notABackup', 2, /NUL byte/);
+    assertParseError(`{"name":"A","x":\n${'['.repeat(5000)}`, 'notABackup', 2, /levels deep/);
   });
 
   it('rejects a duplicate property', () => {
-    assertFault('{"name":"A",\n"max_age":1,\n"max_age":2}', 'notABackup', 3, /"max_age" a second time/);
-    assertFault('{"name":"A",\n"metadata":{"a":"1",\n"a":"1"}}', 'notABackup', 3, /"a" a second time/);
+    assertParseError('{"name":"A",\n"max_age":1,\n"max_age":2}', 'notABackup', 3, /"max_age" a second time/);
+    assertParseError('{"name":"A",\n"metadata":{"a":"1",\n"a":"1"}}', 'notABackup', 3, /"a" a second time/);
   });
 
   it('rejects a field name in the wrong case at any depth, because the server would apply it', () => {
-    const refused: [members: string, why: RegExp][] = [
+    const rejected: [members: string, why: RegExp][] = [
       ['"max_msgs":-1,\n"MAX_MSGS":1', /"MAX_MSGS" beside "max_msgs"/],
       ['"max_age":0,\n"MAX_MSGS":1', /"MAX_MSGS", which a server takes for "max_msgs"/],
       ['"mirror":{\n"Name":"B"}', /"Name", which a server takes for "name"/],
       ['"sources":[{"name":"B"},{"name":"C","external":{\n"API":"$JS"}}]', /takes for "api"/],
       ['"consumer_limits":{\n"max_ac\u212a_pending":1}', /takes for "max_ack_pending"/],
     ];
-    for (const [members, why] of refused) assertFault(`{"name":"A",${members}}`, 'notABackup', 2, why);
-    assertFault('{\n"NAME":"A"}', 'notABackup', 2, /takes for "name"/);
-    assertFault('{"durable_name":"A",\n"Ack_Wait":1}', 'notABackup', 2, /takes for "ack_wait"/);
-    assertFault(envelope('stream', '{"name":"A","MAX_MSGS":1}'), 'notABackup', undefined, /takes for "max_msgs"/);
-    assertFault('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /takes for "max_msgs"/);
+    for (const [members, why] of rejected) assertParseError(`{"name":"A",${members}}`, 'notABackup', 2, why);
+    assertParseError('{\n"NAME":"A"}', 'notABackup', 2, /takes for "name"/);
+    assertParseError('{"durable_name":"A",\n"Ack_Wait":1}', 'notABackup', 2, /takes for "ack_wait"/);
+    assertParseError(envelope('stream', '{"name":"A","MAX_MSGS":1}'), 'notABackup', undefined, /takes for "max_msgs"/);
+    assertParseError('{"state":{},"config":{"name":"A",\n"MAX_MSGS":1}}', 'notABackup', 2, /takes for "max_msgs"/);
   });
 
   it('rejects integers that exceed 64 bits', () => {
-    assertFault('{"name":"A",\n"max_bytes":18446744073709551616}', 'limitExceeded', 2, /18446744073709551616/);
-    assertFault('{"name":"A",\n"max_bytes":-9223372036854775809}', 'limitExceeded', 2, /beyond the 64 bits/);
-    assertFault('{"name":"A",\n"max_bytes":1e400}', 'limitExceeded', 2, /1e400/);
-    assertFault(`{"name":"A",\n"max_bytes":${'9'.repeat(100_000)}}`, 'limitExceeded', 2, /9…/);
+    assertParseError('{"name":"A",\n"max_bytes":18446744073709551616}', 'limitExceeded', 2, /18446744073709551616/);
+    assertParseError('{"name":"A",\n"max_bytes":-9223372036854775809}', 'limitExceeded', 2, /beyond the 64 bits/);
+    assertParseError('{"name":"A",\n"max_bytes":1e400}', 'limitExceeded', 2, /1e400/);
+    assertParseError(`{"name":"A",\n"max_bytes":${'9'.repeat(100_000)}}`, 'limitExceeded', 2, /9…/);
   });
 
   it('rejects invalid stream and consumer names', () => {
-    const refused: [name: string, why: RegExp][] = [
+    const rejected: [name: string, why: RegExp][] = [
       ['', /is empty/],
       ['a.b', /a dot/],
       ['..', /two dots/],
@@ -187,37 +187,37 @@ describe('parseConfiguration', () => {
       ['a\0', /a NUL byte/],
       ['x'.repeat(256), /256 bytes/],
     ];
-    for (const [name, why] of refused) {
-      assertFault(`{\n"name":${JSON.stringify(name)},\n"subjects":[]}`, 'notABackup', 2, why);
+    for (const [name, why] of rejected) {
+      assertParseError(`{\n"name":${JSON.stringify(name)},\n"subjects":[]}`, 'notABackup', 2, why);
     }
-    for (const [name, why] of refused.slice(1)) {
-      assertFault(`{"ack_policy":"none",\n"durable_name":${JSON.stringify(name)}}`, 'notABackup', 2, why);
+    for (const [name, why] of rejected.slice(1)) {
+      assertParseError(`{"ack_policy":"none",\n"durable_name":${JSON.stringify(name)}}`, 'notABackup', 2, why);
     }
-    assertFault('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /does not name its stream/);
-    assertFault('{"subjects":["a"]}', 'notABackup', 1, /does not name its stream/);
-    assertFault('{"ack_policy":"none"}', 'notABackup', 1, /does not name its consumer/);
-    assertFault('{"durable_name":"A",\n"name":"B"}', 'notABackup', 2, /must be the same/);
+    assertParseError('{"subjects":["a"],\n"name":7}', 'notABackup', 2, /does not name its stream/);
+    assertParseError('{"subjects":["a"]}', 'notABackup', 1, /does not name its stream/);
+    assertParseError('{"ack_policy":"none"}', 'notABackup', 1, /does not name its consumer/);
+    assertParseError('{"durable_name":"A",\n"name":"B"}', 'notABackup', 2, /must be the same/);
     for (const name of ['CON', 'a:b', 'ä€😀', 'x'.repeat(255)]) {
       assert.equal(parseConfiguration(JSON.stringify({ name }), file).name, name);
     }
   });
 
   it("does not mistake another tool's JSON file for a stream", () => {
-    assertFault('{"name":"my-app","version":"1.0.0","dependencies":{}}', 'notABackup', 1, /another tool/);
-    assertFault('{"name":"x","description":"y","private":true}', 'notABackup', 1, /another tool/);
-    assertFault('{}', 'notABackup', 1, /does not name its stream/);
+    assertParseError('{"name":"my-app","version":"1.0.0","dependencies":{}}', 'notABackup', 1, /another tool/);
+    assertParseError('{"name":"x","description":"y","private":true}', 'notABackup', 1, /another tool/);
+    assertParseError('{}', 'notABackup', 1, /does not name its stream/);
   });
 
   it('reports a field that has the wrong type', () => {
-    assertFault(
+    assertParseError(
       '{"name":"A",\n"subjects":"orders.>"}',
       'notABackup',
       2,
       /"subjects" of the wrong type: it must be a list of texts/,
     );
-    assertFault('{"name":"A",\n"max_age":"1h"}', 'notABackup', 2, /must be a whole number/);
-    assertFault('{"name":"A",\n"max_age":1.5}', 'notABackup', 2, /must be a whole number/);
-    assertFault('{"name":"A",\n"mirror":"B"}', 'notABackup', 2, /must be an object/);
-    assertFault('{"durable_name":"A",\n"backoff":[1,"2"]}', 'notABackup', 2, /must be a list of whole numbers/);
+    assertParseError('{"name":"A",\n"max_age":"1h"}', 'notABackup', 2, /must be a whole number/);
+    assertParseError('{"name":"A",\n"max_age":1.5}', 'notABackup', 2, /must be a whole number/);
+    assertParseError('{"name":"A",\n"mirror":"B"}', 'notABackup', 2, /must be an object/);
+    assertParseError('{"durable_name":"A",\n"backoff":[1,"2"]}', 'notABackup', 2, /must be a list of whole numbers/);
   });
 });

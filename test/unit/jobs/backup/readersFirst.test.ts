@@ -17,7 +17,7 @@ async function run(streams: StreamConfig[]): Promise<string[]> {
   return seen;
 }
 
-const both = (name: string) => [`${name} begins`, `${name} ends`];
+const eventsOf = (name: string) => [`${name} begins`, `${name} ends`];
 
 describe('readersFirst', () => {
   it('starts an origin only after its mirrors and sourcing streams have finished', async () => {
@@ -26,13 +26,13 @@ describe('readersFirst', () => {
       { name: 'MIRROR', mirror: { name: 'ORDERS' } },
       { name: 'CHAIN', sources: [{ name: 'MIRROR' }] },
     ];
-    assert.deepEqual(await run(streams), [...both('CHAIN'), ...both('MIRROR'), ...both('ORDERS')]);
+    assert.deepEqual(await run(streams), [...eventsOf('CHAIN'), ...eventsOf('MIRROR'), ...eventsOf('ORDERS')]);
   });
 
   it('starts an origin first if it deletes messages once they are consumed', async () => {
     const jobs = { name: 'JOBS', retention: 'workqueue' };
     const seen = await run([{ name: 'DONE', sources: [{ name: 'JOBS' }] }, jobs]);
-    assert.deepEqual(seen, [...both('JOBS'), ...both('DONE')]);
+    assert.deepEqual(seen, [...eventsOf('JOBS'), ...eventsOf('DONE')]);
   });
 
   it('terminates if streams source from each other', async () => {

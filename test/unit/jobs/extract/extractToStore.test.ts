@@ -7,10 +7,10 @@ import { exportTgz } from '../../../../src/engine/jobs/extract/exportTgz';
 import { extractToStore } from '../../../../src/engine/jobs/extract/extractToStore';
 import type { ExtractToStoreRequest } from '../../../../src/engine/jobs/extract/extractRequest';
 import type { ExtractedStream } from '../../../../src/engine/results';
-import { whoUses } from '../../../../src/engine/serverStore/assertStopped';
+import { findFolderUsers } from '../../../../src/engine/serverStore/assertStopped';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
-import { writeStreamFolder, type HandMade } from '../../../support/streams/streamFolder';
+import { writeStreamFolder, type SyntheticBackup } from '../../../support/streams/streamFolder';
 import { s2, streamMeta, tar } from '../../archive/makeArchive';
 
 const never = new AbortController().signal;
@@ -28,7 +28,7 @@ describe('extractToStore', () => {
       .streams;
   }
 
-  const make = (backup: Partial<HandMade> = {}, folder = 'S') =>
+  const make = (backup: Partial<SyntheticBackup> = {}, folder = 'S') =>
     writeStreamFolder(temp(folder), {
       format: 'v1',
       config: { name: folder, subjects: ['s'] },
@@ -36,7 +36,7 @@ describe('extractToStore', () => {
       ...backup,
     });
 
-  async function refused(code: ErrorCode, text: RegExp, more: Partial<ExtractToStoreRequest> = {}): Promise<void> {
+  async function assertRejected(code: ErrorCode, text: RegExp, more: Partial<ExtractToStoreRequest> = {}): Promise<void> {
     const [stream] = await extract(more);
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     assert.match(stream.error.message, text);
@@ -45,11 +45,11 @@ describe('extractToStore', () => {
 
   it('rejects a V2 archive and explains how to restore it instead', async () => {
     await make({ format: 'v2' });
-    const way = /another form than any server has on its disk\. Start a server of 2\.15 or later and restore/;
-    await refused('notSupported', way);
+    const advice = /another form than any server has on its disk\. Start a server of 2\.15 or later and restore/;
+    await assertRejected('notSupported', advice);
     const target = temp('files');
     const { result } = await finishRun(exportTgz({ source: temp('S'), target, ...common }, never));
-    assert.match(result.streams[0]?.error?.message ?? '', way);
+    assert.match(result.streams[0]?.error?.message ?? '', advice);
     assert.deepEqual([result.files, readdirSync(target)], [[], []]);
   });
 
@@ -58,7 +58,7 @@ describe('extractToStore', () => {
     for (const path of ['../../../../evil', '/evil', 'obs/../../../evil/o.dat']) {
       const files = [...(await streamMeta('S', { subjects: ['s'] })), { path, content: 'evil' }];
       writeFileSync(temp('S', 'stream.tar.s2'), s2(tar(files)));
-      await refused('archiveDamaged', /no server writes a file of this name|can be called so/);
+      await assertRejected('archiveDamaged', /no server writes a file of this name|can be called so/);
     }
     assert.deepEqual(readdirSync(temp()).sort(), ['S', 'store']);
     assert.equal(existsSync('/evil'), false);
@@ -66,9 +66,9 @@ describe('extractToStore', () => {
 
   it('rejects a stream that the server would skip or empty at startup', async () => {
     await make({ config: { name: 'S', subjects: ['s'], max_age: 3600e9 }, times: [Date.now() - 7200e3] });
-    await refused('archiveMismatch', /max_age is 1 h.*would drop all of them/);
+    await assertRejected('archiveMismatch', /max_age is 1 h.*would drop all of them/);
     await make({ config: { name: 'A/B', subjects: ['s'] } });
-    await refused('notSupported', /whose name has a slash/);
+    await assertRejected('notSupported', /whose name has a slash/);
     await make();
     assert.equal((await extract())[0]?.outcome, 'extracted');
     await make({ config: { name: 'T', subjects: ['*'] } }, 'T');
@@ -102,11 +102,11 @@ describe('extractToStore', () => {
     await make();
     const file = openSync(temp('store', 'jetstream', 'x'), 'w');
     // Files opened by this process are ignored, because they belong to other streams that it is extracting.
-    assert.deepEqual((await whoUses(temp('store', 'jetstream'))).openBy, []);
+    assert.deepEqual((await findFolderUsers(temp('store', 'jetstream'))).openBy, []);
     const other = spawn('sleep', ['60'], { stdio: [file, 'ignore', 'ignore'] });
     try {
       await once(other, 'spawn');
-      const { openBy } = await whoUses(temp('store', 'jetstream'));
+      const { openBy } = await findFolderUsers(temp('store', 'jetstream'));
       assert.deepEqual(openBy, [`sleep (process ${other.pid})`]);
       const inUse = (error: unknown) =>
         isBackupError(error) && /is in use: .* has files of it open/.test(error.message);

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { isBackupError } from '../../../../src/engine/errors';
 import { buildRemovalPlan } from '../../../../src/engine/jobs/peers/buildRemovalPlan';
 import { planStreamRemoval } from '../../../../src/engine/jobs/peers/planStreamRemoval';
-import { judgeStreams } from '../../../../src/engine/jobs/recovery/verdict';
+import { assessStreams } from '../../../../src/engine/jobs/recovery/verdict';
 import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/recoveryResults';
 import { picture, stream } from '../recovery/pictures';
 
 const reportOf = async (around: RecoveryPicture, ...streams: SeenStream[]): Promise<RecoveryReport> => ({
   ...around,
-  streams: await judgeStreams(streams, around),
+  streams: await assessStreams(streams, around),
 });
 
 describe('planStreamRemoval', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isThere } from '../../../../src/engine/jobs/peers/removeServer';
+import { isPeerOnline } from '../../../../src/engine/jobs/peers/removeServer';
 import type { ServerReport } from '../../../../src/engine/nats/api/serverReports';
 
 describe('the online check before a server removal', () => {
@@ -20,10 +20,10 @@ describe('the online check before a server removal', () => {
   };
 
   it('treats a server that did not reply as online while the meta leader is in contact with it', () => {
-    assert.ok(isThere([leader(0.5e9)], 'n3'));
-    assert.ok(!isThere([leader(6e9)], 'n3'));
-    assert.ok(!isThere([leader(0)], 'n3'), 'a new leader never heard it');
-    assert.ok(!isThere([leader(0.5e9, true)], 'n3'));
-    assert.ok(isThere([leader(6e9)], 'n1'));
+    assert.ok(isPeerOnline([leader(0.5e9)], 'n3'));
+    assert.ok(!isPeerOnline([leader(6e9)], 'n3'));
+    assert.ok(!isPeerOnline([leader(0)], 'n3'), 'a new leader never heard it');
+    assert.ok(!isPeerOnline([leader(0.5e9, true)], 'n3'));
+    assert.ok(isPeerOnline([leader(6e9)], 'n1'));
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { isAsFound } from '../../../../src/engine/jobs/recovery/cleanUpRestore';
+import { matchesLeftover } from '../../../../src/engine/jobs/recovery/cleanUpRestore';
 import { toStreamInfo } from '../../../../src/engine/nats/api/replies';
 
 const created = '2026-12-01T12:00:00Z';
@@ -9,13 +9,13 @@ const infoOf = (messages: number, last_seq: number, made = created) =>
 describe('cleanup of a failed restore', () => {
   it('treats a stream as the leftover only if it is unchanged since it was found', () => {
     const empty = { kind: 'empty' as const, created };
-    assert.ok(isAsFound(empty, infoOf(0, 0)));
-    assert.ok(!isAsFound(empty, infoOf(1, 1)));
-    assert.ok(!isAsFound(empty, infoOf(0, 1)), 'it took a message, which was consumed');
-    assert.ok(!isAsFound(empty, infoOf(0, 0, '2026-12-01T12:00:01Z')), 'it was made anew');
-    assert.ok(isAsFound({ kind: 'partial', created, messages: 7 }, infoOf(7, 9)));
-    assert.ok(!isAsFound({ kind: 'partial', created, messages: 7 }, infoOf(8, 10)));
-    assert.ok(isAsFound({ kind: 'name' }, undefined));
-    assert.ok(!isAsFound({ kind: 'name' }, infoOf(0, 0)));
+    assert.ok(matchesLeftover(empty, infoOf(0, 0)));
+    assert.ok(!matchesLeftover(empty, infoOf(1, 1)));
+    assert.ok(!matchesLeftover(empty, infoOf(0, 1)), 'it took a message, which was consumed');
+    assert.ok(!matchesLeftover(empty, infoOf(0, 0, '2026-12-01T12:00:01Z')), 'it was made anew');
+    assert.ok(matchesLeftover({ kind: 'partial', created, messages: 7 }, infoOf(7, 9)));
+    assert.ok(!matchesLeftover({ kind: 'partial', created, messages: 7 }, infoOf(8, 10)));
+    assert.ok(matchesLeftover({ kind: 'name' }, undefined));
+    assert.ok(!matchesLeftover({ kind: 'name' }, infoOf(0, 0)));
   });
 });

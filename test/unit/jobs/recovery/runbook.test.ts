@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { offlineSteps } from '../../../../src/engine/jobs/recovery/runbook/offlineSteps';
 import { runbookOf, type Runbook } from '../../../../src/engine/jobs/recovery/runbook/runbook';
-import { judgeStream } from '../../../../src/engine/jobs/recovery/verdict';
+import { assessStream } from '../../../../src/engine/jobs/recovery/verdict';
 import type { RunbookStepKind } from '../../../../src/engine/jobs/recovery/runbook/step';
 import type {
   LeftByRestore,
@@ -10,17 +10,17 @@ import type {
   RecoveryVerdict,
   SeenStream,
 } from '../../../../src/engine/recoveryResults';
-import { neverLong } from '../../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { backup, holds, picture, stream } from './pictures';
 
 const saved = { lastVerifiedBackup: backup };
 const report = (around: RecoveryPicture, ...streams: SeenStream[]): RecoveryReport => {
   const all = new Map(streams.map((each) => [each.name, each]));
-  return { ...around, streams: streams.map((each) => judgeStream(each, around, all)) };
+  return { ...around, streams: streams.map((each) => assessStream(each, around, all)) };
 };
 
 /** Formats each step as one line, such as `2 restore SAVED` or `3 removeServer n3 (waits for 2)`. */
-const inShort = ({ steps }: Pick<Runbook, 'steps'>) =>
+const summarizeSteps = ({ steps }: Pick<Runbook, 'steps'>) =>
   steps.map(({ kind, state, open, underWay, done, after }, index) => {
     const names = [...open, ...underWay.map((name) => `~${name}`), ...done.map((name) => `+${name}`)].join(' ');
     return `${index + 1} ${kind} ${names}${state === 'waits' ? ` (waits for ${after.join(', ')})` : ''}`;
@@ -41,7 +41,7 @@ describe('runbookOf', () => {
 
   it('recovers the streams that only a dead server held before removing that server', async () => {
     const runbook = await runbookOf(report(cluster(), ...lost));
-    assert.deepEqual(inShort(runbook), [
+    assert.deepEqual(summarizeSteps(runbook), [
       '1 startServers n3',
       '2 saveFirst THREE',
       '3 restore SAVED',
@@ -72,7 +72,7 @@ describe('runbookOf', () => {
       stream('n1 n2 n4?', { name: 'THREE' }),
     ];
     const later = await runbookOf(report(removed, ...healed), first);
-    assert.deepEqual(inShort(later), [
+    assert.deepEqual(summarizeSteps(later), [
       // These streams were deleted and are not yet restored, so only the runbook still tracks them.
       '1 restore SAVED',
       '2 fromMirror COPIED',
@@ -84,8 +84,8 @@ describe('runbookOf', () => {
     ]);
     const back = [stream('n1', { name: 'SAVED', ...saved }), stream('n2', { name: 'COPIED', ...saved })];
     const last = await runbookOf(report(removed, ...healed, ...back), later);
-    assert.deepEqual(inShort(last).slice(0, 2), ['1 restore +SAVED', '2 fromMirror +COPIED']);
-    assert.deepEqual(inShort(last).slice(6), ['7 compare SAVED COPIED']);
+    assert.deepEqual(summarizeSteps(last).slice(0, 2), ['1 restore +SAVED', '2 fromMirror +COPIED']);
+    assert.deepEqual(summarizeSteps(last).slice(6), ['7 compare SAVED COPIED']);
     assert.ok(last.steps.slice(0, 6).every(({ state }) => state === 'done'));
   });
 
@@ -93,7 +93,7 @@ describe('runbookOf', () => {
     const [first, whole] = [stream('n3-', { name: 'SAVED', ...saved }), stream('n3', { name: 'SAVED', ...saved })];
     const before = await runbookOf(report(cluster(), first));
     const after = await runbookOf(report(cluster('n1 n2 n3'), whole), before);
-    assert.deepEqual(inShort(after), ['1 startServers +n3', '2 restore +SAVED']);
+    assert.deepEqual(summarizeSteps(after), ['1 startServers +n3', '2 restore +SAVED']);
   });
 
   it('removes a dead peer from several streams with one command if another server is free', async () => {
@@ -116,7 +116,7 @@ describe('runbookOf', () => {
     const seen = [stream('n1 n2- n3-', { name: 'THREE', ...saved }), stream('n2-', { name: 'SAVED', ...saved })];
     const without = (serverVersion: string) =>
       runbookOf(report(picture('n1 n2- n3-', { quorumOfMeta, serverVersion }), ...seen));
-    const [rescued, anew] = [await without('2.15.2'), await without('2.14.9')];
+    const [rescued, rebuilt] = [await without('2.15.2'), await without('2.14.9')];
     const expected = [
       '1 startServers n2 n3',
       '2 regainMajority n2 n3',
@@ -124,25 +124,25 @@ describe('runbookOf', () => {
       '4 removeServer n2 n3 (waits for 2, 3)',
       '5 compare SAVED (waits for 3)',
     ];
-    assert.deepEqual(inShort(rescued), expected);
+    assert.deepEqual(summarizeSteps(rescued), expected);
     assert.deepEqual(rescued.steps[1]?.typed, ['nats server cluster rescue']);
     assert.match(rescued.steps[3]?.why ?? '', /THREE then goes on with what is left/);
-    assert.deepEqual(inShort(anew), expected);
-    const [restored] = anew.steps[1]?.commands ?? [];
+    assert.deepEqual(summarizeSteps(rebuilt), expected);
+    const [restored] = rebuilt.steps[1]?.commands ?? [];
     assert.deepEqual([restored?.id, restored?.elsewhere, restored?.targets.length], ['restoreStream', true, 2]);
   });
 
   it('does not treat an unlisted stream as deleted while the cluster has no quorum', async () => {
     const first = await runbookOf(report(cluster(), stream('n3-', { name: 'UNSAVED' })));
     const leaderless = picture('n1 n2- n3-', { quorumOfMeta: { held: false } });
-    assert.match(inShort(await runbookOf(report(leaderless), first)).join(), /keepDisks UNSAVED/);
+    assert.match(summarizeSteps(await runbookOf(report(leaderless), first)).join(), /keepDisks UNSAVED/);
   });
 
   it('includes steps for problems other than the loss of a server', async () => {
     const emptied = stream('n1', { name: 'EMPTIED', ...saved, holds: { ...holds, lastSeq: '0', messages: 0 } });
     const newer = stream('', { name: 'NEWER', needsNewerServer: 'level 9' });
     const seen = report(cluster('n1 n2 n3'), emptied, newer, stream('n1', { name: 'UNSAVED' }));
-    assert.deepEqual(inShort(await runbookOf(seen)), [
+    assert.deepEqual(summarizeSteps(await runbookOf(seen)), [
       '1 replaceEmptied EMPTIED',
       '2 updateServer NEWER',
       '3 compare EMPTIED (waits for 1)',
@@ -196,7 +196,7 @@ describe('runbookOf', () => {
   it('includes the step to regain the quorum even if the offline servers are unknown', async () => {
     const leaderless = picture('n1', { quorumOfMeta: { held: false }, allServers: false });
     const { steps } = await runbookOf(report(leaderless, stream('', { name: 'SAVED', ...saved })));
-    assert.deepEqual(inShort({ steps }).slice(0, 3), [
+    assert.deepEqual(summarizeSteps({ steps }).slice(0, 3), [
       '1 startServers what does not answer',
       '2 regainMajority what does not answer',
       '3 restore SAVED (waits for 2)',
@@ -218,8 +218,8 @@ describe('runbookOf', () => {
     for (const [peers, kind] of Object.entries({ 'n3-': 'restore', 'n1 n2 n3-': 'removePeer' })) {
       const many = Array.from({ length: 10_000 }, (_, index) => stream(peers, { name: `S${index}`, ...saved }));
       const large = report(around, ...many);
-      const first = await neverLong('the first runbook', () => runbookOf(large));
-      const { steps } = await neverLong('the next one', () => runbookOf(large, first));
+      const first = await assertNonBlocking('the first runbook', () => runbookOf(large));
+      const { steps } = await assertNonBlocking('the next one', () => runbookOf(large, first));
       assert.equal(steps.find((step) => step.kind === kind)?.open.length, many.length);
     }
   });
@@ -230,7 +230,7 @@ describe('offlineSteps', () => {
 
   it('bases the steps on the backups on disk', () => {
     const steps = offlineSteps({ context: 'test', backups });
-    assert.deepEqual(inShort({ steps }), [
+    assert.deepEqual(summarizeSteps({ steps }), [
       '1 findServers ',
       '2 startServers ',
       '3 startAnew ',
@@ -244,6 +244,6 @@ describe('offlineSteps', () => {
   it('lists the last known servers and the streams that have no backup', () => {
     const last = report(picture('n1 n2 n3'), stream('n1', { name: 'SAVED' }), stream('n1', { name: 'UNSAVED' }));
     const steps = offlineSteps({ context: 'test', backups, last });
-    assert.deepEqual(inShort({ steps }).slice(1, 3), ['2 startServers n1 n2 n3', '3 keepDisks UNSAVED']);
+    assert.deepEqual(summarizeSteps({ steps }).slice(1, 3), ['2 startServers n1 n2 n3', '3 keepDisks UNSAVED']);
   });
 });

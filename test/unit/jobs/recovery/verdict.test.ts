@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeStream, judgeStreams } from '../../../../src/engine/jobs/recovery/verdict';
+import { assessStream, assessStreams } from '../../../../src/engine/jobs/recovery/verdict';
 import { withoutServers } from '../../../../src/engine/jobs/recovery/withoutServers';
 import type {
   RecoveryPicture,
@@ -8,12 +8,12 @@ import type {
   StreamRecovery,
   VerifiedBackup,
 } from '../../../../src/engine/recoveryResults';
-import { neverLong } from '../../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { backup, holds, noon, peersOf, picture, stream } from './pictures';
 
-const judge = (seen: SeenStream, around: RecoveryPicture, ...others: SeenStream[]) =>
-  judgeStream(seen, around, new Map([seen, ...others].map((each) => [each.name, each])));
-const inShort = ({ verdict, command }: StreamRecovery) => `${verdict} ${command?.id ?? '-'}`;
+const assess = (seen: SeenStream, around: RecoveryPicture, ...others: SeenStream[]) =>
+  assessStream(seen, around, new Map([seen, ...others].map((each) => [each.name, each])));
+const summarizeStatus = ({ verdict, command }: StreamRecovery) => `${verdict} ${command?.id ?? '-'}`;
 
 describe('recovery status of a stream', () => {
   const leaderless = { held: false };
@@ -61,23 +61,23 @@ describe('recovery status of a stream', () => {
     ['is on a server by itself', alone, picture('n1', { clustered: false }), 'healthy -'],
   ];
   for (const [what, seen, around, expected] of table) {
-    it(`for the case "${what}" is ${expected}`, () => assert.equal(inShort(judge(seen, around)), expected));
+    it(`for the case "${what}" is ${expected}`, () => assert.equal(summarizeStatus(assess(seen, around)), expected));
   }
 
   it('explains what a replica change is waiting for', () => {
     const moving = stream('n1 n2', { replicas: 3, change: 'waiting for peer to catch up' });
-    assert.match(judge(moving, picture('n1 n2 n4')).why, /2 of 3 replicas.*says: waiting for peer to catch up/);
+    assert.match(assess(moving, picture('n1 n2 n4')).why, /2 of 3 replicas.*says: waiting for peer to catch up/);
   });
 
   it('counts a mirror as a recovery source only while it is reachable', () => {
     const lost = stream('n1-', { mirrors: ['COPY'] });
     const around = picture('n1- n2 n3');
-    const copied = judge(lost, around, stream('n2', { name: 'COPY' }));
+    const copied = assess(lost, around, stream('n2', { name: 'COPY' }));
     assert.deepEqual(copied.command, { id: 'promoteMirror', options: { stream: 'COPY', as: 'S' } });
     assert.equal(copied.verdict, 'restoreFromMirror');
-    assert.equal(judge(lost, around, stream('n1-', { name: 'COPY' })).verdict, 'noWayBack');
+    assert.equal(assess(lost, around, stream('n1-', { name: 'COPY' })).verdict, 'noWayBack');
     const mirror = stream('n1-', { mirrorOf: 'ORIGIN' });
-    assert.equal(judge(mirror, around, stream('n2', { name: 'ORIGIN' })).verdict, 'restoreFromMirror');
+    assert.equal(assess(mirror, around, stream('n2', { name: 'ORIGIN' })).verdict, 'restoreFromMirror');
   });
 
   it('does not count a server as free if it cannot host the replica', () => {
@@ -88,23 +88,23 @@ describe('recovery status of a stream', () => {
     });
     const room = { used: 0, limit: 1000 };
     const tagged = stream('n1 n2 n3-', { placement: { tags: ['ssd', '!old'] } });
-    const freeOn = (seen: SeenStream, more: object) => judge(seen, fourth(more)).conditions.freeServer.state;
+    const freeOn = (seen: SeenStream, more: object) => assess(seen, fourth(more)).conditions.freeServer.state;
     assert.equal(freeOn(tagged, { tags: ['SSD'], storage: room }), 'met');
     assert.equal(freeOn(tagged, { tags: [], storage: room }), 'notMet');
     assert.equal(freeOn(tagged, { tags: ['ssd', 'old'], storage: room }), 'notMet');
     assert.equal(freeOn(stream('n1 n2 n3-'), { storage: { used: 501, limit: 1000 } }), 'notMet');
     const removed = { ...around, quorumOfMeta: { held: true, peers: peersOf('n1 n2 n3-') } };
-    assert.equal(judge(stream('n1 n2 n3-'), removed).conditions.freeServer.state, 'notMet');
+    assert.equal(assess(stream('n1 n2 n3-'), removed).conditions.freeServer.state, 'notMet');
   });
 });
 
 describe('detection of a stream reset', () => {
   const verdictOf = (held: Partial<typeof holds>, of: Partial<VerifiedBackup> = {}) =>
-    judge(stream('n1', { holds: { ...holds, ...held }, lastVerifiedBackup: { ...backup, ...of } }), picture('n1 n2'));
+    assess(stream('n1', { holds: { ...holds, ...held }, lastVerifiedBackup: { ...backup, ...of } }), picture('n1 n2'));
 
   it('detects a reset from the sequences even if all replicas are healthy', () => {
     const emptied = verdictOf({ messages: 0, firstSeq: '0', lastSeq: '0' });
-    assert.equal(inShort(emptied), 'behindBackup restoreStream');
+    assert.equal(summarizeStatus(emptied), 'behindBackup restoreStream');
     assert.match(emptied.why, /ends at sequence 0, but it had reached 10/);
     assert.equal(verdictOf({ lastSeq: '9' }).verdict, 'behindBackup');
     assert.equal(verdictOf({ lastSeq: '9' }, { lastSeq: '10', messages: 0 }).verdict, 'healthy');
@@ -132,10 +132,10 @@ describe('simulation of server loss', () => {
     stream('n1', { name: 'OTHER' }),
   ];
   let report: RecoveryReport;
-  const verdicts = async (...lost: string[]) => (await withoutServers(report, lost)).streams.map(inShort);
+  const verdicts = async (...lost: string[]) => (await withoutServers(report, lost)).streams.map(summarizeStatus);
 
   before(async () => {
-    report = { ...around, streams: await judgeStreams(seen, around) };
+    report = { ...around, streams: await assessStreams(seen, around) };
   });
 
   it('assesses the streams with only the remaining servers', async () => {
@@ -166,8 +166,8 @@ describe('simulation of server loss', () => {
     const servers = ['n', 'o', 'p', 'q', 'r'].flatMap((row) => Array.from({ length: 9 }, (_, at) => `${row}${at + 1}`));
     const wide = picture(servers.join(' '));
     const many = Array.from({ length: 10_000 }, (_, index) => stream('n1 n2 n3', { name: `S${index}` }));
-    const large = { ...wide, streams: await judgeStreams(many, wide) };
-    const { streams } = await neverLong('judging', () => withoutServers(large, ['n3']));
+    const large = { ...wide, streams: await assessStreams(many, wide) };
+    const { streams } = await assertNonBlocking('judging', () => withoutServers(large, ['n3']));
     assert.equal(streams.filter(({ verdict }) => verdict === 'waitsForPeerRemoval').length, many.length);
   });
 });

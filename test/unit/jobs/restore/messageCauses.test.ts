@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgeMessages, type RestoredStream } from '../../../../src/engine/jobs/restore/messageCauses';
+import { explainMessageDifference, type RestoredStream } from '../../../../src/engine/jobs/restore/messageCauses';
 import type { ArchiveFormat, ConsumerInfo, MessagePart, StreamConfig, StreamState } from '../../../../src/engine/model';
 
 const now = Date.parse('2026-11-25T12:00:00Z');
@@ -23,7 +23,7 @@ interface Given {
 }
 
 describe('explaining message differences between a restored stream and its archive', () => {
-  const judge = (sent: Partial<StreamConfig>, left: number, given: Given = {}, exact = true) => {
+  const explain = (sent: Partial<StreamConfig>, left: number, given: Given = {}, exact = true) => {
     const { format = 'v1', lastSeq = 200n, delivered = 0, expiring = 0, above = 0, bytes = 100 * left } = given;
     const position = { ackFloor: { consumer: 0n, stream: 0n }, ackPending: 0, redelivered: 0 };
     const consumer = { name: 'C', position: { ...position, delivered: { consumer: BigInt(delivered), stream: 0n } } };
@@ -36,67 +36,67 @@ describe('explaining message differences between a restored stream and its archi
       rules: { discardNewKeepsAll: given.discardNewKeepsAll ?? true },
     };
     const expected = { messages: 200, bytes: 20_000, firstSeq: '1', lastSeq: '200', consumers: 0 };
-    const verdict = judgeMessages(stream, expected, { messages: left, bytes, lastSeq } as StreamState);
+    const verdict = explainMessageDifference(stream, expected, { messages: left, bytes, lastSeq } as StreamState);
     return verdict.same ? 'same' : (verdict.why ?? 'unexplained');
   };
 
   it('attributes to a limit only as many messages as it can remove', () => {
-    assert.equal(judge({}, 200), 'same');
-    assert.equal(judge({}, 199), 'unexplained');
-    assert.equal(judge({ max_msgs: 10 }, 10), 'max_msgs is 10');
-    assert.equal(judge({ max_msgs: 10 }, 9), 'unexplained');
-    assert.equal(judge({ max_bytes: 5000 }, 50), 'max_bytes is 5,000');
-    assert.equal(judge({ max_bytes: 5000 }, 49), 'unexplained');
-    assert.equal(judge({ max_bytes: 20_000 }, 199), 'unexplained');
-    assert.equal(judge({ max_msgs_per_subject: 1 }, 50, { above: 150 }), 'max_msgs_per_subject is 1');
-    assert.equal(judge({ max_msgs_per_subject: 1 }, 49, { above: 150 }), 'unexplained');
-    assert.equal(judge({ max_age: 120 * minute }, 60), 'max_age is 2 h');
-    assert.equal(judge({ max_age: 120 * minute }, 59), 'unexplained');
-    assert.equal(judge({ max_age: 30 * minute }, 0), 'max_age is 30 min');
+    assert.equal(explain({}, 200), 'same');
+    assert.equal(explain({}, 199), 'unexplained');
+    assert.equal(explain({ max_msgs: 10 }, 10), 'max_msgs is 10');
+    assert.equal(explain({ max_msgs: 10 }, 9), 'unexplained');
+    assert.equal(explain({ max_bytes: 5000 }, 50), 'max_bytes is 5,000');
+    assert.equal(explain({ max_bytes: 5000 }, 49), 'unexplained');
+    assert.equal(explain({ max_bytes: 20_000 }, 199), 'unexplained');
+    assert.equal(explain({ max_msgs_per_subject: 1 }, 50, { above: 150 }), 'max_msgs_per_subject is 1');
+    assert.equal(explain({ max_msgs_per_subject: 1 }, 49, { above: 150 }), 'unexplained');
+    assert.equal(explain({ max_age: 120 * minute }, 60), 'max_age is 2 h');
+    assert.equal(explain({ max_age: 120 * minute }, 59), 'unexplained');
+    assert.equal(explain({ max_age: 30 * minute }, 0), 'max_age is 30 min');
   });
 
   it('attributes no messages to limits with discard "new", except on the oldest servers', () => {
-    assert.equal(judge({ max_msgs: 10, discard: 'new' }, 10), 'unexplained');
-    assert.equal(judge({ max_bytes: 5000, discard: 'new' }, 50), 'unexplained');
-    assert.equal(judge({ max_msgs: 10, discard: 'new' }, 10, { discardNewKeepsAll: false }), 'max_msgs is 10');
+    assert.equal(explain({ max_msgs: 10, discard: 'new' }, 10), 'unexplained');
+    assert.equal(explain({ max_bytes: 5000, discard: 'new' }, 50), 'unexplained');
+    assert.equal(explain({ max_msgs: 10, discard: 'new' }, 10, { discardNewKeepsAll: false }), 'max_msgs is 10');
   });
 
   it('attributes to TTLs or consumers only as many messages as they can remove', () => {
-    assert.match(judge({ allow_msg_ttl: true }, 190, { expiring: 10 }), /time to live/);
-    assert.equal(judge({ allow_msg_ttl: true }, 189, { expiring: 10 }), 'unexplained');
-    assert.equal(judge({}, 190, { expiring: 10 }), 'unexplained');
-    assert.match(judge({}, 190, { expiring: 10, format: 'v2' }), /time to live/);
-    assert.equal(judge({ retention: 'workqueue' }, 0, { delivered: 200 }), 'consumers took messages since');
-    assert.equal(judge({ retention: 'workqueue' }, 0, { delivered: 199 }), 'unexplained');
-    assert.equal(judge({ retention: 'limits' }, 0, { delivered: 200 }), 'unexplained');
+    assert.match(explain({ allow_msg_ttl: true }, 190, { expiring: 10 }), /time to live/);
+    assert.equal(explain({ allow_msg_ttl: true }, 189, { expiring: 10 }), 'unexplained');
+    assert.equal(explain({}, 190, { expiring: 10 }), 'unexplained');
+    assert.match(explain({}, 190, { expiring: 10, format: 'v2' }), /time to live/);
+    assert.equal(explain({ retention: 'workqueue' }, 0, { delivered: 200 }), 'consumers took messages since');
+    assert.equal(explain({ retention: 'workqueue' }, 0, { delivered: 199 }), 'unexplained');
+    assert.equal(explain({ retention: 'limits' }, 0, { delivered: 200 }), 'unexplained');
   });
 
   it('combines several causes if no single cause is sufficient', () => {
     const queue = { retention: 'workqueue', max_msgs: 100 };
-    assert.equal(judge(queue, 70, { delivered: 30 }), 'max_msgs is 100; consumers took messages since');
-    assert.equal(judge(queue, 69, { delivered: 30 }), 'unexplained');
+    assert.equal(explain(queue, 70, { delivered: 30 }), 'max_msgs is 100; consumers took messages since');
+    assert.equal(explain(queue, 69, { delivered: 30 }), 'unexplained');
     const limits = { max_msgs: 100, max_bytes: 5000, max_msgs_per_subject: 2 };
-    assert.equal(judge(limits, 40, { above: 10 }), 'max_bytes is 5,000; max_msgs_per_subject is 2');
-    assert.equal(judge(limits, 39, { above: 10 }), 'unexplained', 'two that take the oldest ones take the same');
+    assert.equal(explain(limits, 40, { above: 10 }), 'max_bytes is 5,000; max_msgs_per_subject is 2');
+    assert.equal(explain(limits, 39, { above: 10 }), 'unexplained', 'two that take the oldest ones take the same');
   });
 
   it('reports no loss if new messages arrived or evicted older ones', () => {
-    assert.equal(judge({}, 205, { lastSeq: 205n }), 'messages came since');
-    assert.equal(judge({}, 204, { lastSeq: 205n }), 'unexplained');
+    assert.equal(explain({}, 205, { lastSeq: 205n }), 'messages came since');
+    assert.equal(explain({}, 204, { lastSeq: 205n }), 'unexplained');
     const five = { lastSeq: 205n };
-    assert.equal(judge({ max_msgs: 202 }, 202, five), 'messages came since; max_msgs is 202');
-    assert.equal(judge({ max_msgs: 202 }, 201, five), 'unexplained');
-    assert.equal(judge({ max_msgs_per_subject: 1 }, 200, five), 'messages came since; max_msgs_per_subject is 1');
-    assert.equal(judge({ max_msgs_per_subject: 1 }, 199, five), 'unexplained');
+    assert.equal(explain({ max_msgs: 202 }, 202, five), 'messages came since; max_msgs is 202');
+    assert.equal(explain({ max_msgs: 202 }, 201, five), 'unexplained');
+    assert.equal(explain({ max_msgs_per_subject: 1 }, 200, five), 'messages came since; max_msgs_per_subject is 1');
+    assert.equal(explain({ max_msgs_per_subject: 1 }, 199, five), 'unexplained');
     const full = { ...five, bytes: 19_900 };
-    assert.equal(judge({ max_bytes: 20_000 }, 150, full), 'messages came since; max_bytes is 20,000');
-    assert.equal(judge({ max_bytes: 20_000 }, 150, five), 'unexplained');
+    assert.equal(explain({ max_bytes: 20_000 }, 150, full), 'messages came since; max_bytes is 20,000');
+    assert.equal(explain({ max_bytes: 20_000 }, 150, five), 'unexplained');
   });
 
   it('explains extra messages or a lower last sequence only if the archive is inexact', () => {
-    assert.equal(judge({}, 230), 'unexplained');
-    assert.match(judge({}, 230, {}, false), /does not tell all/);
-    assert.equal(judge({ max_age: 30 * minute }, 0, { lastSeq: 0n }), 'unexplained');
-    assert.match(judge({}, 200, { lastSeq: 190n }, false), /came while it was made/);
+    assert.equal(explain({}, 230), 'unexplained');
+    assert.match(explain({}, 230, {}, false), /does not tell all/);
+    assert.equal(explain({ max_age: 30 * minute }, 0, { lastSeq: 0n }), 'unexplained');
+    assert.match(explain({}, 200, { lastSeq: 190n }, false), /came while it was made/);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { whileRead } from '../../../../src/engine/backupSet/manifest/readSigns';
+import { withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
 import { acceptResets } from '../../../../src/engine/catalog/acceptResets';
 import { readCatalog } from '../../../../src/engine/catalog/catalogReader';
 import { deleteSet } from '../../../../src/engine/jobs/sets/deleteSet';
@@ -40,7 +40,7 @@ describe('pruneSets', () => {
 
   it('does not remove a set that is being restored', async () => {
     const [first = '', second = ''] = await history(full, full, full);
-    const sets = await whileRead(first, () => runPrune(temp(), { keepLast: 1 }));
+    const sets = await withReadLock(first, () => runPrune(temp(), { keepLast: 1 }));
     assert.deepEqual(deletedBy(sets), [second]);
     assert.match(sets.at(-1)?.error?.message ?? '', /is being read/);
   });

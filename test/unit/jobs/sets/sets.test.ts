@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { appendFileSync, cpSync, existsSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { changesOfSet } from '../../../../src/engine/backupSet/manifest/changesOfSet';
-import { whileRead } from '../../../../src/engine/backupSet/manifest/readSigns';
+import { withReadLock } from '../../../../src/engine/backupSet/manifest/readLocks';
 import { findBackups } from '../../../../src/engine/backupSet/read/findBackups';
 import { createSet } from '../../../../src/engine/backupSet/write/writeSet';
 import { copySet } from '../../../../src/engine/jobs/sets/copySet';
-import { assertFreeSet, lookAtSets } from '../../../../src/engine/jobs/sets/lookAtSets';
+import { assertSetNotInUse, assessSetDeletion } from '../../../../src/engine/jobs/sets/assessSetDeletion';
 import { renamedSet } from '../../../../src/engine/jobs/sets/nameOfSet';
 import { planPruning } from '../../../../src/engine/jobs/sets/planPruning';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -74,17 +74,17 @@ describe('backup set management', () => {
 
   it('rejects changes to a set that is being read and to a folder that is not a set', async () => {
     const set = await makeSet('2026-11-23T12:00:00Z', 'A');
-    await whileRead(join(set, 'data', 'A'), async () => {
-      await assert.rejects(assertFreeSet(set), { code: 'fileAccess', message: /is being read/ });
+    await withReadLock(join(set, 'data', 'A'), async () => {
+      await assert.rejects(assertSetNotInUse(set), { code: 'fileAccess', message: /is being read/ });
       const found = [];
       for await (const each of findBackups(temp('backups'))) found.push(each.path);
       assert.deepEqual(found, [set]);
     });
-    await assertFreeSet(set);
+    await assertSetNotInUse(set);
     assert.deepEqual(readdirSync(dirname(set)), [basename(set)]);
     const writing = await newSet(temp('backups'), ['A']);
     for (const path of [writing.path, dirname(set), join(set, 'data')]) {
-      await assert.rejects(assertFreeSet(path), { code: 'notABackup' }, path);
+      await assert.rejects(assertSetNotInUse(path), { code: 'notABackup' }, path);
     }
     await writing.discard();
   });
@@ -107,7 +107,7 @@ describe('backup set management', () => {
     const old = await makeSet('2026-11-22T12:00:00Z', 'A', 'OLD');
     const middle = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
     const last = await makeSet('2026-11-24T12:00:00Z', 'A', 'B');
-    const lastOf = async (...sets: string[]) => (await lookAtSets(sets, [temp('backups')])).map((set) => set.lastOf);
+    const lastOf = async (...sets: string[]) => (await assessSetDeletion(sets, [temp('backups')])).map((set) => set.lastOf);
     assert.deepEqual(await lastOf(old), [['OLD']]);
     assert.deepEqual(await lastOf(middle), [[]]);
     assert.deepEqual(await lastOf(middle, last), [[], ['B']]);
@@ -126,13 +126,13 @@ describe('backup set management', () => {
     cpSync(join(third, 'data', 'A'), temp('backups', 'by-cli'), { recursive: true });
     const copied = temp('elsewhere', 'local', basename(first));
     cpSync(first, copied, { recursive: true, preserveTimestamps: true });
-    const going = async (folders: string[]) => {
+    const plannedRemovals = async (folders: string[]) => {
       const plan = await planPruning({ folders, rule: { keepLast: 1 } });
       assert.equal(new Set(plan.map(({ directory }) => directory)).size, plan.length);
       return plan.flatMap(({ directory, action }) => (action === 'remove' ? directory : []));
     };
-    assert.deepEqual(await going([temp('backups'), temp('elsewhere')]), [second, first]);
+    assert.deepEqual(await plannedRemovals([temp('backups'), temp('elsewhere')]), [second, first]);
     appendFileSync(join(third, 'data', 'A', 'stream.tar.s2'), 'x');
-    assert.deepEqual(await going([temp('backups')]), [first]);
+    assert.deepEqual(await plannedRemovals([temp('backups')]), [first]);
   });
 });

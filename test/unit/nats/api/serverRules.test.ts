@@ -20,13 +20,13 @@ describe('serverRules', () => {
     );
     assert.deepEqual(
       servers.map((version) => {
-        const { sourcesAreKnownByFilter, mirrorsKeepTheirPlace, sourcesAreKnownByAge } = serverRules(version);
+        const { identifiesSourcesByFilter: sourcesAreKnownByFilter, mirrorsKeepTheirPlace, identifiesSourcesByCreationTime: sourcesAreKnownByAge } = serverRules(version);
         return [sourcesAreKnownByFilter, mirrorsKeepTheirPlace, sourcesAreKnownByAge].filter(Boolean).length;
       }),
       [0, 1, 1, 1, 2, 3],
     );
     assert.deepEqual(
-      ['2.11.17', '2.12.7', '2.12.8', '2.14.0'].map((version) => serverRules(version).sourcesSkipWhatWasRead),
+      ['2.11.17', '2.12.7', '2.12.8', '2.14.0'].map((version) => serverRules(version).sourcesSkipReadSequences),
       [false, false, true, true],
     );
     assert.deepEqual(

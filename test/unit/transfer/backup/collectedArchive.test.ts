@@ -9,6 +9,6 @@ describe('CollectedArchive', () => {
       chunk.write(text);
       archive.chunk(chunk);
     }
-    assert.equal(Buffer.from(archive.whole()).toString(), 'onetwo');
+    assert.equal(Buffer.from(archive.toBytes()).toString(), 'onetwo');
   });
 });

@@ -37,7 +37,7 @@ describe('background flushing of a large archive', () => {
     const path = folder('archive');
     writeFileSync(path, '');
     const flushes = new FlushThread(folder('removed.js'));
-    flushes.wrote(path, count * mebibyte);
+    flushes.recordWrite(path, count * mebibyte);
     flushes.end();
   });
 });

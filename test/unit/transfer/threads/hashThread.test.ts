@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes, randomFillSync } from 'node:crypto';
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
-import { hashBeside } from '../../../../src/engine/transfer/threads/hashThread';
+import { createThreadedHash } from '../../../../src/engine/transfer/threads/hashThread';
 import { workerFile } from '../../../support/engine/engineRun';
 
 describe('SHA-256 on a separate thread', () => {
   it("hashes the bytes as they were when passed, even if they exceed the ring's capacity", async () => {
-    const [hash, expected] = [await hashBeside(workerFile), createHash('sha256')];
+    const [hash, expected] = [await createThreadedHash(workerFile), createHash('sha256')];
     const bytes = randomBytes(1_000_003);
     for (let piece = 0; piece < 20; piece++) {
       expected.update(randomFillSync(bytes));
@@ -17,12 +17,12 @@ describe('SHA-256 on a separate thread', () => {
   });
 
   it('fails if the thread cannot start', async () => {
-    await assert.rejects(hashBeside(`${workerFile}.gone`), { code: 'internal', message: /thread that hashes/ });
+    await assert.rejects(createThreadedHash(`${workerFile}.gone`), { code: 'internal', message: /thread that hashes/ });
   });
 
   it('fails if the thread exits without a result', async () => {
     const started = once(process, 'worker') as Promise<[Worker]>;
-    const hash = await hashBeside(workerFile);
+    const hash = await createThreadedHash(workerFile);
     await (await started)[0].terminate();
     await assert.rejects(hash.digest(), { code: 'internal', message: /thread that hashes/ });
   });

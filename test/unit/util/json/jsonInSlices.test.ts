@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { JsonValue } from '../../../../src/engine/model';
 import { jsonTexts, parseJsonInSlices, parseReplyInSlices } from '../../../../src/engine/util/json/jsonInSlices';
 import { parseJson, parseReplyJson, stringifyJson } from '../../../../src/engine/util/json/losslessJson';
-import { neverLong } from '../../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 
 /** Repeats `text` until it is longer than one parser slice. */
 const long = (text: string) => text.repeat(Math.ceil(150_000 / text.length));
@@ -86,14 +86,14 @@ describe('JSON in slices', () => {
     const metadata = Object.fromEntries(Array.from({ length: 200 }, (_, id) => [`label${id}`, `the value of ${id}`]));
     const streams = Array.from({ length: 256 }, (_, id) => ({ config: { name: `S${id}`, max_age: 365, metadata } }));
     const page = Buffer.from(JSON.stringify({ total: 256, streams }).replaceAll(':365', ':31536000000000000'));
-    const read = await neverLong('reading the page', () => parseReplyInSlices(page));
+    const read = await assertNonBlocking('reading the page', () => parseReplyInSlices(page));
     assert.deepEqual(read, parseReplyJson(page.toString()));
   });
 
   it('yields to the event loop while parsing a long array of large integers', async () => {
     const deleted = Array.from({ length: 500_000 }, (_, index) => 9_007_199_254_000_000n + BigInt(index * 1000));
     const bytes = Buffer.from(stringifyJson({ state: { deleted } }));
-    const read = await neverLong('reading', () => parseJsonInSlices(bytes));
+    const read = await assertNonBlocking('reading', () => parseJsonInSlices(bytes));
     assert.equal(stringifyJson(read), bytes.toString());
   });
 

@@ -1,30 +1,30 @@
 import { effectiveSubjects } from '../../names/subjects';
-import { violation, type Judged, type Rule, type Violation } from '../server/judgedServer';
-import { endsByWaiting } from '../server/endingServers';
+import { violation, type RuleInput, type Rule, type Violation } from '../server/ruleContext';
+import { checkMaxWaitingCrash } from '../server/serverCrashRules';
 import { integer, text } from '../server/normalForm';
 import { isLiteral, isSubset, isValidSubject } from '../server/subjectChecks';
-import { tabledUpdateRules } from '../server/updateRows';
-import { backoffBefore10, filterBefore10 } from './consumerBefore10';
-import { accountPending, consumerCount, limitsOfStream, replicas, sameReplicas } from './consumerStream';
-import { changedWorkQueue, filtersOf, workQueue } from './consumerWorkQueue';
+import { rulesFromUpdateTable } from '../server/updateRows';
+import { checkLegacyBackoff, checkLegacyFilter } from './legacyConsumerRules';
+import { checkAccountMaxAckPending, checkConsumerCount, checkStreamConsumerLimits, checkConsumerReplicas, checkReplicasMatchStream } from './consumerLimitRules';
+import { checkWorkQueueConsumerUpdate, filtersOf, checkWorkQueueConsumer } from './consumerWorkQueue';
 
 /**
  * Rules for creating or updating any consumer, applied if the server did not validate the configuration itself. The
  * list is complete for servers before 2.10. Later versions have additional rules.
  */
 export const consumerRules: readonly Rule[] = [
-  replicas,
-  sameReplicas,
-  backoffBefore10,
+  checkConsumerReplicas,
+  checkReplicasMatchStream,
+  checkLegacyBackoff,
   ({ wanted }) =>
     Buffer.byteLength(text(wanted, 'description')) > 4096
       ? violation('description', 'description is longer than 4,096 bytes (10107). Shorten it.')
       : undefined,
-  (judged) => (text(judged.wanted, 'deliver_subject') === '' ? pull(judged) : push(judged)),
-  accountPending,
-  limitsOfStream,
-  filterBefore10,
-  start,
+  (judged) => (text(judged.wanted, 'deliver_subject') === '' ? checkPullConsumer(judged) : checkPushConsumer(judged)),
+  checkAccountMaxAckPending,
+  checkStreamConsumerLimits,
+  checkLegacyFilter,
+  checkDeliverPolicy,
   ({ wanted }) =>
     /^(\+?\d+%?)?$/.test(text(wanted, 'sample_freq'))
       ? undefined
@@ -33,30 +33,30 @@ export const consumerRules: readonly Rule[] = [
 
 /** Rules that apply only when a consumer is created. */
 export const consumerCreateRules: readonly Rule[] = [
-  sameNames,
-  consumerCount,
-  workQueue,
-  ({ wanted, server }) => endsByWaiting(wanted, server.version),
+  checkNamesMatch,
+  checkConsumerCount,
+  checkWorkQueueConsumer,
+  ({ wanted, server }) => checkMaxWaitingCrash(wanted, server.version),
 ];
 
 /** Rules for updating an existing consumer: the version-dependent update table, plus rules that it cannot express. */
-export const consumerUpdateRules: readonly Rule[] = [sameNames, ...tabledUpdateRules('consumer'), changedWorkQueue];
+export const consumerUpdateRules: readonly Rule[] = [checkNamesMatch, ...rulesFromUpdateTable('consumer'), checkWorkQueueConsumerUpdate];
 
 /**
  * Checks that `name` and `durable_name` match. The server cannot validate this, because a validation request uses a
  * different consumer name.
  */
-function sameNames({ wanted }: Judged): Violation | undefined {
+function checkNamesMatch({ wanted }: RuleInput): Violation | undefined {
   if (['', text(wanted, 'name')].includes(text(wanted, 'durable_name'))) return undefined;
   return violation('name durable_name', 'name and durable_name must be the same (10132). Remove name.');
 }
 
 /** Checks the rules for push consumers. */
-function push({ wanted, server: { stream } }: Judged): Violation[] {
+function checkPushConsumer({ wanted, server: { stream } }: RuleInput): Violation[] {
   const deliver = text(wanted, 'deliver_subject');
   const heartbeat = integer(wanted, 'idle_heartbeat');
   const cycle = stream === undefined ? undefined : effectiveSubjects(stream).find((each) => isSubset(deliver, each));
-  return brokenOf([
+  return collectViolations([
     [!isLiteral(deliver), 'deliver_subject', 'deliver_subject must not contain wildcards (10079). Correct it.'],
     [!isValidSubject(deliver), 'deliver_subject', 'deliver_subject is not a valid subject (10112). Correct it.'],
     [
@@ -94,14 +94,14 @@ function push({ wanted, server: { stream } }: Judged): Violation[] {
 }
 
 /** Checks the rules for pull consumers. */
-function pull({ wanted, server: { stream } }: Judged): Violation[] {
+function checkPullConsumer({ wanted, server: { stream } }: RuleInput): Violation[] {
   const expires = integer(wanted, 'max_expires');
   const pushOnly = (field: string, code: number, isSet: boolean): [boolean, string, string] => [
     isSet,
     field,
     `${field} is for push consumers only (${code}). Remove it.`,
   ];
-  return brokenOf([
+  return collectViolations([
     [
       wanted['ack_policy'] === 'none' && stream?.['retention'] === 'workqueue',
       'ack_policy',
@@ -126,14 +126,14 @@ function pull({ wanted, server: { stream } }: Judged): Violation[] {
 }
 
 /** Checks that the start position and filter are consistent with `deliver_policy`. */
-function start({ wanted }: Judged): Violation[] {
+function checkDeliverPolicy({ wanted }: RuleInput): Violation[] {
   const policy = text(wanted, 'deliver_policy');
   const rows = [
     ['opt_start_seq', integer(wanted, 'opt_start_seq') > 0n, policy === 'by_start_sequence'],
     ['opt_start_time', (wanted['opt_start_time'] ?? null) !== null, policy === 'by_start_time'],
     ['filter_subject', filtersOf(wanted).length > 0, policy === 'last_per_subject' || undefined],
   ] as const;
-  return brokenOf(
+  return collectViolations(
     rows.map(([field, isSet, needed]) => [
       needed !== undefined && isSet !== needed,
       `${field} deliver_policy`,
@@ -143,6 +143,6 @@ function start({ wanted }: Judged): Violation[] {
   );
 }
 
-function brokenOf(rules: [isBroken: boolean, fields: string, reason: string][]): Violation[] {
+function collectViolations(rules: [isBroken: boolean, fields: string, reason: string][]): Violation[] {
   return rules.flatMap(([isBroken, fields, reason]) => (isBroken ? [violation(fields, reason)] : []));
 }

@@ -1,13 +1,13 @@
 import { subjectsOverlap } from '../../names/subjects';
 import { isAtLeast } from '../../../util/serverVersion';
-import { violation, type Judged, type Violation } from '../server/judgedServer';
+import { violation, type RuleInput, type Violation } from '../server/ruleContext';
 import { text, texts } from '../server/normalForm';
 
 /**
  * Checks a new consumer of a work queue stream: its acknowledgment policy, its deliver policy, and that its filters do
  * not overlap those of other consumers.
  */
-export function workQueue({ wanted, server }: Judged): Violation | undefined {
+export function checkWorkQueueConsumer({ wanted, server }: RuleInput): Violation | undefined {
   if (server.stream?.['retention'] !== 'workqueue') return undefined;
   const policy = text(wanted, 'ack_policy');
   if (policy !== 'explicit' && policy !== 'flow_control') {
@@ -22,20 +22,20 @@ export function workQueue({ wanted, server }: Judged): Violation | undefined {
       'A consumer on a work queue stream must start with the first message (10101). Set deliver_policy to "all".',
     );
   }
-  return sharedSubjects(wanted, server);
+  return checkFilterOverlap(wanted, server);
 }
 
 /**
  * Checks an updated work queue consumer for overlapping filters. Servers before 2.10 and clusters skip this check on
  * update, and all servers skip it for a consumer without filters.
  */
-export function changedWorkQueue({ wanted, server }: Judged): Violation | undefined {
+export function checkWorkQueueConsumerUpdate({ wanted, server }: RuleInput): Violation | undefined {
   if (server.clustered || server.stream?.['retention'] !== 'workqueue') return undefined;
   if (filtersOf(wanted).length === 0 || !isAtLeast(server.version, 10)) return undefined;
-  return sharedSubjects(wanted, server);
+  return checkFilterOverlap(wanted, server);
 }
 
-function sharedSubjects(wanted: Judged['wanted'], { consumers = [] }: Judged['server']): Violation | undefined {
+function checkFilterOverlap(wanted: RuleInput['wanted'], { consumers = [] }: RuleInput['server']): Violation | undefined {
   const own = filtersOf(wanted);
   for (const other of consumers) {
     const theirs = filtersOf(other);
@@ -53,7 +53,7 @@ function sharedSubjects(wanted: Judged['wanted'], { consumers = [] }: Judged['se
 }
 
 /** Returns a consumer's filter subjects. An empty array means all subjects of the stream. */
-export function filtersOf(consumer: Judged['wanted']): string[] {
+export function filtersOf(consumer: RuleInput['wanted']): string[] {
   const several = texts(consumer, 'filter_subjects');
   const single = text(consumer, 'filter_subject');
   return several.length > 0 ? several : single === '' ? [] : [single];

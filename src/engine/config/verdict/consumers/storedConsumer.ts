@@ -2,9 +2,9 @@ import type { ConsumerConfig, JsonObject } from '../../../model';
 import { isAtLeast } from '../../../util/serverVersion';
 import { fieldsOf } from '../../fields/knownFields';
 import { limitsOfConsumer } from '../server/accountRules';
-import type { JudgedServer } from '../server/judgedServer';
+import type { RuleContext } from '../server/ruleContext';
 import { integer, normalForm, object, text } from '../server/normalForm';
-import type { Override, Stored } from '../streams/storedStream';
+import type { Override, StoredConfiguration } from '../streams/storedStream';
 
 /** Heartbeat interval in nanoseconds if `ack_policy` is `flow_control`. */
 const flowControlHeartbeat = 1_000_000_000;
@@ -14,37 +14,37 @@ const flowControlHeartbeat = 1_000_000_000;
  *
  * @param live Current configuration on the server. Undefined if the consumer is being created.
  */
-export function storedConsumer(wanted: JsonObject, live: ConsumerConfig | undefined, server: JudgedServer): Stored {
+export function predictStoredConsumer(wanted: JsonObject, live: ConsumerConfig | undefined, server: RuleContext): StoredConfiguration {
   const config: JsonObject = { ...normalForm('consumer', wanted) };
   clamp(config, server.version);
   const overrides = [
-    ...nameOfDurable(config, server.version),
-    ...backoffFirst(config),
+    ...applyDurableName(config, server.version),
+    ...applyFirstBackoff(config),
     ...keepPause(config, live, server.version),
-    ...flowControl(config),
+    ...applyFlowControl(config),
   ];
-  takeStreamLimits(config, server);
+  applyStreamLimits(config, server);
   fillDefaults(config, Number(limitsOfConsumer(server, config)?.maxAckPending ?? 0));
   return { checked: config, config, overrides };
 }
 
 /** Returns the normal form with the defaults that depend on the consumer's other fields. */
-export function filledConsumer(given: JsonObject): JsonObject {
+export function withConsumerDefaults(given: JsonObject): JsonObject {
   const config: JsonObject = { ...normalForm('consumer', given) };
   fillDefaults(config);
   return config;
 }
 
-/** @param mostPending The account's `max_ack_pending` limit, which can be lower than the default. 0 means no limit. */
-function fillDefaults(config: JsonObject, mostPending = 0): void {
-  const fill = (field: string, holds: boolean, most = 0) => {
+/** @param maxAckPending The account's `max_ack_pending` limit, which can be lower than the default. 0 means no limit. */
+function fillDefaults(config: JsonObject, maxAckPending = 0): void {
+  const fill = (field: string, applies: boolean, max = 0) => {
     const { usual = 0 } = fieldsOf('consumer')[field] ?? {};
-    if (holds && integer(config, field) === 0n) config[field] = most > 0 && most < usual ? most : usual;
+    if (applies && integer(config, field) === 0n) config[field] = max > 0 && max < usual ? max : usual;
   };
   const policy = text(config, 'ack_policy');
   fill('max_waiting', text(config, 'deliver_subject') === '');
   fill('ack_wait', policy === 'explicit' || policy === 'all');
-  fill('max_ack_pending', policy !== 'none', mostPending);
+  fill('max_ack_pending', policy !== 'none', maxAckPending);
   fill('priority_timeout', config['priority_policy'] === 'pinned_client');
 }
 
@@ -56,14 +56,14 @@ function clamp(config: JsonObject, version: string): void {
 }
 
 /** Sets `name` to `durable_name`, as servers 2.12 and later do when they create or update a durable consumer. */
-function nameOfDurable(config: JsonObject, version: string): Override[] {
+function applyDurableName(config: JsonObject, version: string): Override[] {
   const durable = text(config, 'durable_name');
   if (durable === '' || text(config, 'name') === durable || !isAtLeast(version, 12)) return [];
   config['name'] = durable;
   return [{ field: 'name', reason: 'The server sets name to the value of durable_name.' }];
 }
 
-function backoffFirst(config: JsonObject): Override[] {
+function applyFirstBackoff(config: JsonObject): Override[] {
   const { backoff } = config;
   const first = Array.isArray(backoff) ? backoff[0] : undefined;
   if ((typeof first !== 'number' && typeof first !== 'bigint') || integer(config, 'ack_wait') === BigInt(first))
@@ -84,7 +84,7 @@ function keepPause(config: JsonObject, live: ConsumerConfig | undefined, version
   return [{ field: 'pause_until', reason }];
 }
 
-function flowControl(config: JsonObject): Override[] {
+function applyFlowControl(config: JsonObject): Override[] {
   if (config['ack_policy'] !== 'flow_control') return [];
   const fixed = { flow_control: true, idle_heartbeat: flowControlHeartbeat };
   return Object.entries(fixed).flatMap(([field, value]) => {
@@ -95,7 +95,7 @@ function flowControl(config: JsonObject): Override[] {
 }
 
 /** Applies the stream's `consumer_limits` as the consumer's defaults, as servers 2.10 and later do. */
-function takeStreamLimits(config: JsonObject, { stream, version }: JudgedServer): void {
+function applyStreamLimits(config: JsonObject, { stream, version }: RuleContext): void {
   const limits = stream === undefined ? undefined : object(stream, 'consumer_limits');
   if (limits === undefined || !isAtLeast(version, 10)) return;
   for (const field of ['max_ack_pending', 'inactive_threshold']) {

@@ -1,11 +1,11 @@
 import type { JsonObject, StreamConfig } from '../../../model';
-import { Turns } from '../../../util/turns';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
 import { integer, object, objects, text, texts } from './normalForm';
-import { effectiveSubjects, type TakesSubjects } from '../../names/subjects';
+import { effectiveSubjects, type SubjectConfig } from '../../names/subjects';
 
 /** A node in a trie of subject tokens. `taken` maps each stream whose subject ends at this node to that subject. */
 interface Node {
-  below: Map<string, Node>;
+  children: Map<string, Node>;
   taken: Map<string, string>;
 }
 
@@ -40,7 +40,7 @@ export function reservationOf(stream: JsonObject): Reservation {
 }
 
 /** Extracts the fields that determine a stream's subjects, ignoring values of the wrong type. */
-export function takenBy(config: JsonObject): TakesSubjects {
+export function subjectConfigOf(config: JsonObject): SubjectConfig {
   const mirror = object(config, 'mirror');
   const own = { name: text(config, 'name'), subjects: texts(config, 'subjects'), sources: objects(config, 'sources') };
   return { ...own, ...(mirror === undefined ? {} : { mirror }) };
@@ -62,10 +62,10 @@ export class AccountStreams {
 
   /** Builds an index of thousands of streams, yielding to the event loop periodically. */
   static async ofMany(streams: Iterable<StreamConfig>): Promise<AccountStreams> {
-    const turns = new Turns();
+    const turns = new EventLoopYielder();
     const all = new AccountStreams();
     for (const config of streams) {
-      await turns.next();
+      await turns.yieldIfDue();
       all.set(config);
     }
     return all;
@@ -104,18 +104,18 @@ export class AccountStreams {
   /**
    * Finds a subject of another stream that overlaps this stream's subjects. The server rejects such a stream (10065).
    *
-   * @param counts Selects which other streams to consider.
+   * @param filter Selects which other streams to consider.
    */
   overlapWith(
-    config: TakesSubjects,
-    counts: (stream: StreamConfig) => boolean = () => true,
+    config: SubjectConfig,
+    filter: (stream: StreamConfig) => boolean = () => true,
   ): SubjectOverlap | undefined {
-    const wanted = (name: string) => {
+    const isCandidate = (name: string) => {
       const other = name === config.name ? undefined : this.byName.get(name);
-      return other !== undefined && counts(other);
+      return other !== undefined && filter(other);
     };
     for (const subject of effectiveSubjects(config)) {
-      const found = search(this.root, tokensOf(subject), wanted);
+      const found = search(this.root, tokensOf(subject), isCandidate);
       if (found !== undefined) return { subject, ...found };
     }
     return undefined;
@@ -127,7 +127,7 @@ export class AccountStreams {
    */
   overlapping(config: JsonObject): string[] {
     const found = new Set<string>();
-    this.overlapWith(takenBy(config), ({ name }) => {
+    this.overlapWith(subjectConfigOf(config), ({ name }) => {
       found.add(name);
       return false;
     });
@@ -143,7 +143,7 @@ export class AccountStreams {
 }
 
 function newNode(): Node {
-  return { below: new Map(), taken: new Map() };
+  return { children: new Map(), taken: new Map() };
 }
 
 /** Splits a subject into tokens, ignoring any after `>`. */
@@ -156,8 +156,8 @@ function tokensOf(subject: string): string[] {
 function add(root: Node, subject: string, stream: string): void {
   let node = root;
   for (const token of tokensOf(subject)) {
-    const next = node.below.get(token) ?? newNode();
-    node.below.set(token, next);
+    const next = node.children.get(token) ?? newNode();
+    node.children.set(token, next);
     node = next;
   }
   node.taken.set(stream, subject);
@@ -168,33 +168,33 @@ function remove(node: Node, [token, ...rest]: string[], stream: string): void {
     node.taken.delete(stream);
     return;
   }
-  const next = node.below.get(token);
+  const next = node.children.get(token);
   if (next === undefined) return;
   remove(next, rest, stream);
-  if (next.taken.size + next.below.size === 0) node.below.delete(token);
+  if (next.taken.size + next.children.size === 0) node.children.delete(token);
 }
 
 type Found = Omit<SubjectOverlap, 'subject'>;
-type Wanted = (stream: string) => boolean;
+type StreamFilter = (stream: string) => boolean;
 
 /** Searches all subjects under a node for an overlap, using the same rule as `subjectsOverlap`. */
-function search(node: Node, tokens: readonly string[], wanted: Wanted, index = 0): Found | undefined {
+function search(node: Node, tokens: readonly string[], isCandidate: StreamFilter, index = 0): Found | undefined {
   const token = tokens[index];
-  if (token === undefined) return takenAt(node, wanted);
-  if (token === '>') return firstOf(node.below.values(), (next) => anyAt(next, wanted));
-  const rest = node.below.get('>');
-  const found = rest && takenAt(rest, wanted);
+  if (token === undefined) return takenAt(node, isCandidate);
+  if (token === '>') return firstOf(node.children.values(), (next) => anyAt(next, isCandidate));
+  const rest = node.children.get('>');
+  const found = rest && takenAt(rest, isCandidate);
   if (found !== undefined) return found;
-  const next = token === '*' ? [...node.below.values()] : [node.below.get(token), node.below.get('*')];
-  return firstOf(next, (each) => (each === undefined ? undefined : search(each, tokens, wanted, index + 1)));
+  const next = token === '*' ? [...node.children.values()] : [node.children.get(token), node.children.get('*')];
+  return firstOf(next, (each) => (each === undefined ? undefined : search(each, tokens, isCandidate, index + 1)));
 }
 
-function anyAt(node: Node, wanted: Wanted): Found | undefined {
-  return takenAt(node, wanted) ?? firstOf(node.below.values(), (next) => anyAt(next, wanted));
+function anyAt(node: Node, isCandidate: StreamFilter): Found | undefined {
+  return takenAt(node, isCandidate) ?? firstOf(node.children.values(), (next) => anyAt(next, isCandidate));
 }
 
-function takenAt({ taken }: Node, wanted: Wanted): Found | undefined {
-  return firstOf(taken, ([stream, subject]) => (wanted(stream) ? { stream, taken: subject } : undefined));
+function takenAt({ taken }: Node, isCandidate: StreamFilter): Found | undefined {
+  return firstOf(taken, ([stream, subject]) => (isCandidate(stream) ? { stream, taken: subject } : undefined));
 }
 
 function firstOf<T>(all: Iterable<T>, find: (each: T) => Found | undefined): Found | undefined {

@@ -9,16 +9,16 @@ import { isObject } from '../../../util/isObject';
 /**
  * Returns a configuration's normal form: every known field is present, omitted fields have their server default, and
  * equivalent values are identical. Two configurations with the same effect have the same normal form, regardless of
- * which server versions wrote them. Defaults that depend on other fields are applied by {@link storedStream}, not here.
+ * which server versions wrote them. Defaults that depend on other fields are applied by {@link predictStoredStream}, not here.
  */
 export function normalForm<T extends JsonObject>(kind: ConfigurationKind, config: T): T {
-  const form = filled(withoutServerMetadata(config), fieldsOf(kind));
-  if (kind === 'stream') normaliseStream(form);
-  else normaliseConsumer(form);
+  const form = fillFields(withoutServerMetadata(config), fieldsOf(kind));
+  if (kind === 'stream') normalizeStream(form);
+  else normalizeConsumer(form);
   return form as T;
 }
 
-function normaliseStream(form: JsonObject): void {
+function normalizeStream(form: JsonObject): void {
   for (const limit of ['max_consumers', 'max_msgs', 'max_bytes', 'max_msgs_per_subject', 'max_msg_size']) {
     // Servers 2.9 to 2.11 store other negative limits unchanged, but every version treats them as unlimited.
     if (isZero(form[limit]) || isNegative(form[limit])) form[limit] = -1;
@@ -29,7 +29,7 @@ function normaliseStream(form: JsonObject): void {
   if (isObject(republish) && republish['src'] === '') form['republish'] = { ...republish, src: '>' };
 }
 
-function normaliseConsumer(form: JsonObject): void {
+function normalizeConsumer(form: JsonObject): void {
   if (isZero(form['max_deliver']) || isNegative(form['max_deliver'])) form['max_deliver'] = -1;
   if (isNegative(form['max_ack_pending'])) form['max_ack_pending'] = -1;
   if (isZeroTime(form['pause_until'])) form['pause_until'] = null;
@@ -38,30 +38,30 @@ function normaliseConsumer(form: JsonObject): void {
 }
 
 /** Fills in every known field and keeps unknown fields unchanged. */
-function filled(config: JsonObject, fields: Readonly<Record<string, Field>>): JsonObject {
+function fillFields(config: JsonObject, fields: Readonly<Record<string, Field>>): JsonObject {
   const known = Object.entries(fields).map(([name, field]): [string, JsonValue] => [
     name,
-    value(name, config[name] ?? field.default, field),
+    normalizeValue(name, config[name] ?? field.default, field),
   ]);
   const unknown = Object.entries(config).filter(([name, each]) => !Object.hasOwn(fields, name) && each !== undefined);
   return Object.fromEntries([...known, ...unknown]);
 }
 
-function value(name: string, given: JsonValue, field: Field): JsonValue {
-  if (field.type === 'time') return sameInstant(given);
+function normalizeValue(name: string, given: JsonValue, field: Field): JsonValue {
+  if (field.type === 'time') return normalizeTime(given);
   if (typeof field.type === 'object' && given === field.type.alias) return field.default;
   if (field.type === 'labels' && isObject(given)) return withoutNull(given);
   const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
   if (members === undefined) return given;
-  if (isObject(given)) return filled(given, members);
-  return Array.isArray(given) ? given.map((each) => (isObject(each) ? filled(each, members) : each)) : given;
+  if (isObject(given)) return fillFields(given, members);
+  return Array.isArray(given) ? given.map((each) => (isObject(each) ? fillFields(each, members) : each)) : given;
 }
 
 /**
  * Converts a timestamp to UTC and trims trailing zeros from its fraction. The server keeps whichever time zone it was
  * sent.
  */
-function sameInstant(given: JsonValue): JsonValue {
+function normalizeTime(given: JsonValue): JsonValue {
   if (typeof given !== 'string') return given;
   const [, fraction = ''] = /\.(\d+)/.exec(given) ?? [];
   const milliseconds = Date.parse(given.replace(/\.\d+/, ''));

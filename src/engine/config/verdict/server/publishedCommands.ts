@@ -23,7 +23,7 @@ export interface PublishedCommand {
  *
  * @param apiPrefix The context's API prefix, which can point to another account.
  */
-export function commandOfStream(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
+export function findStreamCommand(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
   const stream = withFoldedKeys(config);
   const feeds = feedsOf(stream);
   const transform = object(stream, 'subject_transform');
@@ -35,11 +35,11 @@ export function commandOfStream(config: JsonObject, apiPrefix: string): Publishe
       ...['api', 'deliver'].map((field) => [`external.${field}`, text(object(feed, 'external') ?? {}, field)] as const),
     ]),
     ['republish.dest', text(republish ?? {}, 'dest')] as const,
-  ].map(([field, destination]) => ({ field, subject: pattern(destination), byMessages: false }));
+  ].map(([field, destination]) => ({ field, subject: toSubjectPattern(destination), byMessages: false }));
   const certain = plain.find(({ subject }) => !/^[*>]/.test(subject) && isCommand(subject, apiPrefix));
   if (certain !== undefined || republish === undefined) return certain;
   // If the destination is empty or ">", each message keeps its subject.
-  const subject = pattern(text(republish, 'dest')) || '>';
+  const subject = toSubjectPattern(text(republish, 'dest')) || '>';
   const own = feeds.length === 0 && transform === undefined ? texts(stream, 'subjects') : ['>'];
   const possible = subject === '>' ? own : [subject];
   return possible.some((each) => isCommand(each, apiPrefix))
@@ -48,7 +48,7 @@ export function commandOfStream(config: JsonObject, apiPrefix: string): Publishe
 }
 
 /** Detects a push consumer whose deliver subject would turn every message into a command. */
-export function commandOfConsumer(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
+export function findConsumerCommand(config: JsonObject, apiPrefix: string): PublishedCommand | undefined {
   const subject = text(withFoldedKeys(config), 'deliver_subject');
   return isCommand(subject, apiPrefix) ? { field: 'deliver_subject', subject, byMessages: false } : undefined;
 }
@@ -56,7 +56,7 @@ export function commandOfConsumer(config: JsonObject, apiPrefix: string): Publis
 /** Returns the subject that a stream republishes to, with wildcards for the tokens that depend on the message. */
 export function republishedTo(config: JsonObject): string | undefined {
   const republish = object(withFoldedKeys(config), 'republish');
-  return republish === undefined ? undefined : pattern(text(republish, 'dest')) || '>';
+  return republish === undefined ? undefined : toSubjectPattern(text(republish, 'dest')) || '>';
 }
 
 function isCommand(subject: string, apiPrefix: string): boolean {
@@ -67,7 +67,7 @@ function isCommand(subject: string, apiPrefix: string): boolean {
  * Converts a mapping destination to a subject pattern. `{{wildcard(1)}}` and `$1` produce one token. Other functions
  * can produce several.
  */
-function pattern(destination: string): string {
+function toSubjectPattern(destination: string): string {
   const tokens = destination
     .split('.')
     .map((token) => (/^\$\d+$|^\{\{\s*wildcard\(/i.test(token) ? '*' : token.includes('{{') ? '>' : token));

@@ -2,14 +2,14 @@ import type { ConfigurationKind } from '../../../configurationResults';
 import type { JsonValue } from '../../../model';
 import { isAtLeast } from '../../../util/serverVersion';
 import { sameValue } from '../../fields/differences';
-import { violation, type Judged, type Rule } from './judgedServer';
+import { violation, type RuleInput, type Rule } from './ruleContext';
 import { updateTable, type UpdateRow } from './updateTable';
 
 /** Converts the update table's stream or consumer rows to rules. */
-export function tabledUpdateRules(kind: ConfigurationKind): Rule[] {
+export function rulesFromUpdateTable(kind: ConfigurationKind): Rule[] {
   return updateTable[kind].map(
-    (row) => (judged) =>
-      holdsFor(row, judged.server.version) && isBroken(row, judged)
+    (row) => (input) =>
+      appliesToVersion(row, input.server.version) && isViolated(row, input)
         ? violation(row.field, reasonOf(row, kind))
         : undefined,
   );
@@ -20,16 +20,16 @@ export function isOneWay(kind: ConfigurationKind, field: string): boolean {
   return updateTable[kind].some((row) => row.field === field && row.rule === 'only set');
 }
 
-function holdsFor({ since, until }: UpdateRow, version: string): boolean {
-  return (since === undefined || isFrom(version, since)) && (until === undefined || !isFrom(version, until));
+function appliesToVersion({ since, until }: UpdateRow, version: string): boolean {
+  return (since === undefined || isAtLeastVersion(version, since)) && (until === undefined || !isAtLeastVersion(version, until));
 }
 
-function isFrom(version: string, first: string): boolean {
+function isAtLeastVersion(version: string, first: string): boolean {
   const [, minor = 0, patch = 0] = first.split('.').map(Number);
   return isAtLeast(version, minor, patch);
 }
 
-function isBroken({ field, rule }: UpdateRow, { live = {}, wanted }: Judged): boolean {
+function isViolated({ field, rule }: UpdateRow, { live = {}, wanted }: RuleInput): boolean {
   const [from, to] = [live[field], wanted[field]];
   if (rule === 'bars updates') return isSet(from) || isSet(to);
   if (sameValue(field, from, to)) return false;
@@ -42,7 +42,7 @@ function isSet(value: JsonValue | undefined): boolean {
   return value !== undefined && value !== null && value !== false && value !== '';
 }
 
-const refused: Readonly<Record<UpdateRow['rule'], string>> = {
+const ruleDescriptions: Readonly<Record<UpdateRow['rule'], string>> = {
   'never changes': "change a KIND's",
   'only set': "disable a KIND's",
   'only replaced': "add or remove a KIND's",
@@ -53,6 +53,6 @@ const refused: Readonly<Record<UpdateRow['rule'], string>> = {
 function reasonOf({ field, rule, since, until, code, text }: UpdateRow, kind: ConfigurationKind): string {
   const versions = [since && `${since} and later`, until && `before ${until}`].filter(Boolean).join(' but ');
   const servers = versions === '' ? 'The server' : `Servers ${versions}`;
-  const what = `${refused[rule].replace('KIND', kind)} ${field}`;
+  const what = `${ruleDescriptions[rule].replace('KIND', kind)} ${field}`;
   return `${servers} cannot ${what}${code === undefined ? '' : ` (${code})`}. ${text}`;
 }

@@ -28,7 +28,7 @@ const keep = 'Keep the current value.';
 const keepTrue = 'Keep it set to true.';
 /** Remedy for a stream that cannot be updated in place. */
 export const restoreInstead = 'Back up the stream, delete it, and restore it with the new value.';
-const renew = 'Delete and recreate the consumer, which loses its position, or give the new consumer a different name.';
+const recreate = 'Delete and recreate the consumer, which loses its position, or give the new consumer a different name.';
 
 /** Update restrictions. If a new server version changes them, add a row or set `since` or `until`. */
 export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[]>> = {
@@ -56,25 +56,25 @@ export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[
     { field: 'persist_mode', rule: 'never changes', text: restoreInstead },
   ],
   consumer: [
-    { field: 'durable_name', rule: 'only removed', code: 10017, text: renew },
-    { field: 'durable_name', rule: 'only replaced', code: 10018, text: renew },
-    { field: 'deliver_policy', rule: 'never changes', text: renew },
-    { field: 'opt_start_seq', rule: 'never changes', text: renew },
-    { field: 'opt_start_time', rule: 'never changes', text: renew },
+    { field: 'durable_name', rule: 'only removed', code: 10017, text: recreate },
+    { field: 'durable_name', rule: 'only replaced', code: 10018, text: recreate },
+    { field: 'deliver_policy', rule: 'never changes', text: recreate },
+    { field: 'opt_start_seq', rule: 'never changes', text: recreate },
+    { field: 'opt_start_time', rule: 'never changes', text: recreate },
     // Server 2.9 compares the two timestamps by pointer instead of by value.
-    { field: 'opt_start_time', rule: 'bars updates', until: '2.10', text: renew },
-    { field: 'ack_policy', rule: 'never changes', text: renew },
-    { field: 'replay_policy', rule: 'never changes', text: renew },
-    { field: 'idle_heartbeat', rule: 'never changes', text: renew },
-    { field: 'flow_control', rule: 'never changes', text: renew },
-    { field: 'max_waiting', rule: 'never changes', text: renew },
+    { field: 'opt_start_time', rule: 'bars updates', until: '2.10', text: recreate },
+    { field: 'ack_policy', rule: 'never changes', text: recreate },
+    { field: 'replay_policy', rule: 'never changes', text: recreate },
+    { field: 'idle_heartbeat', rule: 'never changes', text: recreate },
+    { field: 'flow_control', rule: 'never changes', text: recreate },
+    { field: 'max_waiting', rule: 'never changes', text: recreate },
     {
       field: 'deliver_subject',
       rule: 'only replaced',
-      text: `A consumer cannot be switched between pull and push. ${renew}`,
+      text: `A consumer cannot be switched between pull and push. ${recreate}`,
     },
-    { field: 'mem_storage', rule: 'never changes', since: '2.14.4', text: renew },
-    { field: 'direct', rule: 'never changes', since: '2.14.6', text: renew },
-    { field: 'sourcing', rule: 'never changes', since: '2.14.6', text: renew },
+    { field: 'mem_storage', rule: 'never changes', since: '2.14.4', text: recreate },
+    { field: 'direct', rule: 'never changes', since: '2.14.6', text: recreate },
+    { field: 'sourcing', rule: 'never changes', since: '2.14.6', text: recreate },
   ],
 };

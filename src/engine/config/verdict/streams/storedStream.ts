@@ -2,7 +2,7 @@ import type { JsonObject } from '../../../model';
 import { fieldsOf } from '../../fields/knownFields';
 import { isAtLeast } from '../../../util/serverVersion';
 import { integer, normalForm, object, objects, text, texts } from '../server/normalForm';
-import type { JudgedServer } from '../server/judgedServer';
+import type { RuleContext } from '../server/ruleContext';
 
 /** A field that the server stores with a different value than was sent, and the reason. */
 export interface Override {
@@ -11,7 +11,7 @@ export interface Override {
 }
 
 /** The stages of the server's processing of a configuration. All are in normal form. */
-export interface Stored {
+export interface StoredConfiguration {
   /**
    * Configuration with defaults and implied values applied. The server validates this and compares it with the existing
    * stream.
@@ -24,15 +24,15 @@ export interface Stored {
 }
 
 /** Returns the normal form with the defaults that depend on the stream's other fields. */
-export function filledStream(given: JsonObject, version: string): JsonObject {
+export function withStreamDefaults(given: JsonObject, version: string): JsonObject {
   const config: JsonObject = { ...normalForm('stream', given) };
   if (integer(config, 'duplicate_window') === 0n && hasDuplicateWindow(config, version)) {
     const { usual = 0 } = fieldsOf('stream')['duplicate_window'] ?? {};
     const age = integer(config, 'max_age');
     config['duplicate_window'] = age !== 0n && age < BigInt(usual) ? (config['max_age'] ?? 0) : usual;
   }
-  const fed = object(config, 'mirror') !== undefined || objects(config, 'sources').length > 0;
-  if (texts(config, 'subjects').length === 0 && !fed) config['subjects'] = [text(config, 'name')];
+  const hasMirrorOrSources = object(config, 'mirror') !== undefined || objects(config, 'sources').length > 0;
+  if (texts(config, 'subjects').length === 0 && !hasMirrorOrSources) config['subjects'] = [text(config, 'name')];
   return config;
 }
 
@@ -40,16 +40,16 @@ export function filledStream(given: JsonObject, version: string): JsonObject {
  * Predicts the stream configuration that the server stores, including all values that it fills in. Ignores server-level
  * limits (`jetstream { limits {…} }`), which clients cannot read.
  *
- * @param creates Whether the stream is being created rather than updated.
+ * @param isCreate Whether the stream is being created rather than updated.
  */
-export function storedStream(wanted: JsonObject, server: JudgedServer, creates: boolean): Stored {
-  const config = filledStream(wanted, server.version);
-  republishTransformed(config, server.version);
+export function predictStoredStream(wanted: JsonObject, server: RuleContext, isCreate: boolean): StoredConfiguration {
+  const config = withStreamDefaults(wanted, server.version);
+  applyTransformToRepublish(config, server.version);
   const overrides = inheritDirect(config, server);
-  overrides.push(...enableWhatIsNeeded(config));
+  overrides.push(...enableRequiredFields(config));
   const checked = { ...config };
-  if (!creates) republishEverywhere(config, server.version);
-  overrides.push(...seal(config), ...windowOfMirror(config, server));
+  if (!isCreate) defaultRepublishDestination(config, server.version);
+  overrides.push(...seal(config), ...dropMirrorDuplicateWindow(config, server));
   return { checked, config, overrides };
 }
 
@@ -63,7 +63,7 @@ function hasDuplicateWindow(config: JsonObject, version: string): boolean {
 }
 
 /** Since 2.11, republishing all messages uses the subjects produced by the stream's own subject transform. */
-function republishTransformed(config: JsonObject, version: string): void {
+function applyTransformToRepublish(config: JsonObject, version: string): void {
   const [republish, transform] = [object(config, 'republish'), object(config, 'subject_transform')];
   if (!isAtLeast(version, 11) || republish === undefined || transform === undefined) return;
   const all = republish['src'] === '>' && republish['dest'] === '>';
@@ -73,13 +73,13 @@ function republishTransformed(config: JsonObject, version: string): void {
 }
 
 /** On update, the server replaces an empty republish destination with ">", after it has checked for a cycle. */
-function republishEverywhere(config: JsonObject, version: string): void {
+function defaultRepublishDestination(config: JsonObject, version: string): void {
   const republish = object(config, 'republish');
   if (republish?.['dest'] === '' && isAtLeast(version, 10)) config['republish'] = { ...republish, dest: '>' };
 }
 
 /** Sets a mirror's `mirror_direct` from its origin's `allow_direct`. */
-function inheritDirect(config: JsonObject, { streams, version }: JudgedServer): Override[] {
+function inheritDirect(config: JsonObject, { streams, version }: RuleContext): Override[] {
   const mirror = object(config, 'mirror');
   if (mirror === undefined) return [];
   // Server 2.9 looks up the origin in this account even if it is external.
@@ -96,7 +96,7 @@ function inheritDirect(config: JsonObject, { streams, version }: JudgedServer): 
 /**
  * Enables the fields that delete markers and schedules require. Both are implemented as messages with rollup headers.
  */
-function enableWhatIsNeeded(config: JsonObject): Override[] {
+function enableRequiredFields(config: JsonObject): Override[] {
   const overrides: Override[] = [];
   const set = (field: string, value: boolean, because: string) => {
     if (config[field] === value) return;
@@ -117,7 +117,7 @@ function enableWhatIsNeeded(config: JsonObject): Override[] {
  * Handles a mirror's duplicate window, which has no effect. The server removes it when it loads the stored
  * configuration.
  */
-function windowOfMirror(config: JsonObject, { clustered }: JudgedServer): Override[] {
+function dropMirrorDuplicateWindow(config: JsonObject, { clustered }: RuleContext): Override[] {
   if (object(config, 'mirror') === undefined || integer(config, 'duplicate_window') === 0n) return [];
   const field = 'duplicate_window';
   if (!clustered)

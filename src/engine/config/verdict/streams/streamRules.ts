@@ -1,6 +1,6 @@
-import { violation, type Judged, type Rule, type Violation } from '../server/judgedServer';
-import { endsByPartition } from '../server/endingServers';
-import { takenBy } from '../server/accountStreams';
+import { violation, type RuleInput, type Rule, type Violation } from '../server/ruleContext';
+import { checkZeroPartitionCrash } from '../server/serverCrashRules';
+import { subjectConfigOf } from '../server/accountStreams';
 import { feedsOf } from '../../names/feeds';
 import { integer, object, text, texts } from '../server/normalForm';
 import type { JsonObject } from '../../../model';
@@ -14,10 +14,10 @@ import { isAtLeast } from '../../../util/serverVersion';
  */
 export const streamRules: readonly Rule[] = [
   replicas,
-  subjectsOfOthers,
-  fedByItself,
-  countersWithTtl,
-  ({ wanted, server }) => endsByPartition(wanted, server.version),
+  checkSubjectOverlap,
+  checkSourceCycle,
+  checkCounterTtl,
+  ({ wanted, server }) => checkZeroPartitionCrash(wanted, server.version),
 ];
 
 /**
@@ -55,7 +55,7 @@ export const streamCreateRules: readonly Rule[] = [
   },
 ];
 
-function replicas({ wanted, live, server }: Judged): Violation | undefined {
+function replicas({ wanted, live, server }: RuleInput): Violation | undefined {
   // Before 2.14, updates are not checked: the stream stores the new count but still has one replica.
   const unchecked = live !== undefined && !isAtLeast(server.version, 14);
   const problem = replicasProblem(integer(wanted, 'num_replicas'), server.clustered || unchecked);
@@ -82,8 +82,8 @@ export function replicasProblem(
   return { rule: 'this server is not in a cluster', allowed: '1', code: 10074 };
 }
 
-function subjectsOfOthers({ wanted, server: { streams } }: Judged): Violation | undefined {
-  const overlap = streams.overlapWith(takenBy(wanted));
+function checkSubjectOverlap({ wanted, server: { streams } }: RuleInput): Violation | undefined {
+  const overlap = streams.overlapWith(subjectConfigOf(wanted));
   if (overlap === undefined) return undefined;
   const reason =
     `Subject ${overlap.subject} overlaps ${overlap.taken} of stream ${overlap.stream} (10065). ` +
@@ -95,7 +95,7 @@ function subjectsOfOthers({ wanted, server: { streams } }: Judged): Violation | 
  * Checks that a counter stream does not have `allow_msg_ttl`. The server enables that field implicitly after
  * validation, and validates again only on update or, in a cluster, also on create.
  */
-function countersWithTtl({ wanted, live, server }: Judged): Violation | undefined {
+function checkCounterTtl({ wanted, live, server }: RuleInput): Violation | undefined {
   if (live === undefined && !server.clustered) return undefined;
   if (wanted['allow_msg_counter'] !== true || wanted['allow_msg_ttl'] !== true) return undefined;
   const fields = 'allow_msg_ttl subject_delete_marker_ttl allow_msg_counter';
@@ -103,10 +103,10 @@ function countersWithTtl({ wanted, live, server }: Judged): Violation | undefine
 }
 
 /** Detects a cycle of mirrors and sources, including streams that the same plan creates. */
-function fedByItself({ wanted, server }: Judged): Violation | undefined {
-  const waiting = [wanted];
+function checkSourceCycle({ wanted, server }: RuleInput): Violation | undefined {
+  const queue = [wanted];
   const visited = new Set<string>();
-  for (let config = waiting.shift(); config !== undefined; config = waiting.shift()) {
+  for (let config = queue.shift(); config !== undefined; config = queue.shift()) {
     visited.add(text(config, 'name'));
     for (const feed of feedsOf(config)) {
       if (object(feed, 'external') !== undefined) continue;
@@ -114,7 +114,7 @@ function fedByItself({ wanted, server }: Judged): Violation | undefined {
       const filter = text(feed, 'filter_subject');
       if (!visited.has(name)) {
         const origin = server.streams.find(name);
-        if (origin !== undefined) waiting.push(origin);
+        if (origin !== undefined) queue.push(origin);
       } else if (
         feed === object(config, 'mirror') ||
         filter === '' ||

@@ -1,13 +1,13 @@
 import { isAtLeast } from '../../../util/serverVersion';
-import { violation, type Judged, type Rule, type Violation } from '../server/judgedServer';
+import { violation, type RuleInput, type Rule, type Violation } from '../server/ruleContext';
 import { integer, object, text } from '../server/normalForm';
-import { tabledUpdateRules } from '../server/updateRows';
+import { rulesFromUpdateTable } from '../server/updateRows';
 import { restoreInstead } from '../server/updateTable';
 
 /** Rules for updating an existing stream: the version-dependent update table, plus rules that it cannot express. */
-export const streamUpdateRules: readonly Rule[] = [...tabledUpdateRules('stream'), workQueue, consumerLimits];
+export const streamUpdateRules: readonly Rule[] = [...rulesFromUpdateTable('stream'), checkWorkQueueRetention, checkConsumerLimits];
 
-function workQueue({ live, wanted }: Judged): Violation | undefined {
+function checkWorkQueueRetention({ live, wanted }: RuleInput): Violation | undefined {
   if ((live?.['retention'] === 'workqueue') === (wanted['retention'] === 'workqueue')) return undefined;
   return violation('retention', `The server cannot change retention to or from "workqueue". ${restoreInstead}`);
 }
@@ -16,8 +16,8 @@ function workQueue({ live, wanted }: Judged): Violation | undefined {
  * Checks that changed `consumer_limits` are not below the values of existing consumers (2.10+). If either limit
  * changes, both are checked.
  */
-function consumerLimits(judged: Judged): Violation[] {
-  const { live, wanted, server } = judged;
+function checkConsumerLimits(input: RuleInput): Violation[] {
+  const { live, wanted, server } = input;
   const limits = object(wanted, 'consumer_limits');
   if (limits === undefined || !isAtLeast(server.version, 10)) return [];
   const before = object(live ?? {}, 'consumer_limits') ?? {};

@@ -1,9 +1,9 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { newestServer } from '../../../config/verdict/inFormOf';
+import { newestServer } from '../../../config/verdict/formatToMatch';
 import type { BackupState, ComparisonProblem } from '../../../configurationResults';
 import type { RunEvent } from '../../../progress';
-import { compareSides, pairOf, type ComparedPair, type StateNames } from './comparison';
-import { coverageOf, damagedIn } from './coverage';
+import { compareSides, comparePair, type ComparedPair, type StateNames } from './comparison';
+import { createCoverageCheck, createDamageCheck } from './coverage';
 import { problemsOf, readConfigurationSource } from '../read/readSource';
 import { runEvents } from '../../run/runEvents';
 
@@ -57,22 +57,22 @@ async function compare(
   const read = (side: ComparedBackup) =>
     readConfigurationSource({ ...side, workerFile }, (progress) => emit({ kind: 'progress', progress }), signal);
   const [one, other] = [await read(left), await read(right)];
-  const [ones, others] = [chosenOf(one, left), chosenOf(other, right)];
+  const [ones, others] = [selectConfigurations(one, left), selectConfigurations(other, right)];
   const problems = [...problemsOf(one), ...problemsOf(other)];
-  return { left: one, right: other, pairs: await withAbsent(await pairsOf(ones, others), one, other), problems };
+  return { left: one, right: other, pairs: await markUncovered(await pairsOf(ones, others), one, other), problems };
 }
 
 /**
  * Marks entries that a backup did not cover, and drops those whose file is damaged. Neither means that the entry was
  * missing from the account.
  */
-async function withAbsent(
+async function markUncovered(
   pairs: BackupComparison['pairs'],
   left: ConfigurationSource,
   right: ConfigurationSource,
 ): Promise<BackupComparison['pairs']> {
-  const [inLeft, inRight] = [await coverageOf(left), await coverageOf(right)];
-  const [lostInLeft, lostInRight] = [damagedIn(left), damagedIn(right)];
+  const [inLeft, inRight] = [await createCoverageCheck(left), await createCoverageCheck(right)];
+  const [lostInLeft, lostInRight] = [createDamageCheck(left), createDamageCheck(right)];
   const isKnown = ({ left: one, right: other }: BackupComparison['pairs'][number]) =>
     (one !== undefined || other === undefined || !lostInLeft(other)) &&
     (other !== undefined || one === undefined || !lostInRight(one));
@@ -94,11 +94,11 @@ async function pairsOf(
 ): Promise<ComparedPair<BackupState, SourceConfiguration>[]> {
   const [[one], [other]] = [left, right];
   if (left.length === 1 && right.length === 1 && one?.kind === other?.kind) {
-    return [pairOf(one, other, states, newestServer) ?? []].flat();
+    return [comparePair(one, other, states, newestServer) ?? []].flat();
   }
   return await compareSides(left, right, states, newestServer);
 }
 
-function chosenOf({ configurations }: ConfigurationSource, { streams }: ComparedBackup): SourceConfiguration[] {
+function selectConfigurations({ configurations }: ConfigurationSource, { streams }: ComparedBackup): SourceConfiguration[] {
   return streams === undefined ? configurations : configurations.filter(({ stream }) => streams.includes(stream));
 }

@@ -5,19 +5,19 @@ import { relatedStreamName } from '../../../config/names/feeds';
 import type { ComparisonProblem, LiveState } from '../../../configurationResults';
 import { toPlainError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';
-import { JetStreamApi, requestsAtOnce } from '../../../nats/api/jetstreamApi';
+import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../../progress';
 import { throwIfAborted } from '../../../util/abort';
 import { inParallel } from '../../../util/inParallel';
-import { compareSides, type ComparedPair, type LiveConfigurationOf, type StateNames } from './comparison';
-import { damagedIn } from './coverage';
-import { serverOfDefaults } from './serverOfDefaults';
+import { compareSides, type ComparedPair, type NamedConfiguration, type StateNames } from './comparison';
+import { createDamageCheck } from './coverage';
+import { readServerDefaults } from './readServerDefaults';
 import { ServerWatch } from '../../run/serverWatch';
 import { CountMeter } from '../../run/countMeter';
-import { problemsOf, readConfigurationSource, streamsAsked, type ConfigurationSourceRequest } from '../read/readSource';
+import { problemsOf, readConfigurationSource, requestedStreams, type ConfigurationSourceRequest } from '../read/readSource';
 import { readConsumers } from '../read/readConsumers';
 import { runEvents } from '../../run/runEvents';
-import { unanswered, unansweredConsumer } from '../../run/unanswered';
+import { unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';
 
 export interface CompareConfigurationRequest extends ConfigurationSourceRequest {
   settings: ConnectionSettings;
@@ -28,7 +28,7 @@ export interface CompareConfigurationRequest extends ConfigurationSourceRequest 
 /** The result of comparing a backup with the server's current state. */
 export interface LiveComparison {
   source: ConfigurationSource;
-  pairs: ComparedPair<LiveState, LiveConfigurationOf>[];
+  pairs: ComparedPair<LiveState, NamedConfiguration>[];
   problems: ComparisonProblem[];
 }
 
@@ -56,25 +56,25 @@ export function compareConfiguration(
 
 async function compare(request: CompareConfigurationRequest, emit: Emit, signal: AbortSignal): Promise<LiveComparison> {
   const source = await readConfigurationSource(request, (progress) => emit({ kind: 'progress', progress }), signal);
-  const streams = streamsAsked(request);
-  const asked = streams === undefined ? undefined : new Set(streams);
-  const isAsked = (each: LiveConfigurationOf) =>
-    (asked === undefined || asked.has(each.stream)) &&
+  const streams = requestedStreams(request);
+  const requested = streams === undefined ? undefined : new Set(streams);
+  const isRequested = (each: NamedConfiguration) =>
+    (requested === undefined || requested.has(each.stream)) &&
     (request.consumer === undefined || (each.kind === 'consumer' && each.consumer === request.consumer));
-  const left = source.configurations.filter(isAsked);
+  const left = source.configurations.filter(isRequested);
   const watch = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
-    const scope = await scopeOf(source, asked !== undefined);
+    const scope = await scopeOf(source, requested !== undefined);
     const live = await readLive(api, scope, left, streams, emit, signal);
-    const silent = new Set(live.problems.map(({ stream }) => stream));
+    const unresponsive = new Set(live.problems.map(({ stream }) => stream));
     const account = await api.accountInfo().catch(() => undefined);
-    const server = { ...(await serverOfDefaults(api)), ...(account && { account }) };
-    const answered = ({ stream }: LiveConfigurationOf) => !silent.has(stream);
-    const right = live.found.filter((each) => isAsked(each) && answered(each));
+    const server = { ...(await readServerDefaults(api)), ...(account && { account }) };
+    const hasResponded = ({ stream }: NamedConfiguration) => !unresponsive.has(stream);
+    const right = live.found.filter((each) => isRequested(each) && hasResponded(each));
     const related = await relatedStreams(api, live.streams, left, signal);
-    const all = await compareSides(left.filter(answered), right, states, server, related);
-    const isDamaged = damagedIn(source);
+    const all = await compareSides(left.filter(hasResponded), right, states, server, related);
+    const isDamaged = createDamageCheck(source);
     const pairs = all.filter((pair) => pair.left !== undefined || pair.right === undefined || !isDamaged(pair.right));
     return { source, pairs, problems: [...problemsOf(source), ...live.problems] };
   } finally {
@@ -93,22 +93,22 @@ interface Scope {
  * Determines the scope of a source. A backup set of selected streams, or one without consumers, has no information
  * about the rest.
  */
-async function scopeOf({ kind, path }: ConfigurationSource, asked: boolean): Promise<Scope> {
+async function scopeOf({ kind, path }: ConfigurationSource, requested: boolean): Promise<Scope> {
   if (kind === 'file') return { streams: false, consumers: false };
-  if (kind === 'streamFolder') return { streams: asked, consumers: true };
+  if (kind === 'streamFolder') return { streams: requested, consumers: true };
   if (kind !== 'set') return { streams: true, consumers: true };
   // A manifest error has already been reported as a problem of the source.
   const options = await readManifest(path).then(
     (manifest) => manifest.options,
     (): JsonObject => ({}),
   );
-  return { streams: asked || options['streams'] === undefined, consumers: options['consumers'] !== false };
+  return { streams: requested || options['streams'] === undefined, consumers: options['consumers'] !== false };
 }
 
 interface Live {
   /** All streams that were read. */
   streams: StreamInfo[];
-  found: LiveConfigurationOf[];
+  found: NamedConfiguration[];
   problems: ComparisonProblem[];
 }
 
@@ -116,26 +116,26 @@ async function readLive(
   api: JetStreamApi,
   scope: Scope,
   left: readonly SourceConfiguration[],
-  asked: string[] | undefined,
+  requested: string[] | undefined,
   emit: Emit,
   signal: AbortSignal,
 ): Promise<Live> {
-  const names = asked ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
+  const names = requested ?? (scope.streams ? undefined : left.map(({ stream }) => stream));
   const { streams, problems } = names === undefined ? await allStreams(api) : await namedStreams(api, names, signal);
   const withConsumers = new Set(left.flatMap((each) => (each.kind === 'consumer' ? [each.stream] : [])));
   const wanted = streams.filter(({ config }) => scope.consumers || withConsumers.has(config.name));
   const meter = new CountMeter('read', wanted.length, (progress) => emit({ kind: 'progress', progress }));
   const read = await readConsumers(api, wanted, signal, () => meter.step());
-  const found: LiveConfigurationOf[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
+  const found: NamedConfiguration[] = streams.map(({ config }) => ({ kind: 'stream', stream: config.name, config }));
   for (const { info, consumers, missing, error } of read) {
     const stream = info.config.name;
     if (error !== undefined) problems.push({ stream, ...toPlainError(error) });
-    for (const name of missing) problems.push({ stream, ...toPlainError(unansweredConsumer(stream, name)) });
+    for (const name of missing) problems.push({ stream, ...toPlainError(unavailableConsumerError(stream, name)) });
     for (const { name: consumer, config } of consumers) found.push({ kind: 'consumer', stream, consumer, config });
   }
   const inSource = new Set(left.map(entityKey));
-  const counts = (each: LiveConfigurationOf) => (each.kind === 'stream' ? scope.streams : scope.consumers);
-  return { streams, found: found.filter((each) => inSource.has(entityKey(each)) || counts(each)), problems };
+  const isInScope = (each: NamedConfiguration) => (each.kind === 'stream' ? scope.streams : scope.consumers);
+  return { streams, found: found.filter((each) => inSource.has(entityKey(each)) || isInScope(each)), problems };
 }
 
 /**
@@ -157,7 +157,7 @@ async function relatedStreams(
 /** Lists all streams. An unresponsive stream is reported as a problem, not as deleted. */
 async function allStreams(api: JetStreamApi): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
   const listing = await api.listStreams();
-  const problems = listing.missing.map((stream) => ({ stream, ...toPlainError(unanswered(stream)) }));
+  const problems = listing.missing.map((stream) => ({ stream, ...toPlainError(unavailableStreamError(stream)) }));
   return { streams: listing.streams, problems };
 }
 
@@ -167,7 +167,7 @@ async function namedStreams(
   signal: AbortSignal,
 ): Promise<{ streams: StreamInfo[]; problems: ComparisonProblem[] }> {
   const problems: ComparisonProblem[] = [];
-  const streams = await inParallel([...new Set(names)], requestsAtOnce, async (stream) => {
+  const streams = await inParallel([...new Set(names)], maxConcurrentApiRequests, async (stream) => {
     throwIfAborted(signal, 'The comparison');
     try {
       return await api.findStream(stream);

@@ -1,14 +1,14 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
-import { changesBetween, type ServerOfDefaults } from '../../../config/verdict/inFormOf';
+import { changesBetween, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import { relatedStreamName } from '../../../config/names/feeds';
 import { entityKey } from '../../../config/names/entityKey';
 import type { ComparedConfiguration, ComparedField } from '../../../configurationResults';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { compareNames } from '../../../nats/api/jetstreamApi';
-import { Turns } from '../../../util/turns';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
 
 /** The configuration of a stream or consumer on the server. */
-export type LiveConfigurationOf =
+export type NamedConfiguration =
   | { kind: 'stream'; stream: string; config: StreamConfig }
   | { kind: 'consumer'; stream: string; consumer: string; config: ConsumerConfig };
 
@@ -18,7 +18,7 @@ export interface ComparedPair<State extends string, Right> {
   left?: SourceConfiguration;
   right?: Right;
   /** The server whose defaults were applied. */
-  server: ServerOfDefaults;
+  server: ServerDefaults;
 }
 
 /** The state names that a comparison reports. */
@@ -35,34 +35,34 @@ export interface StateNames<State extends string> {
  *
  * @param streams Live streams from which the compared configurations inherit defaults.
  */
-export async function compareSides<State extends string, Right extends LiveConfigurationOf>(
+export async function compareSides<State extends string, Right extends NamedConfiguration>(
   left: readonly SourceConfiguration[],
   right: readonly Right[],
   states: StateNames<State>,
-  server: ServerOfDefaults,
+  server: ServerDefaults,
   streams: ReadonlyMap<string, StreamConfig> = new Map(),
 ): Promise<ComparedPair<State, Right>[]> {
   const [lefts, rights] = [byKey(left), byKey(right)];
   const keys = [...new Set([...lefts.keys(), ...rights.keys()])].sort(compareNames);
-  const turns = new Turns();
+  const turns = new EventLoopYielder();
   const pairs: ComparedPair<State, Right>[] = [];
   for (const key of keys) {
-    await turns.next();
+    await turns.yieldIfDue();
     const [one, other] = [lefts.get(key), rights.get(key)];
     const named = one ?? other;
     const related = named && streams.get(relatedStreamName(named) ?? '');
-    const pair = pairOf(one, other, states, related === undefined ? server : { ...server, related });
+    const pair = comparePair(one, other, states, related === undefined ? server : { ...server, related });
     if (pair !== undefined) pairs.push(pair);
   }
   return pairs;
 }
 
 /** Compares two configurations, regardless of their names. */
-export function pairOf<State extends string, Right extends LiveConfigurationOf>(
+export function comparePair<State extends string, Right extends NamedConfiguration>(
   left: SourceConfiguration | undefined,
   right: Right | undefined,
   states: StateNames<State>,
-  server: ServerOfDefaults,
+  server: ServerDefaults,
 ): ComparedPair<State, Right> | undefined {
   const named = left ?? right;
   if (named === undefined) return undefined;
@@ -81,7 +81,7 @@ export function pairOf<State extends string, Right extends LiveConfigurationOf>(
  * Compares in the direction of a restore, so that backup fields that the server does not support or ignores are
  * reported too.
  */
-function changesOf(left: SourceConfiguration, right: LiveConfigurationOf, server: ServerOfDefaults): ComparedField[] {
+function changesOf(left: SourceConfiguration, right: NamedConfiguration, server: ServerDefaults): ComparedField[] {
   return changesBetween(left.kind, right.config, left.config, server).map(({ field, from, to }) => ({
     field,
     from: to,
@@ -89,6 +89,6 @@ function changesOf(left: SourceConfiguration, right: LiveConfigurationOf, server
   }));
 }
 
-function byKey<T extends LiveConfigurationOf>(all: readonly T[]): Map<string, T> {
+function byKey<T extends NamedConfiguration>(all: readonly T[]): Map<string, T> {
   return new Map(all.map((each) => [entityKey(each), each]));
 }

@@ -2,28 +2,28 @@ import { basename } from 'node:path';
 import type { ConfigurationSource } from '../../../backupSet/configuration/configurationSource';
 import { isConsumerPart, isStreamFileName, partsOfFileName, streamFileName } from '../../../backupSet/layout/names';
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
-import type { LiveConfigurationOf } from './comparison';
+import type { NamedConfiguration } from './comparison';
 
 /**
  * Returns a predicate for whether the backup would contain a stream or consumer if it had existed at the time. A backup
  * does not cover streams that were not selected or that it failed to back up.
  */
-export async function coverageOf({
+export async function createCoverageCheck({
   kind,
   path,
   configurations,
-}: ConfigurationSource): Promise<(each: LiveConfigurationOf) => boolean> {
-  const held = new Set(configurations.map(({ stream }) => stream));
+}: ConfigurationSource): Promise<(each: NamedConfiguration) => boolean> {
+  const included = new Set(configurations.map(({ stream }) => stream));
   if (kind === 'file') return () => false;
-  if (kind === 'streamFolder') return ({ stream }) => held.has(stream);
+  if (kind === 'streamFolder') return ({ stream }) => included.has(stream);
   // A manifest error has already been reported as a problem of the source.
   const manifest = kind === 'set' ? await readManifest(path).catch(() => undefined) : undefined;
   if (manifest === undefined) return () => true;
   const { streams, consumers } = manifest.options;
-  const asked = Array.isArray(streams) ? new Set<unknown>(streams) : undefined;
-  const lost = new Set(manifest.streams.flatMap(({ name }) => (held.has(name) ? [] : name)));
+  const requested = Array.isArray(streams) ? new Set<unknown>(streams) : undefined;
+  const failed = new Set(manifest.streams.flatMap(({ name }) => (included.has(name) ? [] : name)));
   return ({ kind: what, stream }) => {
-    if (lost.has(stream) || asked?.has(stream) === false) return false;
+    if (failed.has(stream) || requested?.has(stream) === false) return false;
     return what === 'stream' || consumers !== false;
   };
 }
@@ -32,7 +32,7 @@ export async function coverageOf({
  * Returns a predicate for whether a stream or consumer may be in an unreadable file of the backup, which makes its
  * state unknown.
  */
-export function damagedIn({ problems }: ConfigurationSource): (each: LiveConfigurationOf) => boolean {
+export function createDamageCheck({ problems }: ConfigurationSource): (each: NamedConfiguration) => boolean {
   const streams = new Set(problems.flatMap(({ stream }) => stream ?? []));
   const files = problems.flatMap(({ file }) => partsOfFileName(basename(file)) ?? []);
   return (each) =>

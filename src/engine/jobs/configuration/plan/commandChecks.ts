@@ -1,7 +1,7 @@
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import {
-  commandOfConsumer,
-  commandOfStream,
+  findConsumerCommand,
+  findStreamCommand,
   republishedTo,
   type PublishedCommand,
 } from '../../../config/verdict/server/publishedCommands';
@@ -16,10 +16,10 @@ import { foldName } from '../../../util/json/repeatedName';
  * @throws BackupError `notSupported`
  */
 export function checkCommands(config: StreamConfig, consumers: readonly ConsumerSnapshot[], apiPrefix: string): void {
-  const ofStream = commandOfStream(config, apiPrefix);
-  if (ofStream !== undefined) throw commandError(`Stream ${config.name}`, ofStream);
+  const streamCommand = findStreamCommand(config, apiPrefix);
+  if (streamCommand !== undefined) throw commandError(`Stream ${config.name}`, streamCommand);
   for (const consumer of consumers) {
-    const command = commandOfConsumer(consumer.config, apiPrefix);
+    const command = findConsumerCommand(consumer.config, apiPrefix);
     if (command !== undefined) throw commandError(`Consumer ${consumer.name} of stream ${config.name}`, command);
   }
 }
@@ -36,8 +36,8 @@ export function commandError(what: string, { field, subject }: PublishedCommand)
  *
  * @returns Warnings for the user.
  */
-export function withholdRepublish(wanted: StreamConfig, apiPrefix: string): string[] {
-  const command = commandOfStream(wanted, apiPrefix);
+export function removeUnsafeRepublish(wanted: StreamConfig, apiPrefix: string): string[] {
+  const command = findStreamCommand(wanted, apiPrefix);
   if (command?.byMessages !== true) return [];
   for (const field of Object.keys(wanted)) if (foldName(field) === 'republish') delete wanted[field];
   return [
@@ -58,19 +58,19 @@ export function checkRollups(
   consumers: readonly ConsumerSnapshot[],
   { streams, present }: { streams: Pick<AccountStreams, 'overlapWith'>; present: ReadonlySet<string> },
 ): void {
-  const isAtStake = (other: StreamConfig) => other.allow_rollup_hdrs === true && present.has(other.name);
-  const ways = [
+  const isAtRisk = (other: StreamConfig) => other.allow_rollup_hdrs === true && present.has(other.name);
+  const destinations = [
     [`The republish setting of stream ${config.name}`, republishedTo(config)] as const,
     ...consumers.map(
       (each) => [`Consumer ${each.name} of stream ${config.name}`, deliverSubjectOf(each.config)] as const,
     ),
   ];
-  for (const [what, subject] of ways) {
+  for (const [what, subject] of destinations) {
     if (subject === undefined) continue;
-    const taken = streams.overlapWith({ name: config.name, subjects: [subject] }, isAtStake);
-    if (taken === undefined) continue;
+    const overlap = streams.overlapWith({ name: config.name, subjects: [subject] }, isAtRisk);
+    if (overlap === undefined) continue;
     const text =
-      `${what} could delete all messages in stream ${taken.stream}. It publishes to ${subject}, and ${taken.stream} ` +
+      `${what} could delete all messages in stream ${overlap.stream}. It publishes to ${subject}, and ${overlap.stream} ` +
       `listens on that subject with allow_rollup_hdrs enabled. Set allow_rollup_hdrs to false first, or restore into ` +
       `another account.`;
     throw new BackupError('notSupported', text, { option: 'config' });
@@ -88,9 +88,9 @@ export function deliveriesToStreams(
 ): string[] {
   return consumers.flatMap((consumer) => {
     const subject = deliverSubjectOf(consumer.config);
-    const taken = subject === undefined ? undefined : streams.overlapWith({ name, subjects: [subject] });
-    if (taken === undefined) return [];
-    return [`Consumer ${consumer.name} delivers to ${subject}, which stream ${taken.stream} stores as new messages.`];
+    const overlap = subject === undefined ? undefined : streams.overlapWith({ name, subjects: [subject] });
+    if (overlap === undefined) return [];
+    return [`Consumer ${consumer.name} delivers to ${subject}, which stream ${overlap.stream} stores as new messages.`];
   });
 }
 

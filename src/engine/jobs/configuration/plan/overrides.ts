@@ -1,4 +1,4 @@
-import { misspelling } from '../../../config/fields/fieldSpelling';
+import { findMisspelling } from '../../../config/fields/fieldSpelling';
 import { withoutNull } from '../../../config/fields/withoutNull';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
@@ -18,9 +18,9 @@ export interface RestoreOverrides {
  * @throws BackupError `invalidOption`
  */
 export function assertSpelling(option: string, fields: JsonObject | undefined): void {
-  const misspelt = misspelling('stream', fields ?? {});
-  if (misspelt === undefined) return;
-  throw new BackupError('invalidOption', `The option "${option}" ${misspelt.what}`, { option });
+  const misspelled = findMisspelling('stream', fields ?? {});
+  if (misspelled === undefined) return;
+  throw new BackupError('invalidOption', `The option "${option}" ${misspelled.what}`, { option });
 }
 
 /** Applies the overrides to a backup's configuration. */

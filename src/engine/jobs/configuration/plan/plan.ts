@@ -1,6 +1,6 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { KnownSource } from '../../../backupSet/manifest/knownSource';
-import type { ServerOfDefaults } from '../../../config/verdict/inFormOf';
+import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
 import type { PlannedChange, SourceProblem } from '../../../configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
 import type { RunEvent } from '../../../progress';
@@ -44,7 +44,7 @@ export interface PlannedConfiguration {
   /** Configuration to send. */
   wanted: StreamConfig | ConsumerConfig;
   /** The server whose defaults were applied. The same defaults are used to check its response. */
-  server: ServerOfDefaults;
+  server: ServerDefaults;
 }
 
 /** One source of a plan. */
@@ -54,7 +54,7 @@ export interface PlanSource extends KnownSource {
 }
 
 /** Summary of the validation requests sent for a plan. */
-export interface AskedServer {
+export interface ValidationSummary {
   /** Number of requests sent. Each counts as an API error for the account. */
   questions: number;
   /** Reasons why streams, consumers or both could not be validated. */
@@ -81,7 +81,7 @@ export interface ConfigurationPlan {
   /** The items that the plan would have with the opposite value of `updateStreams`. */
   switched: PlannedConfiguration[];
   /** Summary of the server validation, including why any of it was skipped. */
-  asked: AskedServer;
+  asked: ValidationSummary;
   problems: SourceProblem[];
 }
 

@@ -8,13 +8,13 @@ import type { RunProgress } from '../../../progress';
 import { ServerWatch } from '../../run/serverWatch';
 import { knownServer } from '../../run/knownServer';
 import type { ConfigurationPlan, ConfigurationPlanEvent, ConfigurationRequest, PlannedConfiguration } from './plan';
-import { planBothWays } from './bothWays';
-import { liveForPlan } from './liveForPlan';
+import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
+import { readLivePlanState } from './livePlanState';
 import { assertSpelling, withOverrides } from './overrides';
 import { refusedChange, type PlannedServer } from './planner';
-import { choicesOf, problemsOf, readConfigurationSource, streamsAsked } from '../read/readSource';
+import { choicesOf, problemsOf, readConfigurationSource, requestedStreams } from '../read/readSource';
 import { runEvents } from '../../run/runEvents';
-import { assigned } from '../../run/unanswered';
+import { assignedStreamsOf } from '../../run/streamAvailability';
 
 /**
  * Compares a source's configurations with the server and plans the changes needed to apply them. Changes nothing.
@@ -27,12 +27,12 @@ export function planConfiguration(
   signal: AbortSignal,
 ): AsyncGenerator<ConfigurationPlanEvent, void> {
   return runEvents((emit) =>
-    makeConfigurationPlan(request, (progress) => emit({ kind: 'progress', progress }), signal),
+    createConfigurationPlan(request, (progress) => emit({ kind: 'progress', progress }), signal),
   );
 }
 
 /** Creates a plan like {@link planConfiguration}, for use as a step of another job. */
-export async function makeConfigurationPlan(
+export async function createConfigurationPlan(
   request: ConfigurationRequest,
   report: (progress: RunProgress) => void,
   signal: AbortSignal,
@@ -42,15 +42,15 @@ export async function makeConfigurationPlan(
   const watch = await ServerWatch.connect(request, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
-    const [account, listing] = await Promise.all([accountOf(api), api.listStreams()]);
-    await api.hearLeaders(listing.streams);
-    const live = await liveForPlan(api, listing, chosen, report, signal);
-    const judged = () => judgedServer(api, assigned(listing), account);
-    const planned = await planBothWays(api, live, judged, chosen, request, signal);
-    const absent = absentOf(source.configurations, request);
+    const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
+    await api.detectLeaderVersions(listing.streams);
+    const live = await readLivePlanState(api, listing, chosen, report, signal);
+    const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
+    const planned = await planWithAndWithoutUpdates(api, live, createServer, chosen, request, signal);
+    const absent = planMissingStreams(source.configurations, request);
     return {
       context: request.settings.context,
-      server: knownServer(api, assigned(listing)),
+      server: knownServer(api, assignedStreamsOf(listing)),
       serverVersion: api.rules.version,
       sources: await Promise.all(
         choicesOf(request).map(async ({ source, ...asked }) => ({ ...(await knownSource(source)), ...asked })),
@@ -67,7 +67,7 @@ export async function makeConfigurationPlan(
 }
 
 /** Builds the server state that the configuration rules depend on. */
-export async function judgedServer(
+export async function buildPlannedServer(
   { connection, rules, clustered }: JetStreamApi,
   streams: readonly Pick<StreamInfo, 'config'>[],
   account?: AccountInfo,
@@ -85,13 +85,13 @@ export async function judgedServer(
  * Returns the account info, or undefined if the user is not permitted to read it. The account's limits are then left to
  * the server to enforce.
  */
-export async function accountOf(api: JetStreamApi): Promise<AccountInfo | undefined> {
+export async function tryReadAccount(api: JetStreamApi): Promise<AccountInfo | undefined> {
   return await api.accountInfo().catch(() => undefined);
 }
 
 function choose(all: SourceConfiguration[], request: ConfigurationRequest): SourceConfiguration[] {
   const { file, overrides } = request;
-  const streams = streamsAsked(request);
+  const streams = requestedStreams(request);
   const asked = streams === undefined ? undefined : new Set(streams);
   if (file !== undefined && !all.some((each) => each.file === file)) {
     const text =
@@ -110,10 +110,10 @@ function choose(all: SourceConfiguration[], request: ConfigurationRequest): Sour
 }
 
 /** Returns a rejected item for each requested stream that is not in the source. */
-function absentOf(all: readonly SourceConfiguration[], request: ConfigurationRequest): PlannedConfiguration[] {
-  const held = new Set(all.map(({ stream }) => stream));
+function planMissingStreams(all: readonly SourceConfiguration[], request: ConfigurationRequest): PlannedConfiguration[] {
+  const available = new Set(all.map(({ stream }) => stream));
   return choicesOf(request).flatMap(({ source, streams }) => {
-    const absent = [...new Set(streams)].filter((stream) => !held.has(stream));
+    const absent = [...new Set(streams)].filter((stream) => !available.has(stream));
     return absent.sort().map((stream) => {
       const text = `Stream ${stream} is not in ${source}. Correct the name, or choose another source.`;
       return refusedChange(stream, new BackupError('streamNotFound', text));

@@ -3,17 +3,17 @@ import { mergeChange } from '../../../config/text/mergeChange';
 import { BackupError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig } from '../../../model';
 import { JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { checkStreamNames } from '../../../util/heldName';
+import { checkStreamNames } from '../../../util/existingName';
 import { ServerWatch } from '../../run/serverWatch';
 import { knownServer } from '../../run/knownServer';
 import type { ConfigurationPlan, ConfigurationPlanEvent, PlannedConfiguration } from './plan';
-import { planBothWays } from './bothWays';
-import { liveForPlan } from './liveForPlan';
-import { accountOf, judgedServer } from './planSource';
+import { planWithAndWithoutUpdates } from './planWithAndWithoutUpdates';
+import { readLivePlanState } from './livePlanState';
+import { tryReadAccount, buildPlannedServer } from './planSource';
 import { assertSpelling } from './overrides';
 import { refusedChange } from './planner';
 import { runEvents } from '../../run/runEvents';
-import { assigned } from '../../run/unanswered';
+import { assignedStreamsOf } from '../../run/streamAvailability';
 
 type StreamSource = Extract<SourceConfiguration, { kind: 'stream' }>;
 
@@ -35,10 +35,10 @@ export function planStreamChange(
   request: StreamChangeRequest,
   signal: AbortSignal,
 ): AsyncGenerator<ConfigurationPlanEvent, void> {
-  return runEvents(() => makePlan(request, signal));
+  return runEvents(() => createPlan(request, signal));
 }
 
-async function makePlan(
+async function createPlan(
   { settings, streams, change, askServer = true }: StreamChangeRequest,
   signal: AbortSignal,
 ): Promise<ConfigurationPlan> {
@@ -47,21 +47,21 @@ async function makePlan(
   const watch = await ServerWatch.connect({ settings }, signal);
   try {
     const api = await JetStreamApi.open(watch.connection);
-    const [account, listing] = await Promise.all([accountOf(api), api.listStreams()]);
-    await api.hearLeaders(listing.streams);
+    const [account, listing] = await Promise.all([tryReadAccount(api), api.listStreams()]);
+    await api.detectLeaderVersions(listing.streams);
     const listed = new Map(listing.streams.map(({ config }) => [config.name, config]));
     const names = [...new Set(streams)].sort();
     const sources = new Map(names.map((stream) => [stream, changed(stream, listed.get(stream), change)]));
-    const live = await liveForPlan(api, listing, [...sources.values()], () => undefined, signal);
-    const isThere = ({ stream }: StreamSource) => live.streams.has(stream) || live.unread.streams.has(stream);
-    const judged = () => judgedServer(api, assigned(listing), account);
-    const present = [...sources.values()].filter(isThere);
-    const planned = await planBothWays(api, live, judged, present, { updateStreams: true, askServer }, signal);
-    const absent = [...sources.values()].filter((each) => !isThere(each)).map(({ stream }) => notThere(stream));
+    const live = await readLivePlanState(api, listing, [...sources.values()], () => undefined, signal);
+    const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.unread.streams.has(stream);
+    const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
+    const present = [...sources.values()].filter(exists);
+    const planned = await planWithAndWithoutUpdates(api, live, createServer, present, { updateStreams: true, askServer }, signal);
+    const absent = [...sources.values()].filter((each) => !exists(each)).map(({ stream }) => planMissingStream(stream));
     const items = [...planned.items, ...absent];
     const switched = [...planned.switched, ...absent];
     const { context } = settings;
-    const server = { server: knownServer(api, assigned(listing)), serverVersion: api.rules.version };
+    const server = { server: knownServer(api, assignedStreamsOf(listing)), serverVersion: api.rules.version };
     const changes = { sources: [], changed: Object.keys(change), updateStreams: true, problems: [] };
     return { context, ...server, ...changes, items, switched, asked: planned.asked };
   } finally {
@@ -83,6 +83,6 @@ function changed(stream: string, config: StreamConfig | undefined, change: JsonO
   return { kind: 'stream', stream, config: wanted, file: '', form: 'change' };
 }
 
-function notThere(stream: string): PlannedConfiguration {
+function planMissingStream(stream: string): PlannedConfiguration {
   return refusedChange(stream, new BackupError('streamNotFound', `Stream ${stream} does not exist on the server.`));
 }

@@ -2,30 +2,30 @@ import type { SourceConfiguration } from '../../../backupSet/configuration/confi
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import {
   configurationToSend,
-  judgeConsumerUpdate,
-  judgeCreate,
-  judgeStreamUpdate,
-  type JudgedServer,
-} from '../../../config/verdict/judge';
-import { usualConsumersReached } from '../../../config/verdict/consumers/consumerStream';
-import { commandOfConsumer, commandOfStream } from '../../../config/verdict/server/publishedCommands';
+  evaluateConsumerUpdate,
+  evaluateCreate,
+  evaluateStreamUpdate,
+  type RuleContext,
+} from '../../../config/verdict/evaluateConfiguration';
+import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
+import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
 import type { FieldChange, JudgedBy, PlanAction } from '../../../configurationResults';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { isAtLeast } from '../../../util/serverVersion';
 import { throwIfAborted } from '../../../util/abort';
-import { Turns } from '../../../util/turns';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
 import { commandError } from './commandChecks';
-import type { ServerAnswers } from './askAbout';
+import type { ServerValidations } from './validateOnServer';
 import type { PlannedConfiguration } from './plan';
 import { entityKey } from '../../../config/names/entityKey';
 import { originsOf, relatedStreamName } from '../../../config/names/feeds';
-import { newestServer, type ServerOfDefaults } from '../../../config/verdict/inFormOf';
-import type { Live } from './liveForPlan';
-import { inSendingOrder, type Sent } from './sendingOrder';
+import { newestServer, type ServerDefaults } from '../../../config/verdict/formatToMatch';
+import type { LivePlanState } from './livePlanState';
+import { inSendingOrder, type OutgoingConfiguration } from './sendingOrder';
 
 /** The server state that a planner uses. `apiPrefix` comes from the context. */
-export type PlannedServer = JudgedServer & { streams: AccountStreams; apiPrefix: string };
+export type PlannedServer = RuleContext & { streams: AccountStreams; apiPrefix: string };
 
 /**
  * Plans configurations sequentially. Each is evaluated against the state that results from the items planned before it.
@@ -40,9 +40,9 @@ export class Planner {
 
   /** @param answers The server's validation results, by {@link entityKey}. */
   constructor(
-    private readonly live: Live,
+    private readonly live: LivePlanState,
     private readonly server: PlannedServer,
-    private readonly answers: ServerAnswers = new Map(),
+    private readonly answers: ServerValidations = new Map(),
   ) {
     this.streams = server.streams;
     this.consumers = new Map([...live.consumers].map(([stream, consumers]) => [stream, new Map(consumers)]));
@@ -58,17 +58,17 @@ export class Planner {
     updateStreams: boolean,
     signal: AbortSignal,
   ): Promise<PlannedConfiguration[]> {
-    const turns = new Turns();
+    const turns = new EventLoopYielder();
     const planned: PlannedConfiguration[] = [];
     for (const { source } of await inSendingOrder(sources.map((source) => this.toSend(source)))) {
       throwIfAborted(signal, 'Creating the plan');
-      await turns.next();
+      await turns.yieldIfDue();
       planned.push(this.plan(source, updateStreams));
     }
     return planned;
   }
 
-  private toSend(source: SourceConfiguration): Sent & { source: SourceConfiguration } {
+  private toSend(source: SourceConfiguration): OutgoingConfiguration & { source: SourceConfiguration } {
     const { stream, config: wanted } = source;
     const liveStream = this.live.streams.get(stream)?.config;
     if (source.kind === 'stream')
@@ -80,7 +80,7 @@ export class Planner {
   }
 
   private plan(source: SourceConfiguration, updateStreams: boolean): PlannedConfiguration {
-    const planned = this.judge(source, updateStreams);
+    const planned = this.evaluate(source, updateStreams);
     const { action } = planned.change;
     if (action === 'create' || action === 'update') {
       if (source.kind === 'stream') {
@@ -91,7 +91,7 @@ export class Planner {
     return planned;
   }
 
-  private judge(source: SourceConfiguration, updateStreams: boolean): PlannedConfiguration {
+  private evaluate(source: SourceConfiguration, updateStreams: boolean): PlannedConfiguration {
     const live =
       source.kind === 'stream'
         ? this.live.streams.get(source.stream)?.config
@@ -121,14 +121,14 @@ export class Planner {
     });
     const unread = this.unread(source);
     if (unread !== undefined) return item('refused', [], unread);
-    const command = this.newCommand(source, live);
+    const command = this.checkNewCommand(source, live);
     if (command !== undefined) return item('refused', [], command);
     if (live === undefined) return this.planCreate(source, item);
     const server = this.serverFor(source);
     const changes =
       source.kind === 'stream'
-        ? judgeStreamUpdate(live as StreamConfig, source.config, server)
-        : judgeConsumerUpdate(live, source.config, server);
+        ? evaluateStreamUpdate(live as StreamConfig, source.config, server)
+        : evaluateConsumerUpdate(live, source.config, server);
     if (changes.every(({ verdict }) => verdict === 'ignored')) return item('unchanged', changes);
     return this.unlessRefused(source, item, updateStreams ? 'update' : 'differs', changes, server);
   }
@@ -142,15 +142,15 @@ export class Planner {
     item: (action: PlanAction, changes: FieldChange[], error?: BackupError) => PlannedConfiguration,
     action: PlanAction,
     changes: FieldChange[],
-    { answer }: JudgedServer,
+    { answer }: RuleContext,
   ): PlannedConfiguration {
     if (changes.some(({ verdict }) => verdict === 'refused')) return item('refused', changes);
     if (answer?.valid !== false || answer.fields.length > 0) return item(action, changes);
-    const said = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${answer.text} (${answer.code}).`;
+    const serverMessage = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${answer.text} (${answer.code}).`;
     if (answer.changing === true) {
-      return withWarning(item(action, changes), `${said} Earlier changes in this plan may resolve this error.`);
+      return withWarning(item(action, changes), `${serverMessage} Earlier changes in this plan may resolve this error.`);
     }
-    const refusal = new BackupError('serverError', `${said} Correct its configuration.`, { serverCode: answer.code });
+    const refusal = new BackupError('serverError', `${serverMessage} Correct its configuration.`, { serverCode: answer.code });
     return item('refused', changes, refusal);
   }
 
@@ -169,7 +169,7 @@ export class Planner {
    * Returns the server's validation result. Marks a rejection as provisional if it depends on a stream that an earlier
    * item changes.
    */
-  private answerTo(source: SourceConfiguration): Pick<JudgedServer, 'answer'> {
+  private validationFor(source: SourceConfiguration): Pick<RuleContext, 'answer'> {
     const answer = this.answers.get(entityKey(source));
     if (answer === undefined) return {};
     const others = source.kind === 'stream' ? originsOf(source.config) : [source.stream];
@@ -181,8 +181,8 @@ export class Planner {
    * Returns an error if the configuration would make the server publish commands, unless the live configuration already
    * does so on the same subject.
    */
-  private newCommand(source: SourceConfiguration, live: JsonObject | undefined): BackupError | undefined {
-    const commandOf = source.kind === 'stream' ? commandOfStream : commandOfConsumer;
+  private checkNewCommand(source: SourceConfiguration, live: JsonObject | undefined): BackupError | undefined {
+    const commandOf = source.kind === 'stream' ? findStreamCommand : findConsumerCommand;
     const command = commandOf(source.config, this.server.apiPrefix);
     if (command === undefined || command.byMessages) return undefined;
     if (live !== undefined && commandOf(live, this.server.apiPrefix)?.subject === command.subject) return undefined;
@@ -196,8 +196,8 @@ export class Planner {
    */
   private unread(source: SourceConfiguration): BackupError | undefined {
     const { streams, consumers, consumer } = this.live.unread;
-    const ofStream = streams.get(source.stream);
-    if (ofStream !== undefined || source.kind === 'stream') return ofStream;
+    const streamError = streams.get(source.stream);
+    if (streamError !== undefined || source.kind === 'stream') return streamError;
     return consumers.get(source.stream) ?? consumer.get(entityKey(source));
   }
 
@@ -212,36 +212,36 @@ export class Planner {
       return item('refused', [], new BackupError('streamNotFound', text));
     }
     const server = this.serverFor(source);
-    const changes = judgeCreate(source.kind, source.config, server);
+    const changes = evaluateCreate(source.kind, source.config, server);
     const planned = this.unlessRefused(source, item, 'create', changes, server);
     const warning = source.kind === 'consumer' ? this.usualConsumersReached(source.stream, server) : undefined;
     return warning === undefined || planned.change.action === 'refused' ? planned : withWarning(planned, warning);
   }
 
-  private usualConsumersReached(stream: string, server: JudgedServer): string | undefined {
+  private usualConsumersReached(stream: string, server: RuleContext): string | undefined {
     const present = (this.live.consumers.get(stream)?.size ?? 0) + (this.live.ephemeral.get(stream)?.length ?? 0);
-    return usualConsumersReached(server, present, server.consumers?.length ?? 0);
+    return defaultConsumerLimitWarning(server, present, server.consumers?.length ?? 0);
   }
 
-  private serverFor(source: SourceConfiguration): JudgedServer {
+  private serverFor(source: SourceConfiguration): RuleContext {
     if (source.kind === 'stream') {
       const consumers = [
         ...this.consumersOf(source.stream).values(),
         ...(this.live.ephemeral.get(source.stream) ?? []),
       ];
-      return { ...this.server, ...this.answerTo(source), consumers };
+      return { ...this.server, ...this.validationFor(source), consumers };
     }
     const stream = this.streams.find(source.stream);
     const others = [...this.consumersOf(source.stream)].filter(([name]) => name !== source.consumer);
     return {
       ...this.server,
-      ...this.answerTo(source),
+      ...this.validationFor(source),
       ...(stream === undefined ? {} : { stream }),
       consumers: [...others.map(([, config]) => config), ...(this.live.ephemeral.get(source.stream) ?? [])],
     };
   }
 
-  private defaultsFor(source: SourceConfiguration): ServerOfDefaults {
+  private defaultsFor(source: SourceConfiguration): ServerDefaults {
     const { version, clustered, account } = this.server;
     const related = this.streams.find(relatedStreamName(source) ?? '');
     return {

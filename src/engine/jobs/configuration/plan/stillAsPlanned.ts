@@ -1,11 +1,11 @@
-import { readConfigurationFile } from '../../../backupSet/configuration/readFile';
+import { readConfigurationFile } from '../../../backupSet/configuration/readConfigurationFile';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { differencesOf } from '../../../config/fields/differences';
 import { BackupError } from '../../../errors';
 import type { JsonObject } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import type { ApplyRequest, PlannedConfiguration } from './plan';
-import { consumerMessagesAtStake, messagesAtStake } from './messagesAtStake';
+import { countConsumerMessagesAtRisk, countMessagesAtRisk } from './messagesAtRisk';
 
 /**
  * Checks, immediately before an item is sent, that it still matches the plan, which may be minutes old. This prevents
@@ -21,20 +21,20 @@ export async function assertStillAsPlanned(
 ): Promise<void> {
   const { kind, stream, consumer, action, deletes } = item.change;
   const isConfirmed = confirmed.includes(stream);
-  if (deletes !== undefined && !isConfirmed) throw unconfirmed(item, deletes.reason);
+  if (deletes !== undefined && !isConfirmed) throw confirmationRequiredError(item, deletes.reason);
   await assertSameFile(item);
   if (consumer !== undefined) {
     assertSame(item, (await api.findConsumer(stream, consumer))?.config);
     if (action !== 'update' || isConfirmed) return;
-    const removed = await consumerMessagesAtStake(api, await api.streamInfo(stream), item);
-    if (removed !== undefined) throw unconfirmed(item, removed.reason);
+    const removed = await countConsumerMessagesAtRisk(api, await api.streamInfo(stream), item);
+    if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
     return;
   }
-  const now = await api.findStream(stream);
-  assertSame(item, now?.config);
-  if (now === undefined || kind !== 'stream' || action !== 'update' || isConfirmed) return;
-  const removed = await messagesAtStake(api, now, item.wanted);
-  if (removed !== undefined) throw unconfirmed(item, removed.reason);
+  const current = await api.findStream(stream);
+  assertSame(item, current?.config);
+  if (current === undefined || kind !== 'stream' || action !== 'update' || isConfirmed) return;
+  const removed = await countMessagesAtRisk(api, current, item.wanted);
+  if (removed !== undefined) throw confirmationRequiredError(item, removed.reason);
 }
 
 /** Returns the label of a planned stream or consumer for use in messages. */
@@ -44,12 +44,12 @@ export function nameOf({ change }: PlannedConfiguration): string {
     : `Consumer ${change.consumer} of stream ${change.stream}`;
 }
 
-function assertSame(item: PlannedConfiguration, now: JsonObject | undefined): void {
+function assertSame(item: PlannedConfiguration, current: JsonObject | undefined): void {
   const { live } = item;
   const same =
-    now === undefined || live === undefined
-      ? now === live
-      : differencesOf(withoutServerMetadata(now), withoutServerMetadata(live)).length === 0;
+    current === undefined || live === undefined
+      ? current === live
+      : differencesOf(withoutServerMetadata(current), withoutServerMetadata(live)).length === 0;
   if (same) return;
   const text = `${nameOf(item)} has changed on the server since the plan was created. Create the plan again.`;
   throw new BackupError('changedMeanwhile', text);
@@ -65,7 +65,7 @@ async function assertSameFile(item: PlannedConfiguration): Promise<void> {
   throw new BackupError('changedMeanwhile', text);
 }
 
-function unconfirmed(item: PlannedConfiguration, reason: string): BackupError {
+function confirmationRequiredError(item: PlannedConfiguration, reason: string): BackupError {
   const text =
     `${nameOf(item)} was not updated, because the update would delete messages (${reason}). ` +
     `To proceed, confirm with the stream's name.`;

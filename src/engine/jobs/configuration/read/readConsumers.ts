@@ -1,6 +1,6 @@
 import { toBackupError, type BackupError } from '../../../errors';
 import type { ConsumerInfo, ConsumerListing, StreamInfo } from '../../../model';
-import { requestsAtOnce, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../../util/abort';
 import { inParallel } from '../../../util/inParallel';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
@@ -31,7 +31,7 @@ export async function readConsumers(
   signal: AbortSignal,
   done: (stream: string) => void = () => undefined,
 ): Promise<LiveStream[]> {
-  return await inParallel(streams, requestsAtOnce, async (info) => {
+  return await inParallel(streams, maxConcurrentApiRequests, async (info) => {
     throwIfAborted(signal, 'Reading the consumers');
     try {
       const none: ConsumerListing = { consumers: [], missing: [] };

@@ -4,8 +4,8 @@ import type {
   ConfigurationProblem,
   ConfigurationSource,
 } from '../../../backupSet/configuration/configurationSource';
-import type { FoundConfiguration } from '../../../backupSet/configuration/gathered';
-import { oneOfEach } from '../../../backupSet/configuration/oneOfEach';
+import type { FoundConfiguration } from '../../../backupSet/configuration/collectedConfigurations';
+import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
 import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
 import type { SourceProblem } from '../../../configurationResults';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
@@ -32,7 +32,7 @@ export interface ConfigurationSourceRequest extends ConfigurationChoice {
   workerFile: string;
 }
 
-const archivesAtOnce = 2;
+const maxConcurrentArchives = 2;
 
 /** Returns the request's main source followed by its additional sources. */
 export function choicesOf({ source, streams, also = [] }: Omit<ConfigurationSourceRequest, 'workerFile'>) {
@@ -40,9 +40,9 @@ export function choicesOf({ source, streams, also = [] }: Omit<ConfigurationSour
 }
 
 /** Returns the names of all requested streams, or undefined if any source is requested in full. */
-export function streamsAsked(request: Omit<ConfigurationSourceRequest, 'workerFile'>): string[] | undefined {
-  const asked = choicesOf(request).map(({ streams }) => streams);
-  return asked.includes(undefined) ? undefined : [...new Set(asked.flatMap((names = []) => names))];
+export function requestedStreams(request: Omit<ConfigurationSourceRequest, 'workerFile'>): string[] | undefined {
+  const requested = choicesOf(request).map(({ streams }) => streams);
+  return requested.includes(undefined) ? undefined : [...new Set(requested.flatMap((names = []) => names))];
 }
 
 /**
@@ -67,16 +67,16 @@ export async function readConfigurationSource(
     found.push(...read.configurations.filter(({ stream }) => streams?.includes(stream) ?? true));
     problems.push(...read.problems);
   }
-  const { configurations, problems: doubles } = await oneOfEach(found, 'sources');
-  const path = folderOfAll(choices.map(({ source }) => source));
-  return { kind: 'file', path, configurations, problems: [...problems, ...doubles], archives: [] };
+  const { configurations, problems: duplicates } = await deduplicateConfigurations(found, 'sources');
+  const path = commonAncestor(choices.map(({ source }) => source));
+  return { kind: 'file', path, configurations, problems: [...problems, ...duplicates], archives: [] };
 }
 
 /** Returns the deepest path that contains or equals each of the given paths. */
-function folderOfAll([first = '', ...others]: readonly string[]): string {
+function commonAncestor([first = '', ...others]: readonly string[]): string {
   let folder = first;
-  const holds = (path: string) => path === folder || path.startsWith(join(folder, sep));
-  while (!others.every(holds) && dirname(folder) !== folder) folder = dirname(folder);
+  const contains = (path: string) => path === folder || path.startsWith(join(folder, sep));
+  while (!others.every(contains) && dirname(folder) !== folder) folder = dirname(folder);
   return folder;
 }
 
@@ -92,7 +92,7 @@ async function readOne(
   );
   if (wanted.length === 0) return source;
   const read = await readArchives(wanted, workerFile, report, signal);
-  const { configurations, problems } = await oneOfEach([
+  const { configurations, problems } = await deduplicateConfigurations([
     ...source.configurations,
     ...read.flatMap(({ found }) => found),
   ]);
@@ -121,7 +121,7 @@ async function readArchives(
     archives.map(({ stream, bytes }) => [stream, bytes]),
   );
   try {
-    return await inParallel(archives, archivesAtOnce, async (archive) => {
+    return await inParallel(archives, maxConcurrentArchives, async (archive) => {
       const { path: archivePath, stream, configurationKnown } = archive;
       const task = { kind: 'verify' as const, archivePath, stream, anyStream: !configurationKnown };
       try {
@@ -129,7 +129,7 @@ async function readArchives(
         return configurationsIn(archive, summary);
       } catch (error) {
         if (signal.aborted) throw error;
-        const problem = { file: archivePath, stream, error: unread(archive, toBackupError(error)) };
+        const problem = { file: archivePath, stream, error: unreadableArchiveError(archive, toBackupError(error)) };
         return { found: [], problems: [problem] };
       } finally {
         report(meter.end(stream));
@@ -163,7 +163,7 @@ function configurationsIn(
   return { found: [...own, ...found], problems: [] };
 }
 
-function unread({ path, stream, configurationKnown }: ConfigurationArchive, error: BackupError): BackupError {
+function unreadableArchiveError({ path, stream, configurationKnown }: ConfigurationArchive, error: BackupError): BackupError {
   const lost = configurationKnown ? `the consumers of stream ${stream}` : 'the stream';
   return new BackupError(error.code, `Cannot read ${lost} from ${path}. ${error.message}`, { cause: error });
 }

@@ -1,9 +1,9 @@
 import type { RecoveryReport, VerifiedBackup } from '../../../recoveryResults';
-import { forNumber, named, type RunbookPhase, type RunbookStep, type RunbookStepKind, type RunbookText } from './step';
+import { singularOrPlural, named, type RunbookPhase, type RunbookStep, type RunbookStepKind, type RunbookText } from './step';
 import { typedLine } from './typedLine';
 
 /** Information available while no server responds. */
-export interface OfflineSight {
+export interface OfflineState {
   context: string;
   /** Latest verified backup of each stream, by stream name. */
   backups: ReadonlyMap<string, VerifiedBackup>;
@@ -12,8 +12,8 @@ export interface OfflineSight {
 }
 
 /** Returns the ordered recovery steps for an account whose servers are all unreachable. */
-export function offlineSteps(sight: OfflineSight): RunbookStep[] {
-  const { context, backups, last } = sight;
+export function offlineSteps(offline: OfflineState): RunbookStep[] {
+  const { context, backups, last } = offline;
   const saved = [...backups.keys()].sort();
   const unsaved = (last?.streams ?? []).map(({ name }) => name).filter((name) => !backups.has(name));
   const servers = (last?.servers ?? []).map(({ name }) => name);
@@ -50,11 +50,11 @@ function startText(servers: readonly string[], last: RecoveryReport | undefined)
 function keepText(unsaved: readonly string[]): RunbookText {
   return {
     text: `Preserve any remaining disks: they hold the only copy of ${named(unsaved)}.`,
-    why: `${forNumber(unsaved, 'This stream has', 'These streams have')} no verified backup.`,
+    why: `${singularOrPlural(unsaved, 'This stream has', 'These streams have')} no verified backup.`,
   };
 }
 
-function restoreStep(saved: string[], backups: OfflineSight['backups']): RunbookStep {
+function restoreStep(saved: string[], backups: OfflineState['backups']): RunbookStep {
   return step('restoreAnew', 'ifGone', saved, {
     text: `Restore ${named(saved)} to the new server or cluster.`,
     why: `${agesOf(backups)} Later messages are lost.`,
@@ -68,7 +68,7 @@ const withoutBackup: RunbookText = {
   commands: [{ id: 'openBackupFolder', targets: [{}], elsewhere: true }],
 };
 
-function extractText(saved: readonly string[], backups: OfflineSight['backups']): RunbookText {
+function extractText(saved: readonly string[], backups: OfflineState['backups']): RunbookText {
   return {
     text: "Alternatively, extract the backups to the new server's data directory before you start it.",
     why: 'This works only for a standalone server, and only with backups from nats-server 2.14 or earlier.',
@@ -76,11 +76,11 @@ function extractText(saved: readonly string[], backups: OfflineSight['backups'])
   };
 }
 
-function sourcesOf(saved: readonly string[], backups: OfflineSight['backups']): { stream: string; source: string }[] {
+function sourcesOf(saved: readonly string[], backups: OfflineState['backups']): { stream: string; source: string }[] {
   return saved.map((stream) => ({ stream, source: backups.get(stream)?.directory ?? '' }));
 }
 
-function agesOf(backups: OfflineSight['backups']): string {
+function agesOf(backups: OfflineState['backups']): string {
   const times = [...backups.values()].map(({ takenAt }) => takenAt).sort();
   const [from = '', to = ''] = [times[0], times.at(-1)];
   return from === to ? `Backed up at ${from}.` : `Backed up between ${from} and ${to}.`;

@@ -1,9 +1,9 @@
 import { serverRules } from '../../../nats/api/serverRules';
 import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../recoveryResults';
-import { Turns } from '../../../util/turns';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
 import { isOffline } from '../conditions';
 import { evacuate, namelessServers, regainMajority, removeServer, startServers, updateServer } from './serverSteps';
-import type { RunbookStep, RunbookStepKind, Sight, StepRule } from './step';
+import type { RunbookStep, RunbookStepKind, RunbookState, StepRule } from './step';
 import {
   addServer,
   backUp,
@@ -44,7 +44,7 @@ const rules: readonly StepRule[] = [
 ];
 
 /** Steps that require a meta leader. */
-const needMajority: readonly RunbookStepKind[] = [
+const stepsRequiringQuorum: readonly RunbookStepKind[] = [
   ...(['replaceEmptied', 'redoRestore', 'restore', 'fromMirror', 'keepDisks'] as const),
   ...(['goOnWithRest', 'addServer', 'removePeer'] as const),
 ];
@@ -53,7 +53,7 @@ const needMajority: readonly RunbookStepKind[] = [
  * Statuses of recoverable streams. If such a stream is missing from the account, it was deleted for a restore that has
  * not completed.
  */
-const hasWayBack: readonly StreamRecovery['verdict'][] = ['restoreFromBackup', 'restoreFromMirror', 'behindBackup'];
+const recoverableVerdicts: readonly StreamRecovery['verdict'][] = ['restoreFromBackup', 'restoreFromMirror', 'behindBackup'];
 
 /**
  * Builds the steps that lead from the observed state to a healthy account. The result depends only on the arguments.
@@ -62,30 +62,30 @@ const hasWayBack: readonly StreamRecovery['verdict'][] = ['restoreFromBackup', '
  */
 export async function runbookOf(report: RecoveryReport, before?: Runbook): Promise<Runbook> {
   const memory = before?.memory ?? { named: {}, streams: [] };
-  const sight = look(report, memory);
+  const runbookState = buildRunbookState(report, memory);
   const named: RunbookMemory['named'] = {};
   const steps: RunbookStep[] = [];
-  const turns = new Turns();
+  const turns = new EventLoopYielder();
   for (const rule of rules) {
-    await turns.next();
-    const open = rule.concerns(sight);
+    await turns.yieldIfDue();
+    const open = rule.concerns(runbookState);
     const ever = [...new Set([...(memory.named[rule.kind] ?? []), ...open])];
     named[rule.kind] = ever;
-    await turns.next();
-    const step = stepOf(rule, open, ever, sight);
+    await turns.yieldIfDue();
+    const step = stepOf(rule, open, ever, runbookState);
     if (step !== undefined) steps.push(step);
   }
-  const troubled = [...sight.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
-  return { report, steps: inOrder(steps, sight), memory: { named, streams: troubled } };
+  const troubled = [...runbookState.streams.values()].filter(({ verdict }) => verdict !== 'healthy');
+  return { report, steps: withDependencies(steps, runbookState), memory: { named, streams: troubled } };
 }
 
-function look(report: RecoveryReport, memory: RunbookMemory): Sight {
+function buildRunbookState(report: RecoveryReport, memory: RunbookMemory): RunbookState {
   const { quorumOfMeta: meta, servers } = report;
   const hasMajority = meta?.held !== false;
   const streams = new Map(report.streams.map((stream) => [stream.name, stream]));
   for (const stream of memory.streams) {
     // Streams cannot be listed without a quorum, so an unlisted stream may still exist.
-    if ((!hasMajority || hasWayBack.includes(stream.verdict)) && !streams.has(stream.name))
+    if ((!hasMajority || recoverableVerdicts.includes(stream.verdict)) && !streams.has(stream.name))
       streams.set(stream.name, stream);
   }
   const byVerdict = new Map<StreamRecovery['verdict'], StreamRecovery[]>();
@@ -94,7 +94,7 @@ function look(report: RecoveryReport, memory: RunbookMemory): Sight {
     if (alike === undefined) byVerdict.set(stream.verdict, [stream]);
     else alike.push(stream);
   }
-  const having: Sight['having'] = (...verdicts) => verdicts.flatMap((verdict) => byVerdict.get(verdict) ?? []);
+  const having: RunbookState['having'] = (...verdicts) => verdicts.flatMap((verdict) => byVerdict.get(verdict) ?? []);
   const members = hasMajority ? meta?.peers : undefined;
   const offline = [
     ...servers.filter(({ online }) => !online).map(({ name }) => name),
@@ -108,7 +108,7 @@ function look(report: RecoveryReport, memory: RunbookMemory): Sight {
     having,
     dead: [...new Set(offline)].filter(isCounted).sort(),
     hasMajority,
-    restored: restoredOf(having(...hasWayBack), servers, memory),
+    restored: restoredOf(having(...recoverableVerdicts), servers, memory),
     rules: serverRules(report.serverVersion),
   };
 }
@@ -131,25 +131,25 @@ function restoredOf(
   return [...new Set([...lost.map(({ name }) => name), ...before])];
 }
 
-function stepOf(rule: StepRule, open: string[], ever: readonly string[], sight: Sight): RunbookStep | undefined {
+function stepOf(rule: StepRule, open: string[], ever: readonly string[], runbookState: RunbookState): RunbookStep | undefined {
   const { kind, phase } = rule;
   const isOpen = new Set(open);
-  const settled = ever.filter((name) => !isOpen.has(name)).map((name) => ({ name, as: rule.settled(name, sight) }));
+  const settled = ever.filter((name) => !isOpen.has(name)).map((name) => ({ name, as: rule.settled(name, runbookState) }));
   const [done, underWay] = (['done', 'underWay'] as const).map((state) =>
     settled.filter(({ as }) => as === state).map(({ name }) => name),
   ) as [string[], string[]];
   const common = { kind, phase, after: [], open, underWay, done };
-  if (open.length > 0) return { ...rule.describe(open, sight), ...common, state: 'open' };
-  if (underWay.length > 0) return { text: rule.describe(underWay, sight).text, ...common, state: 'underWay' };
-  return done.length > 0 ? { text: rule.describeDone(done, sight), ...common, state: 'done' } : undefined;
+  if (open.length > 0) return { ...rule.describe(open, runbookState), ...common, state: 'open' };
+  if (underWay.length > 0) return { text: rule.describe(underWay, runbookState).text, ...common, state: 'underWay' };
+  return done.length > 0 ? { text: rule.describeDone(done, runbookState), ...common, state: 'done' } : undefined;
 }
 
 /** Marks each open step that must wait for other steps, and records their numbers. */
-function inOrder(steps: readonly RunbookStep[], sight: Sight): RunbookStep[] {
-  const after = new Map(rules.map(({ kind, after }) => [kind, after?.(sight) ?? []]));
+function withDependencies(steps: readonly RunbookStep[], runbookState: RunbookState): RunbookStep[] {
+  const after = new Map(rules.map(({ kind, after }) => [kind, after?.(runbookState) ?? []]));
   return steps.map((step) => {
     if (step.state !== 'open') return step;
-    const before = [...(after.get(step.kind) ?? []), ...(needMajority.includes(step.kind) ? ['regainMajority'] : [])];
+    const before = [...(after.get(step.kind) ?? []), ...(stepsRequiringQuorum.includes(step.kind) ? ['regainMajority'] : [])];
     const numbers = steps.flatMap(({ kind, state }, index) =>
       before.includes(kind) && state !== 'done' ? [index + 1] : [],
     );

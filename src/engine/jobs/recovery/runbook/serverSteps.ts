@@ -1,20 +1,20 @@
 import { waitingForRemoval } from './streamSteps';
 import { isOffline } from '../conditions';
-import { forNumber, named, type Sight, type StepRule } from './step';
+import { singularOrPlural, named, type RunbookState, type StepRule } from './step';
 
 /** Placeholder for offline servers whose names are unknown. A lost quorum implies that some are offline. */
 export const namelessServers = 'each unresponsive server';
 
-const isOnline = (name: string, { report }: Sight) =>
+const isOnline = (name: string, { report }: RunbookState) =>
   report.servers.some((server) => server.name === name && server.online);
 
-const away = ({ dead, hasMajority }: Sight) => (hasMajority || dead.length > 0 ? [...dead] : [namelessServers]);
+const offlineServers = ({ dead, hasMajority }: RunbookState) => (hasMajority || dead.length > 0 ? [...dead] : [namelessServers]);
 
 export const startServers: StepRule = {
   kind: 'startServers',
   phase: 'first',
-  concerns: away,
-  settled: (name, sight) => (isOnline(name, sight) ? 'done' : undefined),
+  concerns: offlineServers,
+  settled: (name, runbookState) => (isOnline(name, runbookState) ? 'done' : undefined),
   describe: (names, { report: { quorumOfMeta: meta }, hasMajority }) => {
     const online = (meta?.size ?? 0) - names.length;
     const missing = (meta?.needed ?? 0) - online;
@@ -22,26 +22,26 @@ export const startServers: StepRule = {
       missing > 0 && missing < names.length ? ` Starting ${missing} of them is enough to restore quorum.` : '';
     return {
       text:
-        `Start ${named(names, 'servers')} if ${forNumber(names, 'its disk is', 'their disks are')} intact. ` +
+        `Start ${named(names, 'servers')} if ${singularOrPlural(names, 'its disk is', 'their disks are')} intact. ` +
         'Do not remove any server from the cluster yet.',
       why:
         `A server that comes back online still has its streams.${hasMajority ? '' : enough} Once a server is removed, ` +
         'any stream that existed only on it is recreated empty on another server, and the data on the old disk is not reused.',
     };
   },
-  describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'is', 'are')} responding again.`,
+  describeDone: (names) => `${named(names, 'servers')} ${singularOrPlural(names, 'is', 'are')} responding again.`,
 };
 
 export const updateServer: StepRule = {
   kind: 'updateServer',
   phase: 'first',
-  concerns: (sight) => sight.having('needsNewerServer').map(({ name }) => name),
+  concerns: (runbookState) => runbookState.having('needsNewerServer').map(({ name }) => name),
   settled: (name, { streams }) => (streams.get(name)?.verdict === 'healthy' ? 'done' : undefined),
   describe: (names) => ({
     text: `Update the server that keeps ${named(names)} offline.`,
-    why: `No data is lost. The server is too old for the features that ${forNumber(names, 'the stream uses', 'the streams use')}.`,
+    why: `No data is lost. The server is too old for the features that ${singularOrPlural(names, 'the stream uses', 'the streams use')}.`,
   }),
-  describeDone: (names) => `${named(names)} ${forNumber(names, 'is', 'are')} online.`,
+  describeDone: (names) => `${named(names)} ${singularOrPlural(names, 'is', 'are')} online.`,
 };
 
 /** Optional step to evacuate a running server that is also about to fail. */
@@ -67,7 +67,7 @@ export const evacuate: StepRule = {
 export const regainMajority: StepRule = {
   kind: 'regainMajority',
   phase: 'ifGone',
-  concerns: (sight) => (sight.hasMajority ? [] : away(sight)),
+  concerns: (runbookState) => (runbookState.hasMajority ? [] : offlineServers(runbookState)),
   settled: (_, { hasMajority }) => (hasMajority ? 'done' : undefined),
   describe: (names, { rules, streams, report }) => {
     if (rules.rescuesMeta) {
@@ -91,7 +91,7 @@ export const regainMajority: StepRule = {
       text: `Start a new cluster, and restore the account into it.`,
       why:
         'Without a quorum, nothing can be restored, moved, or removed, and this version of nats-server cannot lower the ' +
-        `quorum. Back up any streams that still respond before you stop ${forNumber(names, 'the old server', 'the old servers')}.`,
+        `quorum. Back up any streams that still respond before you stop ${singularOrPlural(names, 'the old server', 'the old servers')}.`,
       ...(saved.length === 0 ? {} : { commands: [{ id: 'restoreStream', targets: saved, elsewhere: true }] }),
     };
   },
@@ -105,25 +105,25 @@ export const removeServer: StepRule = {
   kind: 'removeServer',
   phase: 'ifGone',
   concerns: ({ dead, report }) => (report.clustered ? [...dead] : []),
-  settled: (name, sight) => (sight.dead.includes(name) || isOnline(name, sight) ? undefined : 'done'),
-  describe: (names, sight) => {
-    const waiting = waitingForRemoval(sight);
+  settled: (name, runbookState) => (runbookState.dead.includes(name) || isOnline(name, runbookState) ? undefined : 'done'),
+  describe: (names, runbookState) => {
+    const waiting = waitingForRemoval(runbookState);
     const goOn =
-      `After the removal, ${named(waiting)} ${forNumber(waiting, 'resumes', 'resume')} with the remaining replicas ` +
+      `After the removal, ${named(waiting)} ${singularOrPlural(waiting, 'resumes', 'resume')} with the remaining replicas ` +
       'and may be missing the latest messages.';
     return {
       text: `Remove ${named(names, 'servers')} from the cluster.`,
       why: [
-        `Until then, ${forNumber(names, 'it still counts', 'they still count')} toward the quorum size.`,
+        `Until then, ${singularOrPlural(names, 'it still counts', 'they still count')} toward the quorum size.`,
         ...(waiting.length === 0 ? [] : [goOn]),
-        sight.rules.removedServersReturn
+        runbookState.rules.removedServersReturn
           ? 'Data that exists only on the disk of a removed server is not reused.'
           : 'A removed server can rejoin only under a different name.',
       ].join(' '),
       commands: names.map((server) => ({ id: 'removePeer', targets: [{ server }] })),
     };
   },
-  describeDone: (names) => `${named(names, 'servers')} ${forNumber(names, 'was', 'were')} removed from the cluster.`,
+  describeDone: (names) => `${named(names, 'servers')} ${singularOrPlural(names, 'was', 'were')} removed from the cluster.`,
   after: ({ report }) => [
     ...(['regainMajority', 'restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'] as const),
     // A rescue lasts only a few minutes, which leaves no time to add a server.

@@ -84,7 +84,7 @@ export interface RunbookStep extends RunbookText {
 }
 
 /** Observed state from which the steps are built. */
-export interface Sight {
+export interface RunbookState {
   report: RecoveryReport;
   /** Streams by name, including those that are missing from the account while they await recovery. */
   streams: ReadonlyMap<string, StreamRecovery>;
@@ -103,27 +103,27 @@ export interface StepRule {
   kind: RunbookStepKind;
   phase: RunbookPhase;
   /** Returns the names of the streams or servers that currently need the step. */
-  concerns: (sight: Sight) => string[];
+  concerns: (runbookState: RunbookState) => string[];
   /**
    * Returns the state of a stream or server that needed the step earlier, or undefined if another step now covers it.
    */
-  settled: (name: string, sight: Sight) => 'done' | 'underWay' | undefined;
-  describe: (names: readonly string[], sight: Sight) => RunbookText;
+  settled: (name: string, runbookState: RunbookState) => 'done' | 'underWay' | undefined;
+  describe: (names: readonly string[], runbookState: RunbookState) => RunbookText;
   /** Returns a sentence that describes the completed step. */
-  describeDone: (names: readonly string[], sight: Sight) => string;
+  describeDone: (names: readonly string[], runbookState: RunbookState) => string;
   /** Returns the kinds of steps that must come first. */
-  after?: (sight: Sight) => readonly RunbookStepKind[];
+  after?: (runbookState: RunbookState) => readonly RunbookStepKind[];
 }
 
-const mostNamed = 3;
+const maxListedNames = 3;
 
 /** Formats names as `A`, `A and B` or `12 streams`. */
 export function named(names: readonly string[], what = 'streams'): string {
-  if (names.length > mostNamed) return `${groupDigits(names.length)} ${what}`;
+  if (names.length > maxListedNames) return `${groupDigits(names.length)} ${what}`;
   return joinNames(names);
 }
 
 /** Selects the singular or plural form for the number of items. */
-export function forNumber({ length }: readonly unknown[], one: string, several: string): string {
+export function singularOrPlural({ length }: readonly unknown[], one: string, several: string): string {
   return length === 1 ? one : several;
 }

@@ -1,16 +1,16 @@
 import type { RecoveryVerdict, StreamRecovery } from '../../../recoveryResults';
 import { isOffline } from '../conditions';
-import { forNumber, named, type RunbookCommand, type Sight, type StepRule } from './step';
+import { singularOrPlural, named, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import { typedLine } from './typedLine';
 import { countOf } from '../../../util/countOf';
 
 /** Maximum number of per-stream command lines or commands shown in a step. The rest appear as these are completed. */
-const mostSingle = 5;
+const maxPerStreamCommands = 5;
 
 const namesOf = (streams: readonly StreamRecovery[]) => streams.map(({ name }) => name);
-const withVerdict = (verdict: RecoveryVerdict) => (sight: Sight) => namesOf(sight.having(verdict));
+const withVerdict = (verdict: RecoveryVerdict) => (runbookState: RunbookState) => namesOf(runbookState.having(verdict));
 
-const whenWell: StepRule['settled'] = (name, { streams }) => {
+const whenHealthy: StepRule['settled'] = (name, { streams }) => {
   const verdict = streams.get(name)?.verdict;
   return verdict === 'healthy' ? 'done' : verdict === 'healsByItself' ? 'underWay' : undefined;
 };
@@ -18,17 +18,17 @@ const whenWell: StepRule['settled'] = (name, { streams }) => {
 const whenSaved: StepRule['settled'] = (name, { streams }) =>
   streams.get(name)?.lastVerifiedBackup === undefined ? undefined : 'done';
 
-const isThereAgain = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'is', 'are')} available again.`;
-const isWhole = (names: readonly string[]) =>
-  `${named(names)} ${forNumber(names, 'is', 'are')} fully replicated again.`;
-const isSaved = (names: readonly string[]) => `${named(names)} ${forNumber(names, 'has', 'have')} a verified backup.`;
+const describeAvailable = (names: readonly string[]) => `${named(names)} ${singularOrPlural(names, 'is', 'are')} available again.`;
+const describeReplicated = (names: readonly string[]) =>
+  `${named(names)} ${singularOrPlural(names, 'is', 'are')} fully replicated again.`;
+const describeBackedUp = (names: readonly string[]) => `${named(names)} ${singularOrPlural(names, 'has', 'have')} a verified backup.`;
 
 /**
  * Returns whether a stream with missing replicas is still available, meaning that its quorum is not known to be lost.
  */
 const isDegraded = ({ conditions }: StreamRecovery) => conditions.quorum.state !== 'notMet';
 
-const lacksServers = (sight: Sight) => sight.having('waitsForPeerRemoval', 'noFreeServer');
+const lacksServers = (runbookState: RunbookState) => runbookState.having('waitsForPeerRemoval', 'noFreeServer');
 
 const hasNoFreeServer = ({ conditions }: StreamRecovery) => conditions.freeServer.state === 'notMet';
 
@@ -36,39 +36,39 @@ const hasNoFreeServer = ({ conditions }: StreamRecovery) => conditions.freeServe
  * Returns the streams that have lost their quorum and have no replacement server. Their peer is not removed
  * individually. They resume once the dead server is removed from the cluster.
  */
-export function waitingForRemoval(sight: Sight): string[] {
-  return namesOf(lacksServers(sight).filter((each) => !isDegraded(each) && hasNoFreeServer(each)));
+export function waitingForRemoval(runbookState: RunbookState): string[] {
+  return namesOf(lacksServers(runbookState).filter((each) => !isDegraded(each) && hasNoFreeServer(each)));
 }
 
 export const saveFirst: StepRule = {
   kind: 'saveFirst',
   phase: 'first',
-  concerns: (sight) =>
-    namesOf(lacksServers(sight).filter((each) => isDegraded(each) && each.lastVerifiedBackup === undefined)),
+  concerns: (runbookState) =>
+    namesOf(lacksServers(runbookState).filter((each) => isDegraded(each) && each.lastVerifiedBackup === undefined)),
   settled: whenSaved,
   describe: (names) => ({
     text: `Back up ${named(names)}.`,
     why:
-      `${forNumber(names, 'It has', 'They have')} fewer replicas than before and no verified backup. ` +
+      `${singularOrPlural(names, 'It has', 'They have')} fewer replicas than before and no verified backup. ` +
       'Another failure could cause permanent data loss.',
     commands: [{ id: 'backupStream', targets: names.map((stream) => ({ stream })) }],
   }),
-  describeDone: isSaved,
+  describeDone: describeBackedUp,
 };
 
 export const replaceEmptied: StepRule = {
   kind: 'replaceEmptied',
   phase: 'first',
   concerns: withVerdict('behindBackup'),
-  settled: whenWell,
-  describe: (names, sight) => ({
+  settled: whenHealthy,
+  describe: (names, runbookState) => ({
     text: `Restore ${named(names)} from before the reset, or accept the reset.`,
     why:
-      `${forNumber(names, 'The stream is', 'The streams are')} available but no longer ${forNumber(names, 'holds', 'hold')} the messages that were backed up. ` +
+      `${singularOrPlural(names, 'The stream is', 'The streams are')} available but no longer ${singularOrPlural(names, 'holds', 'hold')} the messages that were backed up. ` +
       'A restore first takes a safety backup of the messages that were published since. Accept the reset if the loss was intended.',
-    commands: [...restoreOf(names, sight), { id: 'acceptReset', targets: names.map((stream) => ({ stream })) }],
+    commands: [...restoreOf(names, runbookState), { id: 'acceptReset', targets: names.map((stream) => ({ stream })) }],
   }),
-  describeDone: (names) => `${named(names)} ${forNumber(names, 'has', 'have')} no unresolved reset.`,
+  describeDone: (names) => `${named(names)} ${singularOrPlural(names, 'has', 'have')} no unresolved reset.`,
 };
 
 /** Step that replaces the leftover of a failed restore from a backup, or deletes it if there is no backup. */
@@ -76,9 +76,9 @@ export const redoRestore: StepRule = {
   kind: 'redoRestore',
   phase: 'first',
   concerns: withVerdict('leftByRestore'),
-  settled: (name, sight) => (sight.streams.has(name) ? whenWell(name, sight) : 'done'),
-  describe: (names, sight) => {
-    const unsaved = find(names, sight.streams).filter((each) => each.lastVerifiedBackup === undefined);
+  settled: (name, runbookState) => (runbookState.streams.has(name) ? whenHealthy(name, runbookState) : 'done'),
+  describe: (names, runbookState) => {
+    const unsaved = find(names, runbookState.streams).filter((each) => each.lastVerifiedBackup === undefined);
     const saved = names.filter((name) => unsaved.every((each) => each.name !== name));
     const cleanUp = namesOf(unsaved);
     const todo = [
@@ -87,9 +87,9 @@ export const redoRestore: StepRule = {
     ];
     return {
       text: todo.join(' '),
-      why: whyRedone(names, sight),
+      why: whyRedone(names, runbookState),
       commands: [
-        ...(saved.length === 0 ? [] : restoreOf(saved, sight)),
+        ...(saved.length === 0 ? [] : restoreOf(saved, runbookState)),
         ...(cleanUp.length === 0
           ? []
           : [{ id: 'cleanUpRestore' as const, targets: cleanUp.map((stream) => ({ stream })) }]),
@@ -103,17 +103,17 @@ export const redoRestore: StepRule = {
  * Explains the step. Only this machine records failed restores, so without such a record the stream may have a
  * different problem.
  */
-function whyRedone(names: readonly string[], { streams }: Sight): string {
+function whyRedone(names: readonly string[], { streams }: RunbookState): string {
   const unsure = namesOf(find(names, streams).filter(({ leftByRestore: left }) => left?.restore === undefined));
   if (unsure.length === 0)
-    return forNumber(
+    return singularOrPlural(
       names,
       'A restore of this stream failed, and its name is still in use.',
       'Restores of these streams failed, and their names are still in use.',
     );
-  const which = unsure.length === names.length ? forNumber(names, 'It', 'They') : named(unsure);
+  const which = unsure.length === names.length ? singularOrPlural(names, 'It', 'They') : named(unsure);
   return (
-    `${which} may have been left by ${forNumber(unsure, 'a failed restore', 'failed restores')}. The symptoms are the ` +
+    `${which} may have been left by ${singularOrPlural(unsure, 'a failed restore', 'failed restores')}. The symptoms are the ` +
     "same if a server cannot open a stream's files, so check the server log before you delete anything."
   );
 }
@@ -122,16 +122,16 @@ export const restore: StepRule = {
   kind: 'restore',
   phase: 'ifGone',
   concerns: withVerdict('restoreFromBackup'),
-  settled: whenWell,
-  describe: (names, sight) => ({
-    text: `Restore ${named(names)} from ${forNumber(names, 'its backup', 'their backups')}.`,
+  settled: whenHealthy,
+  describe: (names, runbookState) => ({
+    text: `Restore ${named(names)} from ${singularOrPlural(names, 'its backup', 'their backups')}.`,
     why: [
-      backupOf(names, sight),
+      backupOf(names, runbookState),
       'The cluster still reserves the name of a lost stream, so the restore deletes the lost stream first.',
     ].join(' '),
-    commands: restoreOf(names, sight),
+    commands: restoreOf(names, runbookState),
   }),
-  describeDone: isThereAgain,
+  describeDone: describeAvailable,
 };
 
 /** Step that recovers streams from other streams that copied their messages. */
@@ -139,7 +139,7 @@ export const fromMirror: StepRule = {
   kind: 'fromMirror',
   phase: 'ifGone',
   concerns: withVerdict('restoreFromMirror'),
-  settled: whenWell,
+  settled: whenHealthy,
   describe: (names, { streams }) => {
     const found = find(names, streams);
     const mirrored = found.filter(({ command }) => command?.id === 'promoteMirror');
@@ -149,57 +149,57 @@ export const fromMirror: StepRule = {
     }));
     const [only] = found;
     return {
-      text: `Recover ${named(names)} from ${forNumber(names, 'its mirror', 'their mirrors')}.`,
+      text: `Recover ${named(names)} from ${singularOrPlural(names, 'its mirror', 'their mirrors')}.`,
       why:
         found.length === 1 && only !== undefined
           ? only.why
           : 'There is no verified backup. A mirror keeps messages that were deleted from its origin and has different consumers.',
-      ...(commands.length === 0 ? {} : { commands: commands.slice(0, mostSingle) }),
+      ...(commands.length === 0 ? {} : { commands: commands.slice(0, maxPerStreamCommands) }),
     };
   },
-  describeDone: isThereAgain,
+  describeDone: describeAvailable,
 };
 
 export const keepDisks: StepRule = {
   kind: 'keepDisks',
   phase: 'ifGone',
   concerns: withVerdict('noWayBack'),
-  settled: (name, sight) => (sight.streams.has(name) ? whenWell(name, sight) : 'done'),
+  settled: (name, runbookState) => (runbookState.streams.has(name) ? whenHealthy(name, runbookState) : 'done'),
   describe: (names, { report }) => ({
     text: `Preserve any remaining disks: they hold the only copy of ${named(names)}.`,
     why:
       'There is no verified backup and no mirror. If the data is permanently lost, delete ' +
-      `${forNumber(names, 'the stream, or it', 'these streams, or they')} will be recreated empty once the server is removed. ` +
+      `${singularOrPlural(names, 'the stream, or it', 'these streams, or they')} will be recreated empty once the server is removed. ` +
       'The NATS CLI may report a timeout because no server replies for the stream, but the stream is still deleted.',
-    typed: names.slice(0, mostSingle).map((name) => typedLine('nats stream rm', name, report.context)),
+    typed: names.slice(0, maxPerStreamCommands).map((name) => typedLine('nats stream rm', name, report.context)),
   }),
   describeDone: (names) =>
-    `${named(names)} ${forNumber(names, 'was', 'were')} deleted or ${forNumber(names, 'is', 'are')} available again.`,
+    `${named(names)} ${singularOrPlural(names, 'was', 'were')} deleted or ${singularOrPlural(names, 'is', 'are')} available again.`,
 };
 
 export const goOnWithRest: StepRule = {
   kind: 'goOnWithRest',
   phase: 'ifGone',
-  concerns: (sight) => namesOf(lacksServers(sight).filter((each) => !isDegraded(each) && !hasNoFreeServer(each))),
-  settled: whenWell,
-  describe: (names, sight) => ({
+  concerns: (runbookState) => namesOf(lacksServers(runbookState).filter((each) => !isDegraded(each) && !hasNoFreeServer(each))),
+  settled: whenHealthy,
+  describe: (names, runbookState) => ({
     text: `Resume ${named(names)} with the remaining replicas.`,
     why:
-      `${forNumber(names, 'It has', 'They have')} no quorum, so nothing can be written. Once the lost peer is removed, ` +
-      `${forNumber(names, 'it resumes', 'they resume')} but may be missing the latest messages.`,
-    commands: removalOf(names, sight),
+      `${singularOrPlural(names, 'It has', 'They have')} no quorum, so nothing can be written. Once the lost peer is removed, ` +
+      `${singularOrPlural(names, 'it resumes', 'they resume')} but may be missing the latest messages.`,
+    commands: removalOf(names, runbookState),
   }),
-  describeDone: isThereAgain,
+  describeDone: describeAvailable,
 };
 
 export const removePeer: StepRule = {
   kind: 'removePeer',
   phase: 'ifGone',
-  concerns: (sight) => namesOf(sight.having('waitsForPeerRemoval').filter(isDegraded)),
-  settled: whenWell,
-  describe: (names, sight) => {
-    const commands = removalOf(names, sight);
-    const found = find(names, sight.streams);
+  concerns: (runbookState) => namesOf(runbookState.having('waitsForPeerRemoval').filter(isDegraded)),
+  settled: whenHealthy,
+  describe: (names, runbookState) => {
+    const commands = removalOf(names, runbookState);
+    const found = find(names, runbookState.streams);
     const gone = new Set<string>();
     for (const { peers } of found) for (const peer of peers) if (isOffline(peer)) gone.add(peer.server);
     const isKnown = found.every(({ conditions }) => conditions.freeServer.state === 'met');
@@ -209,18 +209,18 @@ export const removePeer: StepRule = {
       commands,
     };
   },
-  describeDone: isWhole,
+  describeDone: describeReplicated,
 };
 
 export const addServer: StepRule = {
   kind: 'addServer',
   phase: 'ifGone',
-  concerns: (sight) => namesOf(sight.having('noFreeServer').filter(isDegraded)),
+  concerns: (runbookState) => namesOf(runbookState.having('noFreeServer').filter(isDegraded)),
   settled: (name, { streams }) => (streams.has(name) ? 'done' : undefined),
   describe: (names) => ({
     text: 'Add a server to the cluster, under a new name.',
     why:
-      `${named(names)} ${forNumber(names, 'is', 'are')} running on the remaining replicas, ` +
+      `${named(names)} ${singularOrPlural(names, 'is', 'are')} running on the remaining replicas, ` +
       'and no other server can host the missing replica.',
   }),
   describeDone: (names) => `The replicas of ${named(names)} can be placed again.`,
@@ -237,7 +237,7 @@ export const compare: StepRule = {
       ...(streams.get(name)?.mirrors ?? []),
       ...(streams.get(name)?.sourcedBy ?? []),
     ]);
-    const reading = `${named(readers)} ${forNumber(readers, 'reads', 'read')} from a restored stream`;
+    const reading = `${named(readers)} ${singularOrPlural(readers, 'reads', 'read')} from a restored stream`;
     return {
       text: "Compare the server's configuration with the configuration files.",
       why:
@@ -254,22 +254,22 @@ export const compare: StepRule = {
 export const backUp: StepRule = {
   kind: 'backUp',
   phase: 'afterwards',
-  concerns: (sight) => namesOf(sight.having('healthy').filter((each) => each.lastVerifiedBackup === undefined)),
+  concerns: (runbookState) => namesOf(runbookState.having('healthy').filter((each) => each.lastVerifiedBackup === undefined)),
   settled: whenSaved,
   describe: (names) => ({
     text: `Back up ${named(names)}.`,
-    why: `${forNumber(names, 'It has', 'They have')} no verified backup.`,
+    why: `${singularOrPlural(names, 'It has', 'They have')} no verified backup.`,
     commands: [{ id: 'backupStream', targets: names.map((stream) => ({ stream })) }],
   }),
-  describeDone: isSaved,
+  describeDone: describeBackedUp,
 };
 
 /** Looks up streams by name in the map, because there may be thousands. */
-function find(names: readonly string[], streams: Sight['streams']): StreamRecovery[] {
+function find(names: readonly string[], streams: RunbookState['streams']): StreamRecovery[] {
   return names.map((name) => streams.get(name)).filter((stream) => stream !== undefined);
 }
 
-function restoreOf(names: readonly string[], { streams }: Sight): RunbookCommand[] {
+function restoreOf(names: readonly string[], { streams }: RunbookState): RunbookCommand[] {
   const targets: { stream: string; source: string }[] = [];
   for (const { name: stream, lastVerifiedBackup: backup } of find(names, streams)) {
     if (backup !== undefined) targets.push({ stream, source: backup.directory });
@@ -288,7 +288,7 @@ const chooseSystem: RunbookCommand = { id: 'chooseSystemContext', targets: [{}] 
  * Returns one command for each peer to remove. If the removal is not known to be safe, returns the command that selects
  * a system context instead.
  */
-function removalOf(names: readonly string[], { streams, rules }: Sight): RunbookCommand[] {
+function removalOf(names: readonly string[], { streams, rules }: RunbookState): RunbookCommand[] {
   const found = find(names, streams);
   const isUnsure = found.some(({ conditions }) => conditions.freeServer.state === 'notKnown');
   if (isUnsure && !rules.refusedRemovalKeepsPeer) return [chooseSystem];
@@ -303,7 +303,7 @@ function removalOf(names: readonly string[], { streams, rules }: Sight): Runbook
   return [...byServer.values()].map((targets) => ({ id: 'removePeer', targets }));
 }
 
-function backupOf(names: readonly string[], { streams }: Sight): string {
+function backupOf(names: readonly string[], { streams }: RunbookState): string {
   let [messages, from, to] = [0, '', ''];
   for (const { lastVerifiedBackup: backup } of find(names, streams)) {
     if (backup === undefined) continue;

@@ -1,5 +1,5 @@
 /** Matches words that every shell treats as literal text. */
-const plain = /^[\w.][\w.:@%+=/-]*$/;
+const shellSafeWord = /^[\w.][\w.:@%+=/-]*$/;
 
 /**
  * Builds a command line that is safe to paste into a terminal. Stream names come from servers, so an unsafe name is
@@ -9,6 +9,6 @@ const plain = /^[\w.][\w.:@%+=/-]*$/;
  * @param name Stream name, or an empty string if the command takes none.
  */
 export function typedLine(command: string, name: string, context: string): string {
-  const words = [command, ...(plain.test(name) ? [name] : [])];
-  return [...words, `--context ${plain.test(context) ? context : '<CONTEXT>'}`].join(' ');
+  const words = [command, ...(shellSafeWord.test(name) ? [name] : [])];
+  return [...words, `--context ${shellSafeWord.test(context) ? context : '<CONTEXT>'}`].join(' ');
 }

@@ -5,7 +5,7 @@ import type { StreamConfig, StreamInfo } from '../../../model';
 import { serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { findAssignedStream } from '../../run/findAssignedStream';
-import { leaderless } from '../../run/unanswered';
+import { leaderlessStreamError } from '../../run/streamAvailability';
 import { acceptsPublishes, copiedMessageWarnings, unpausedWarning } from './intakeWarnings';
 
 /**
@@ -62,7 +62,7 @@ const unavailableCodes = new Set<number | undefined>([serverCodes.noMetaLeader, 
  * @returns Whether the stream was paused.
  */
 export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pausedSubject: string): Promise<boolean> {
-  const config = (await findLedStream(api, original.name))?.config;
+  const config = (await findStreamWithLeader(api, original.name))?.config;
   if (config?.subjects?.includes(pausedSubject) !== true) return false;
   const added = config.subjects.filter((subject) => subject !== pausedSubject);
   const subjects = [...new Set([...(original.subjects ?? []), ...added])];
@@ -75,9 +75,9 @@ export async function resumeIntake(api: JetStreamApi, original: StreamConfig, pa
  *
  * @throws BackupError `timeout` if the stream has no leader, because a replica's reply may be outdated.
  */
-export async function findLedStream(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
+export async function findStreamWithLeader(api: JetStreamApi, stream: string): Promise<StreamInfo | undefined> {
   const info = await findAssignedStream(api, stream);
-  const noLeader = info && leaderless(info);
+  const noLeader = info && leaderlessStreamError(info);
   if (noLeader !== undefined) throw noLeader;
   return info;
 }

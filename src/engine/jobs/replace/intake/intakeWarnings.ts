@@ -1,7 +1,7 @@
 import { createPausedSubject, isPaused, pausedStreamError } from '../../../config/names/pausedSubject';
 import { toBackupError } from '../../../errors';
 import type { StreamConfig } from '../../../model';
-import { refusalOf, serverCodes } from '../../../nats/api/apiRequest';
+import { requestRejection, serverCodes } from '../../../nats/api/apiRequest';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { unusedName } from '../../../nats/connection/readOnly';
 
@@ -59,7 +59,7 @@ async function probePause(api: JetStreamApi, config: StreamConfig): Promise<{ co
   const body = { ...config, name: unusedName(), subjects: [createPausedSubject()] };
   const what = `Checking whether stream ${config.name} can be updated`;
   try {
-    const refusal = await refusalOf(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
+    const refusal = await requestRejection(api.connection, ['STREAM', 'UPDATE', config.name], what, body);
     return refusal?.code === serverCodes.streamMismatch ? undefined : refusal;
   } catch (thrown) {
     const error = toBackupError(thrown);

@@ -1,7 +1,7 @@
 import { relative, resolve } from 'node:path';
 import { BackupError } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
-import { heldNameProblem } from '../../../util/heldName';
+import { existingNameProblem } from '../../../util/existingName';
 import { isObject } from '../../../util/isObject';
 import { isInside } from '../../../util/isInside';
 import { stringifyJson } from '../../../util/json/losslessJson';
@@ -86,7 +86,7 @@ function isRecord(json: JsonObject): boolean {
     json['format'] === format &&
     hasStrings(json, 'context', 'startedAt') &&
     typeof stream === 'string' &&
-    heldNameProblem(stream) === undefined &&
+    existingNameProblem(stream) === undefined &&
     hasStrings(server, 'apiPrefix', 'serverId') &&
     isStrings(server['addresses']) &&
     Array.isArray(server['created']) &&

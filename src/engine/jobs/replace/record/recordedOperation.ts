@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { setFolderName } from '../../../backupSet/layout/layout';
 import { withFileErrors } from '../../../disk/fileError';
 import { claimFolder, type Heartbeat } from '../../../disk/owner';
-import { flush, makePrivateFolder, writePrivateFile } from '../../../disk/privateFile';
+import { flush, createPrivateFolder, writePrivateFile } from '../../../disk/privateFile';
 import { replaceFile } from '../../../disk/replaceFile';
 import { serializeRecord, type OperationRecord } from './operationRecord';
 
@@ -37,7 +37,7 @@ export class RecordedOperation {
     const now = new Date();
     const folder = join(location, operationsFolderName, `${setFolderName(now)}-${randomBytes(4).toString('hex')}`);
     const record = { ...details, startedAt: now.toISOString(), isDeleted: false, isInterrupted: false };
-    await makePrivateFolder(folder);
+    await createPrivateFolder(folder);
     const operation = new RecordedOperation(location, folder, await claimFolder(folder), record);
     try {
       await writePrivateFile(join(folder, '.gitignore'), '*\n');

@@ -1,6 +1,6 @@
 import type { ArchiveSummary, StreamState } from '../../../model';
-import { forgetsSequences, removedOnesIn } from '../../run/announced';
-import type { Removal } from './limitRemovals';
+import { hasLostLastSequence, countRemovedMessages } from '../../run/announcedState';
+import type { LimitRemoval } from './limitRemovals';
 import { countOf } from '../../../util/countOf';
 
 /**
@@ -12,18 +12,18 @@ import { countOf } from '../../../util/countOf';
 export function announcedWarnings(
   summary: ArchiveSummary,
   announced: StreamState,
-  removals: readonly Removal[],
+  removals: readonly LimitRemoval[],
 ): string[] {
   const removed = removals.reduce((most, { messages }) => Math.max(most, messages), 0);
-  const back = removedOnesIn(summary, announced) - removed;
+  const reappearing = countRemovedMessages(summary, announced) - removed;
   return [
-    ...(back <= 0
+    ...(reappearing <= 0
       ? []
       : [
-          `${countOf(back, 'message')} removed before the backup will reappear, because the original server did not ` +
+          `${countOf(reappearing, 'message')} removed before the backup will reappear, because the original server did not ` +
             `record which messages were removed.`,
         ]),
-    ...(forgetsSequences(summary, announced)
+    ...(hasLostLastSequence(summary, announced)
       ? [
           `The stream was at sequence ${announced.lastSeq} but will continue after ${summary.lastSeq}, because the original ` +
             `server did not save the sequences of messages that had no consumer interest.`,

@@ -7,7 +7,7 @@ import { countOf } from '../../../util/countOf';
  * Maximum number of deleted sequences that a server may have to track in memory. For this many, 2.15.2 needs 10 minutes
  * and 3 GiB.
  */
-const mostLeftOut = 2 ** 34;
+const maxMissingSequences = 2 ** 34;
 
 /**
  * Checks that the server can read the archive completely and correctly, given its version and the stream's storage
@@ -16,33 +16,33 @@ const mostLeftOut = 2 ** 34;
  * @throws BackupError `notSupported`
  */
 export function checkArchive(config: StreamConfig, summary: ArchiveSummary, rules: ServerRules): void {
-  const refuse = (text: string) => new BackupError('notSupported', `Stream ${config.name}: ${text}`);
+  const createRejection = (text: string) => new BackupError('notSupported', `Stream ${config.name}: ${text}`);
   if (summary.format === 'v2' && !rules.readsArchiveV2) {
-    throw refuse(
+    throw createRejection(
       `nats-server ${rules.version} cannot read the archive, which was created by version 2.15 or later. Restore it to 2.15 or later.`,
     );
   }
   if (summary.hasTombstones && !rules.readsTombstones) {
-    throw refuse(
+    throw createRejection(
       `restoring it would corrupt its sequences. The archive contains deletion markers, introduced in 2.10, that ` +
         `nats-server ${rules.version} reads as messages. Restore it to 2.10 or later.`,
     );
   }
   if (summary.hasGaps === true && !rules.readsGaps) {
-    throw refuse(
+    throw createRejection(
       `the archive has gaps where the original server removed deleted messages, and nats-server ` +
         `${rules.version} cannot read the messages after such a gap. Restore it to 2.9.21 or later.`,
     );
   }
   if (summary.format === 'v1' && config.storage === 'memory' && summary.messages > 0) {
-    throw refuse(
+    throw createRejection(
       'restoring this archive to memory storage would produce an empty stream. Restore it with storage "file".',
     );
   }
-  const leftOut = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;
-  if (config.storage === 'memory' && summary.messages > 0 && leftOut > mostLeftOut) {
-    throw refuse(
-      `it has gaps totaling ${countOf(leftOut, 'sequence')} after its first message. With memory storage, the server ` +
+  const missingSequences = Number(summary.lastSeq - summary.firstSeq) + 1 - summary.messages;
+  if (config.storage === 'memory' && summary.messages > 0 && missingSequences > maxMissingSequences) {
+    throw createRejection(
+      `it has gaps totaling ${countOf(missingSequences, 'sequence')} after its first message. With memory storage, the server ` +
         'tracks each one and would be blocked for hours. Restore it with storage "file".',
     );
   }
@@ -60,11 +60,11 @@ export function checkIndex(
 ): string[] {
   if (rules.streamIndexVersion > 0) return [];
   const { messages, index } = summary;
-  const room = limit > 0 ? Math.max(0, Number(limit) - messages) : Infinity;
-  const back = Math.min(index?.hides ?? 0, room);
-  if (back === 0) return [];
+  const capacity = limit > 0 ? Math.max(0, Number(limit) - messages) : Infinity;
+  const reappearing = Math.min(index?.hides ?? 0, capacity);
+  if (reappearing === 0) return [];
   return [
-    `Up to ${countOf(back, 'message')} removed by limits will reappear in addition to the ${messages} in the backup, because ` +
+    `Up to ${countOf(reappearing, 'message')} removed by limits will reappear in addition to the ${messages} in the backup, because ` +
       `nats-server ${rules.version} cannot read which messages were removed. To prevent this, restore to 2.10 or later.`,
   ];
 }

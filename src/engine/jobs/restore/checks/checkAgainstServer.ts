@@ -36,12 +36,12 @@ export async function checkAgainstServer(
   checkSubjects(config, server.streams);
   checkQuota(stream, server);
   checkMessages(stream, server);
-  const doubts = await checkConfiguration(stream, server);
+  const configWarnings = await checkConfiguration(stream, server);
   if (summary.messages > 0) checkAge(config, state, server.now);
   const limited = { summary, sent: config, now: server.now.getTime(), rules: server.rules };
   const trimming = removalWarnings(limited);
   const warnings = [
-    ...doubts,
+    ...configWarnings,
     ...checkPlacement(config, server),
     ...deliveriesToStreams(config, consumers, server),
     ...checkMessageIds(config, summary, server),

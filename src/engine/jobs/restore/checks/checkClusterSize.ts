@@ -13,7 +13,7 @@ import { countOf } from '../../../util/countOf';
  */
 export function checkClusterSize(
   { name, num_replicas: replicas = 1, placement }: StreamConfig,
-  { server: { advertisedUrls, clusterName }, answersItself }: JetStreamApi,
+  { server: { advertisedUrls, clusterName }, isHandledLocally: answersItself }: JetStreamApi,
   streams: readonly StreamInfo[],
 ): BackupError | undefined {
   if (advertisedUrls === undefined || !answersItself || replicas <= advertisedUrls) return undefined;

@@ -8,12 +8,12 @@ import { countOf } from '../../../util/countOf';
  * @param streams The configurations of the existing streams.
  */
 export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasByPlacement {
-  const most = new Map<string, number>();
+  const maxReplicas = new Map<string, number>();
   for (const config of streams) {
-    const where = whereOf(config);
-    most.set(where, Math.max(most.get(where) ?? 0, config.num_replicas ?? 1));
+    const where = describeStreamPlacement(config);
+    maxReplicas.set(where, Math.max(maxReplicas.get(where) ?? 0, config.num_replicas ?? 1));
   }
-  return most;
+  return maxReplicas;
 }
 
 /**
@@ -21,7 +21,7 @@ export function replicasByPlacement(streams: readonly StreamConfig[]): ReplicasB
  * whether a cluster has enough matching servers.
  */
 export function checkPlacement(config: StreamConfig, { clustered, placements }: TargetServer): string[] {
-  const where = whereOf(config);
+  const where = describeStreamPlacement(config);
   const replicas = config.num_replicas ?? 1;
   if (!clustered || where === '' || (placements.get(where) ?? 0) >= replicas) return [];
   return [
@@ -34,7 +34,7 @@ export function checkPlacement(config: StreamConfig, { clustered, placements }: 
  * Describes a stream's placement, such as " in cluster east with tags ssd". Returns an empty string if placement is
  * unrestricted.
  */
-export function whereOf({ placement }: StreamConfig): string {
+export function describeStreamPlacement({ placement }: StreamConfig): string {
   const { cluster = '', tags } = placement ?? {};
   const tagged = [...(tags ?? [])].sort().join(', ');
   return `${cluster === '' ? '' : ` in cluster ${cluster}`}${tagged === '' ? '' : ` with tags ${tagged}`}`;

@@ -15,21 +15,21 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
   if (account.tiers !== undefined) return;
   const { name, storage } = stream.config;
   const needed = storedBytes(stream);
-  const [what, code, most, used, own] =
+  const [what, code, maxBytes, used, own] =
     storage === 'memory'
       ? (['memory', 10028, account.limits.maxMemory, account.memory + planned.memory, needed.memory] as const)
       : (['file storage', 10047, account.limits.maxStorage, account.storage + planned.file, needed.file] as const);
-  const refuse = (text: string) => new BackupError('serverError', `Stream ${name} ${text}`, { serverCode: code });
-  const limit = Number(most);
+  const createRejection = (text: string) => new BackupError('serverError', `Stream ${name} ${text}`, { serverCode: code });
+  const limit = Number(maxBytes);
   if (limit < 0) return;
-  if (limit === 0) throw refuse(`needs ${what}, and the account has no ${what}. Raise its limit.`);
+  if (limit === 0) throw createRejection(`needs ${what}, and the account has no ${what}. Raise its limit.`);
   if (used + own > limit) {
     const of = `the account uses ${formatBytes(used)} of ${formatBytes(limit)}`;
-    throw refuse(`needs ${formatBytes(own)} of ${what}; ${of}. Free space or raise the limit.`);
+    throw createRejection(`needs ${formatBytes(own)} of ${what}; ${of}. Free space or raise the limit.`);
   }
-  const reserved = reservedBeside(stream, server);
+  const reserved = reservedDuringRestore(stream, server);
   if (reserved + own <= limit) return;
-  throw refuse(
+  throw createRejection(
     `needs ${formatBytes(own)} of ${what} during the restore, in addition to the ${formatBytes(reserved)} that ` +
       `streams reserve with max_bytes. The account limit is ${formatBytes(limit)}. Lower max_bytes, or raise the limit.`,
   );
@@ -39,7 +39,7 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
  * Returns the reserved bytes that count against the account's limit during the restore, in addition to the restored
  * messages.
  */
-function reservedBeside({ config, summary }: StreamToRestore, { rules, streams }: TargetServer): number {
+function reservedDuringRestore({ config, summary }: StreamToRestore, { rules, streams }: TargetServer): number {
   const inMemory = config.storage === 'memory';
   const others = streams.reservedWithout(config.name).filter((each) => each.inMemory === inMemory);
   const reserved = others.reduce((sum, { bytes, replicas }) => sum + Number(bytes * replicas), 0);

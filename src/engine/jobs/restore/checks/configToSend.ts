@@ -1,14 +1,14 @@
-import { knownToServer } from '../../../config/fields/serverFields';
+import { dropUnsupportedFields } from '../../../config/fields/serverFields';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
-import { usualConsumersReached } from '../../../config/verdict/consumers/consumerStream';
+import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
 import type { ArchiveSummary, StreamConfig } from '../../../model';
-import { withholdRepublish } from '../../configuration/plan/commandChecks';
+import { removeUnsafeRepublish } from '../../configuration/plan/commandChecks';
 import { withOverrides, type RestoreOverrides } from '../../configuration/plan/overrides';
 import type { TargetServer } from './targetServer';
 import { groupDigits } from '../../../util/groupDigits';
 
 /** A `max_consumers` value that no stream reaches in practice. */
-const asManyConsumersAsWanted = 1_000_000;
+const effectivelyUnlimitedConsumers = 1_000_000;
 
 /**
  * Returns the configuration to send: the backup's configuration with the overrides applied, minus the fields that this
@@ -20,21 +20,21 @@ export function configToSend(
   overrides: RestoreOverrides,
   server: Pick<TargetServer, 'rules' | 'apiPrefix' | 'clustered' | 'account' | 'streams'>,
 ): { config: StreamConfig; warnings: string[] } {
-  const wanted = withoutServerMetadata(withOverrides(config, overrides));
+  const requested = withoutServerMetadata(withOverrides(config, overrides));
   // If `first_seq` is above the first message of a V1 archive, the server reports success but restores an empty stream.
-  if (wanted.first_seq !== undefined && summary.messages > 0 && BigInt(wanted.first_seq) > summary.firstSeq) {
-    delete wanted.first_seq;
+  if (requested.first_seq !== undefined && summary.messages > 0 && BigInt(requested.first_seq) > summary.firstSeq) {
+    delete requested.first_seq;
   }
   const { version } = server.rules;
-  const withheld = withholdRepublish(wanted, server.apiPrefix);
-  const { config: known, dropped } = knownToServer(wanted, version);
+  const withheld = removeUnsafeRepublish(requested, server.apiPrefix);
+  const { config: known, dropped } = dropUnsupportedFields(requested, version);
   const warnings =
     dropped.length === 0
       ? []
       : [
           `The stream is restored without settings that nats-server ${version} does not support: ${dropped.join(', ')}.`,
         ];
-  return { config: known, warnings: [...withheld, ...warnings, ...makeRoomForConsumers(known, summary, server)] };
+  return { config: known, warnings: [...withheld, ...warnings, ...raiseConsumerLimit(known, summary, server)] };
 }
 
 /**
@@ -42,16 +42,16 @@ export function configToSend(
  * server (2.15+) allows 1,000 consumers on a stream that has no limit, and clients cannot see whether that default was
  * raised. The stream's own limit takes precedence.
  */
-function makeRoomForConsumers(
+function raiseConsumerLimit(
   known: StreamConfig,
   { consumers }: ArchiveSummary,
   server: Pick<TargetServer, 'rules' | 'clustered' | 'account' | 'streams'>,
 ): string[] {
-  const judged = { ...server, version: server.rules.version, stream: known };
-  if (server.clustered || usualConsumersReached(judged, 0, consumers.length - 1) === undefined) return [];
-  known['max_consumers'] = asManyConsumersAsWanted;
+  const validationContext = { ...server, version: server.rules.version, stream: known };
+  if (server.clustered || defaultConsumerLimitWarning(validationContext, 0, consumers.length - 1) === undefined) return [];
+  known['max_consumers'] = effectivelyUnlimitedConsumers;
   return [
-    `The stream is restored with max_consumers ${groupDigits(asManyConsumersAsWanted)}, because it has ` +
+    `The stream is restored with max_consumers ${groupDigits(effectivelyUnlimitedConsumers)}, because it has ` +
       `${groupDigits(consumers.length)} consumers. By default, the server allows only 1,000 on a stream without that setting.`,
   ];
 }

@@ -7,7 +7,7 @@ import { groupDigits } from '../../../util/groupDigits';
 type Limit = 'max_msgs' | 'max_bytes' | 'max_age' | 'max_msgs_per_subject';
 
 /** The messages that one limit removes from a stream during its restore or soon afterward. */
-export interface Removal {
+export interface LimitRemoval {
   field: Limit;
   /** Description of the limit, such as `max_msgs is 10`. */
   cause: string;
@@ -29,12 +29,12 @@ export interface LimitedArchive {
  * Returns how many messages each configured limit removes, including limits that remove none. Every limit except
  * `max_msgs_per_subject` removes the oldest messages, so their combined effect is the largest of their counts.
  */
-export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive): Removal[] {
+export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive): LimitRemoval[] {
   const { messages, bytes, spread } = summary;
   const parts = spread?.parts ?? [];
-  const single = parts.length === messages && parts.reduce((sum, part) => sum + part.bytes, 0) === bytes;
+  const hasOnePartPerMessage = parts.length === messages && parts.reduce((sum, part) => sum + part.bytes, 0) === bytes;
   const keepsAll = sent.discard === 'new' && rules.discardNewKeepsAll;
-  const removals: Removal[] = [];
+  const removals: LimitRemoval[] = [];
   const add = (field: Limit, count: (limit: number) => number, exact: boolean) => {
     const limit = limitOf(sent[field]);
     if (limit === Infinity) return;
@@ -47,11 +47,11 @@ export function removalsByLimits({ summary, sent, now, rules }: LimitedArchive):
     // Memory storage counts fewer bytes per message, so the count is not exact there.
     add(
       'max_bytes',
-      (limit) => (bytes <= limit ? 0 : messages - keptBy(limit, parts)),
-      single && sent.storage !== 'memory',
+      (limit) => (bytes <= limit ? 0 : messages - countNewestThatFit(limit, parts)),
+      hasOnePartPerMessage && sent.storage !== 'memory',
     );
   }
-  add('max_age', (limit) => olderThan(now - limit / 1e6, parts), single);
+  add('max_age', (limit) => countOlderThan(now - limit / 1e6, parts), hasOnePartPerMessage);
   const { messages: above, exact } = spread?.abovePerSubject ?? { messages: 0, exact: false };
   add('max_msgs_per_subject', () => above, exact);
   return removals;
@@ -68,10 +68,10 @@ export function removalWarnings(archive: LimitedArchive): string[] {
   });
 }
 
-/** Returns how many of the newest messages fit into `room` bytes. A part counts only if it fits entirely. */
-function keptBy(room: number, parts: readonly MessagePart[]): number {
+/** Returns how many of the newest messages fit into `maxBytes` bytes. A part counts only if it fits entirely. */
+function countNewestThatFit(maxBytes: number, parts: readonly MessagePart[]): number {
   let kept = 0;
-  let left = room;
+  let left = maxBytes;
   for (const part of parts.toReversed()) {
     left -= part.bytes;
     if (left < 0) break;
@@ -81,7 +81,7 @@ function keptBy(room: number, parts: readonly MessagePart[]): number {
 }
 
 /** Counts the messages up to and including the last part that contains a message from `time` or earlier. */
-function olderThan(time: number, parts: readonly MessagePart[]): number {
+function countOlderThan(time: number, parts: readonly MessagePart[]): number {
   const last = parts.findLastIndex(({ oldest }) => oldest <= time);
   return parts.slice(0, last + 1).reduce((sum, { messages }) => sum + messages, 0);
 }

@@ -1,7 +1,7 @@
 import { integer } from '../../../config/verdict/server/normalForm';
 import { BackupError } from '../../../errors';
 import { formatBytes } from '../../../util/formatBytes';
-import { whyNotRestorable } from '../../run/notRestorable';
+import { findNotRestorableReason } from '../../run/notRestorable';
 import type { StreamToRestore, TargetServer } from './targetServer';
 
 /**
@@ -13,19 +13,19 @@ import type { StreamToRestore, TargetServer } from './targetServer';
 export function checkMessages({ config, summary }: StreamToRestore, { maxPayload }: TargetServer): void {
   const { format, largest } = summary;
   if (format !== 'v2') return;
-  const refuse = (text: string, option?: string) =>
+  const createRejection = (text: string, option?: string) =>
     new BackupError('notSupported', `Stream ${config.name}: ${text}`, option === undefined ? {} : { option });
-  const why = whyNotRestorable(summary);
-  if (why !== undefined) throw refuse(why);
+  const why = findNotRestorableReason(summary);
+  if (why !== undefined) throw createRejection(why);
   if (largest === undefined) return;
   const size = `message ${largest.seq} is ${formatBytes(largest.size)} (${largest.size} bytes)`;
-  const ofStream = integer(config, 'max_msg_size');
-  if (ofStream > 0n && BigInt(largest.size) > ofStream) {
+  const maxMessageSize = integer(config, 'max_msg_size');
+  if (maxMessageSize > 0n && BigInt(largest.size) > maxMessageSize) {
     const next = `Restore it with a max_msg_size of ${largest.size} or more.`;
-    throw refuse(`${size}, but the stream's max_msg_size is ${ofStream}. ${next}`, 'config');
+    throw createRejection(`${size}, but the stream's max_msg_size is ${maxMessageSize}. ${next}`, 'config');
   }
   if (maxPayload !== undefined && largest.size > maxPayload) {
     const next = `Set max_payload to ${largest.size} or more in the server's configuration.`;
-    throw refuse(`${size}, but the server accepts at most ${maxPayload} bytes (max_payload). ${next}`);
+    throw createRejection(`${size}, but the server accepts at most ${maxPayload} bytes (max_payload). ${next}`);
   }
 }

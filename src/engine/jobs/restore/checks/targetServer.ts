@@ -1,7 +1,7 @@
 import type { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import type { AccountInfo, ArchiveSummary, ConsumerSnapshot, StreamConfig, StreamState } from '../../../model';
 import type { ServerRules } from '../../../nats/api/serverRules';
-import type { ServerAnswers } from '../../configuration/plan/askAbout';
+import type { ServerValidations } from '../../configuration/plan/validateOnServer';
 
 /**
  * Highest replica count of any stream, keyed by placement description. At least that many servers match the placement.
@@ -47,7 +47,7 @@ export interface TargetServer {
   /** Highest replica count per placement among the existing streams. */
   placements: ReplicasByPlacement;
   /** The server's validation replies for the configurations to be sent. */
-  answers: ServerAnswers;
+  answers: ServerValidations;
   /** Storage that the preceding streams of the plan will use. */
   planned: StoredBytes;
   /** Current time on this machine. The server's time is unknown until it has restored a stream. */

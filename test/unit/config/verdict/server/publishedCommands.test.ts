@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { commandOfConsumer, commandOfStream } from '../../../../../src/engine/config/verdict/server/publishedCommands';
+import { findConsumerCommand, findStreamCommand } from '../../../../../src/engine/config/verdict/server/publishedCommands';
 import type { JsonObject } from '../../../../../src/engine/model';
 
 const victim = '$JS.API.STREAM.DELETE.VICTIM';
 
 describe('detection of commands that a configuration would publish', () => {
   const found = (config: JsonObject, apiPrefix = '$JS.API') => {
-    const command = commandOfStream({ name: 'S', subjects: ['orders.>'], ...config }, apiPrefix);
+    const command = findStreamCommand({ name: 'S', subjects: ['orders.>'], ...config }, apiPrefix);
     return command && [command.field, command.subject, ...(command.byMessages ? ['by messages'] : [])];
   };
   const republish = (dest: string, src = '>') => ({ republish: { src, dest } });
@@ -21,7 +21,7 @@ describe('detection of commands that a configuration would publish', () => {
     assert.deepEqual(found({ mirror: { name: 'O', ...transform } }), ['subject_transforms.dest', victim]);
     assert.deepEqual(found(external('api')), ['external.api', victim]);
     assert.deepEqual(found(external('deliver')), ['external.deliver', victim]);
-    assert.equal(commandOfConsumer({ deliver_subject: victim }, '$JS.API')?.subject, victim);
+    assert.equal(findConsumerCommand({ deliver_subject: victim }, '$JS.API')?.subject, victim);
   });
 
   it('finds commands that use wildcards, mapping functions, domains, acknowledgments, API prefixes or case variants of a key', () => {
@@ -32,7 +32,7 @@ describe('detection of commands that a configuration would publish', () => {
     assert.ok(found(republish('$JS.ACK.V.C.1.1.1.1.0')));
     assert.ok(found(republish('theirs.STREAM.DELETE.V'), 'theirs'));
     assert.ok(found({ Republiſh: { DEST: victim } }));
-    assert.ok(commandOfConsumer({ Deliver_Subject: victim }, '$JS.API'));
+    assert.ok(findConsumerCommand({ Deliver_Subject: victim }, '$JS.API'));
   });
 
   it('flags a republish that publishes commands only for certain incoming messages', () => {
@@ -49,7 +49,7 @@ describe('detection of commands that a configuration would publish', () => {
     assert.equal(found({ ...sources({ external }), ...republish('copy.>') }), undefined);
     assert.equal(found(republish('>')), undefined);
     assert.equal(found(republish('{{wildcard(1)}}.orders', 'orders.*')), undefined);
-    assert.equal(commandOfConsumer({ durable_name: 'C' }, '$JS.API'), undefined);
-    assert.equal(commandOfConsumer({ deliver_subject: 'orders.new' }, '$JS.API'), undefined);
+    assert.equal(findConsumerCommand({ durable_name: 'C' }, '$JS.API'), undefined);
+    assert.equal(findConsumerCommand({ deliver_subject: 'orders.new' }, '$JS.API'), undefined);
   });
 });

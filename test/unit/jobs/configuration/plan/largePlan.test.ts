@@ -4,7 +4,7 @@ import { AccountStreams } from '../../../../../src/engine/config/verdict/server/
 import { compareSides } from '../../../../../src/engine/jobs/configuration/compare/comparison';
 import { Planner } from '../../../../../src/engine/jobs/configuration/plan/planner';
 import type { StreamConfig, StreamInfo } from '../../../../../src/engine/model';
-import { neverLong } from '../../../../support/vscode/threadLoad';
+import { assertNonBlocking } from '../../../../support/vscode/threadLoad';
 
 const never = new AbortController().signal;
 const streams = 5000;
@@ -44,7 +44,7 @@ describe(`a plan of ${streams} streams`, () => {
       [[], 'create'],
       [live, 'update'],
     ] as const) {
-      const planned = await neverLong(action, () => planner([...present]).planAll(sources, true, never));
+      const planned = await assertNonBlocking(action, () => planner([...present]).planAll(sources, true, never));
       assert.equal(planned.filter(({ change }) => change.action === action).length, streams);
     }
   });
@@ -52,7 +52,7 @@ describe(`a plan of ${streams} streams`, () => {
   it('is compared without blocking the event loop', async () => {
     const right = live.map((info) => ({ kind: 'stream' as const, stream: info.config.name, config: info.config }));
     const states = { same: 'same', differs: 'differs', onlyLeft: 'left', onlyRight: 'right' };
-    const pairs = await neverLong('comparing', () => compareSides(sources, right, states, server));
+    const pairs = await assertNonBlocking('comparing', () => compareSides(sources, right, states, server));
     assert.ok(pairs.every(({ compared }) => compared.state === 'differs'));
   });
 

@@ -1,0 +1,30 @@
+import { BackupError, ContextStore, isBackupError, resolveContext, type ConnectionSettings } from '../engine';
+import type { Invocation } from './readArguments';
+
+/**
+ * Returns the name of the context to use, chosen in the same order as the NATS CLI does.
+ *
+ * @throws BackupError `invalidOption`, `fileAccess`
+ */
+export async function resolveContextName({ context }: Invocation): Promise<string> {
+  const name = context ?? (process.env['NATS_CONTEXT'] || (await new ContextStore().selected()));
+  if (name !== undefined) return name;
+  throw new BackupError('invalidOption', 'No context is selected. Specify one with --context or NATS_CONTEXT.');
+}
+
+/**
+ * Resolves the chosen context to settings for read-only connections.
+ *
+ * @throws BackupError if the context cannot be used.
+ */
+export async function resolveReadOnlySettings(invocation: Invocation, signal: AbortSignal): Promise<ConnectionSettings> {
+  const name = await resolveContextName(invocation);
+  const file = await new ContextStore().read(name);
+  const { allowPrograms } = invocation;
+  try {
+    return { ...(await resolveContext(name, file, { allowPrograms, signal })), readOnly: true };
+  } catch (error) {
+    if (!isBackupError(error) || error.option !== 'allowPrograms') throw error;
+    throw new BackupError('invalidOption', `${error.message} To allow it, pass --allow-programs.`, { cause: error });
+  }
+}

@@ -1,0 +1,82 @@
+import type { ArchiveSummary, FilePlace, ReplacedFile } from '../model';
+import { inSlices, S2Decoder } from './s2/s2Stream';
+import { s2Header, storedS2Chunk } from './s2/writeS2';
+import { IndexDowngrader } from './v1/indexDowngrader';
+
+/** Describes the changes that a restore makes to the saved archive while sending it. */
+export interface ArchiveAdjustments extends Pick<ArchiveSummary, 'index' | 'ahead'> {
+  /** Whether push consumers get their inactive deliver subject; see `redirected`. */
+  redirectsConsumers?: true;
+}
+
+/** A file in the archive that is rewritten as it streams through. Its size does not change. */
+interface ChangedFile {
+  place: FilePlace;
+  /** Changes the file's next bytes in place. */
+  write(bytes: Uint8Array): void;
+}
+
+/**
+ * Adapts a V1 archive for the target server. Converts `index.db` to the version that the server supports (see
+ * {@link IndexDowngrader}), and replaces the state of consumers that are ahead of the stream. Chunks from the first changed
+ * file to the last are stored uncompressed; all other chunks pass through unchanged. Holds only one or two chunks in
+ * memory, regardless of the size of the archive or the files.
+ *
+ * @param indexVersion Newest index version that the server supports, or 0 if it does not use `index.db`.
+ * @throws BackupError `archiveDamaged`, and any error from `chunks`.
+ */
+export async function* adaptArchiveForServer(
+  chunks: AsyncIterable<Uint8Array>,
+  stream: string,
+  { index, ahead = [] }: ArchiveAdjustments,
+  indexVersion: number,
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const files: ChangedFile[] = ahead.map(createFileReplacement);
+  // Servers before 2.10 do not use `index.db` at all. The restore plan reports the consequences.
+  if (index !== undefined && indexVersion > 0 && index.version > indexVersion) {
+    const older = new IndexDowngrader(index.size, index.version, indexVersion, stream);
+    files.push({ place: index, write: (bytes) => older.write(bytes) });
+  }
+  yield* files.length === 0 ? chunks : rewriteFiles(chunks, files);
+}
+
+function createFileReplacement({ bytes: content, ...place }: ReplacedFile): ChangedFile {
+  let written = 0;
+  const write = (bytes: Uint8Array) => {
+    bytes.fill(0).set(content.subarray(written, written + bytes.length));
+    written += bytes.length;
+  };
+  return { place, write };
+}
+
+async function* rewriteFiles(
+  chunks: AsyncIterable<Uint8Array>,
+  files: readonly ChangedFile[],
+): AsyncGenerator<Uint8Array, void, undefined> {
+  const first = files.reduce((earliest, { place }) => (place.begin < earliest.begin ? place : earliest), files[0]!.place);
+  const last = files.reduce((maxEnd, { place }) => Math.max(maxEnd, place.end), 0);
+  const stored: Uint8Array[] = [];
+  let plainBytes = first.from;
+  const decoder = new S2Decoder((plain) => {
+    const part = (at: number) => Math.max(0, Math.min(plain.length, at - plainBytes));
+    for (const file of files) {
+      const [begin, end] = [part(file.place.at), part(file.place.at + file.place.size)];
+      if (begin < end) file.write(plain.subarray(begin, end));
+    }
+    plainBytes += plain.length;
+    stored.push(storedS2Chunk(plain));
+  });
+  decoder.write(s2Header);
+  let position = 0;
+  for await (const chunk of chunks) {
+    const part = (at: number) => Math.max(0, Math.min(chunk.length, at - position));
+    const [begin, end] = [part(first.begin), part(last)];
+    position += chunk.length;
+    if (begin > 0) yield chunk.subarray(0, begin);
+    for (const slice of inSlices(chunk.subarray(begin, end))) {
+      decoder.write(slice);
+      yield* stored.splice(0);
+    }
+    if (end < chunk.length) yield chunk.subarray(end);
+  }
+}

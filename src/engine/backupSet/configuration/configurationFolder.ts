@@ -1,0 +1,105 @@
+import { lstat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { canonicalConsumerConfig, canonicalStreamConfig, isSameText } from '../../config/text/canonicalJson';
+import { parseConfiguration } from '../../config/text/parseConfiguration';
+import { BackupError } from '../../errors';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import { withFileErrors } from '../../disk/fileError';
+import { configFolder } from '../layout/layout';
+import {
+  assignConsumerNames,
+  assignStreamNames,
+  consumerFileName,
+  contextFolderName,
+  streamFileName,
+} from '../layout/names';
+import { maxConfigurationBytes } from './readConfigurationFile';
+import { createPrivateFolder } from '../../disk/privateFile';
+import { ifExists, readSmallFile } from '../../disk/readJson';
+import { replaceFile } from '../../disk/replaceFile';
+
+/** Returns the folder for a context's version-controlled configuration: `<backupFolder>/<context>/config`. */
+export function configurationFolderOf(backupFolder: string, context: string): string {
+  return join(backupFolder, contextFolderName(context), configFolder);
+}
+
+/** Name and contents of one file in a configuration folder. */
+export interface ConfigurationFile {
+  name: string;
+  text: string;
+}
+
+/**
+ * Generates the names and contents of a stream's files: the stream file first, then its consumer files. File names
+ * depend on all streams in the account.
+ */
+export class ConfigurationFiles {
+  /** File name component for each stream, keyed by stream name. */
+  readonly names: ReadonlyMap<string, string>;
+
+  /** @param streams Names of all streams in the account, including those that will not be written. */
+  constructor(streams: Iterable<string>) {
+    this.names = assignStreamNames(streams);
+  }
+
+  /**
+   * Yields the files one at a time so that the caller can yield to the event loop. A stream can have thousands of
+   * consumers.
+   */
+  *of(config: StreamConfig, consumers: readonly ConsumerConfig[]): Generator<ConfigurationFile, void> {
+    const part = this.names.get(config.name);
+    if (part === undefined) throw new BackupError('internal', `Stream ${config.name} has no file name.`);
+    const byName = new Map(consumers.map((consumer) => [consumer.durable_name ?? consumer.name ?? '', consumer]));
+    const parts = assignConsumerNames(byName.keys());
+    yield { name: streamFileName(part), text: canonicalStreamConfig(config) };
+    for (const [name, consumer] of byName) {
+      yield { name: consumerFileName(part, parts.get(name) ?? name), text: canonicalConsumerConfig(consumer) };
+    }
+  }
+}
+
+/**
+ * Updates one file in a configuration folder. Never overwrites a file that is not a configuration or that belongs to a
+ * different stream or consumer.
+ *
+ * @param saveOriginal Called with the previous contents before the file is overwritten.
+ * @returns True if the file was written, false if it was already up to date.
+ * @throws BackupError `notABackup` if an unrelated file has this name; `diskFull`, `fileAccess`
+ */
+export async function updateConfigurationFile(
+  folder: string,
+  { name, text }: ConfigurationFile,
+  saveOriginal?: (name: string, text: string) => Promise<void>,
+): Promise<boolean> {
+  const path = join(folder, name);
+  const existingText = await readExistingText(path);
+  if (existingText !== undefined) {
+    if (isSameText(existingText, text)) return false;
+    assertSameEntity(path, existingText, text);
+    await saveOriginal?.(name, existingText);
+  }
+  await createPrivateFolder(folder);
+  await replaceFile(path, text);
+  return true;
+}
+
+const remedy = 'Move it elsewhere, or choose another folder.';
+
+async function readExistingText(path: string): Promise<string | undefined> {
+  const found = await withFileErrors('read the file', path, () => ifExists(lstat(path)));
+  if (found === undefined) return undefined;
+  if (found.isFile() && found.size <= maxConfigurationBytes) {
+    return (await readSmallFile(path, maxConfigurationBytes)).toString();
+  }
+  const what = found.isFile() ? 'too large to be a configuration file' : 'not a regular file';
+  throw new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${remedy}`);
+}
+
+function assertSameEntity(path: string, existingText: string, text: string): void {
+  const [theirs, ours] = [parseConfiguration(existingText, path), parseConfiguration(text, path)];
+  const notOverwrittenError = (what: string) =>
+    new BackupError('notABackup', `Cannot overwrite ${path} because it is ${what}. ${remedy}`);
+  if (theirs.form !== 'plain') throw notOverwrittenError('a backup in an older format');
+  if (theirs.kind === ours.kind && theirs.name === ours.name) return;
+  throw notOverwrittenError(`the configuration of ${theirs.kind} ${theirs.name}`);
+}

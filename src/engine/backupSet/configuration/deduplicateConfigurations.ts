@@ -1,0 +1,77 @@
+import { dirname } from 'node:path';
+import { ConfigurationError } from '../../config/text/configurationError';
+import { differencesOf } from '../../config/fields/differences';
+import { entityKey } from '../../config/names/entityKey';
+import type { ConfigurationProblem, SourceConfiguration } from './configurationSource';
+import type { FoundConfiguration } from './collectedConfigurations';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
+
+/**
+ * Selects one configuration per stream and consumer, sorted by stream name with each stream before its consumers. A
+ * standalone configuration file takes precedence over a manifest or the metadata next to an archive. Two such files are
+ * ambiguous unless they are in different folders and have the same configuration. If they are ambiguous, neither is
+ * used and the reported problem names both. Yields to the event loop periodically.
+ *
+ * @param among Use `sources` if the configurations come from separate sources that the user selected. Standalone files
+ * then have no precedence.
+ */
+export async function deduplicateConfigurations(
+  found: readonly FoundConfiguration[],
+  among: 'files' | 'sources' = 'files',
+): Promise<{
+  configurations: SourceConfiguration[];
+  problems: ConfigurationProblem[];
+}> {
+  const groups = new Map<string, FoundConfiguration[]>();
+  const turns = new EventLoopYielder();
+  for (const each of found) {
+    await turns.yieldIfDue();
+    const key = entityKey(each);
+    const group = groups.get(key);
+    if (group === undefined) groups.set(key, [each]);
+    else group.push(each);
+  }
+  const configurations: SourceConfiguration[] = [];
+  const problems: ConfigurationProblem[] = [];
+  for (const key of [...groups.keys()].sort()) {
+    await turns.yieldIfDue();
+    const all = groups.get(key) ?? [];
+    const files = all.filter(({ form }) => among === 'files' && isStandaloneFile(form));
+    const [first, ...others] = files.length > 0 ? files : all;
+    if (first === undefined) continue;
+    const other = others.find((each) => !isSame(first, each));
+    if (other === undefined) configurations.push(withoutLine(first));
+    else problems.push(duplicateProblem(first, other, others.length - 1));
+  }
+  return { configurations, problems };
+}
+
+/** Returns whether this form is a standalone configuration file. */
+export function isStandaloneFile(form: SourceConfiguration['form']): boolean {
+  return form === 'plain' || form === 'envelope';
+}
+
+function isSame(a: FoundConfiguration, b: FoundConfiguration): boolean {
+  const apart = dirname(a.file) !== dirname(b.file) || a.file === b.file;
+  return apart && differencesOf(a.config, b.config).length === 0;
+}
+
+function duplicateProblem(first: FoundConfiguration, { file, line }: FoundConfiguration, more: number): ConfigurationProblem {
+  const what =
+    first.kind === 'stream' ? `stream ${first.stream}` : `consumer ${first.consumer} of stream ${first.stream}`;
+  const rest = more === 0 ? '' : ` (and ${more} more)`;
+  const text =
+    `defines ${what}, which is also defined in ${first.file}${rest}. ` +
+    `Keep only the file you want, or select only its folder.`;
+  return {
+    file,
+    ...(line === undefined ? {} : { line }),
+    error: new ConfigurationError('notABackup', file, text, line),
+  };
+}
+
+function withoutLine(found: FoundConfiguration): SourceConfiguration {
+  const configuration = { ...found };
+  delete configuration.line;
+  return configuration;
+}

@@ -1,0 +1,54 @@
+import { stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve, sep } from 'node:path';
+import { canWriteBelow } from '../../disk/canWriteBelow';
+import { configFolder, undoFolderName } from '../layout/layout';
+import { contextFolderName } from '../layout/names';
+import { undoFolderOf } from './saveConfigurations';
+
+/** A workspace folder and its backup folder. Both paths are absolute. */
+export interface BackupRoot {
+  path: string;
+  backupFolder: string;
+}
+
+/**
+ * Finds the folder in which to save a context's configurations before a change. Prefers a location next to the source
+ * files, then the backup folder of the workspace folder that contains them, then one that already has backups of the
+ * context.
+ *
+ * @param sources Absolute paths of the change's sources. Empty if the change does not come from a file.
+ * @returns Undefined if no location is writable.
+ */
+export async function findUndoFolder(
+  context: string,
+  sources: readonly string[],
+  roots: readonly BackupRoot[],
+): Promise<string | undefined> {
+  const containsSource = ({ path }: BackupRoot) => sources.some((source) => resolve(source).startsWith(path + sep));
+  const known = roots.map(async (root) =>
+    stat(dirname(undoFolderOf(root.backupFolder, context))).then(
+      () => [root],
+      () => [],
+    ),
+  );
+  const orderedRoots = [...roots.filter(containsSource), ...(await Promise.all(known)).flat(), ...roots];
+  const places = [
+    ...sources.flatMap((source) => findUndoFolderNear(source, context) ?? []),
+    ...orderedRoots.map(({ backupFolder }) => undoFolderOf(backupFolder, context)),
+  ];
+  for (const place of new Set(places)) if (await canWriteBelow(place)) return place;
+  return undefined;
+}
+
+/**
+ * Returns the undo folder in the context's folder, if the source is inside that context's configuration folder,
+ * timestamped backup sets or undo folder.
+ */
+function findUndoFolderNear(source: string, context: string): string | undefined {
+  const parent = dirname(source);
+  if (parent === source) return undefined;
+  const isInContextFolder = basename(parent) === contextFolderName(context) && contextSubfolderPattern.test(basename(source));
+  return isInContextFolder ? join(parent, undoFolderName) : findUndoFolderNear(parent, context);
+}
+
+const contextSubfolderPattern = new RegExp(`^(${configFolder}|${undoFolderName}|\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ)$`);

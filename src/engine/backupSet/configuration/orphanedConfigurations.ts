@@ -1,0 +1,113 @@
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { canonicalConsumerConfig, canonicalStreamConfig, isSameText } from '../../config/text/canonicalJson';
+import { parseConfiguration } from '../../config/text/parseConfiguration';
+import type { GoneFile } from '../../configurationResults';
+import { inParallel } from '../../util/inParallel';
+import { withFileErrors } from '../../disk/fileError';
+import { sha256Of } from '../../disk/privateFile';
+import { configurationNamesIn } from '../layout/listFolder';
+import { assignStreamNames, isConsumerPart, isStreamFileName, partsOfFileName } from '../layout/names';
+import { maxConfigurationBytes } from './readConfigurationFile';
+import { readSmallFile } from '../../disk/readJson';
+
+const maxConcurrentReads = 16;
+
+/** Names of the streams and consumers on the server, used to find files of deleted ones. */
+export interface LiveNames {
+  streams: ReadonlySet<string>;
+  /** Durable consumer names by stream. The consumers of a stream that is not in this map are unknown. */
+  consumers: ReadonlyMap<string, ReadonlySet<string>>;
+}
+
+/** An orphaned file, with the deleted stream or consumer that it configures. */
+export interface OrphanedConfiguration extends GoneFile {
+  stream: string;
+  consumer?: string;
+}
+
+/** A file in the configuration folder, identified by its contents. */
+interface InspectedFile extends GoneFile {
+  stream?: string;
+  consumer?: string;
+  /** Whether the file contains the canonical text of its configuration. */
+  canonical: boolean;
+}
+
+/**
+ * Finds the files in a configuration folder whose stream or consumer no longer exists. Only files with the canonical
+ * text and the expected name are included. Any other file is assumed to belong to the user.
+ *
+ * @param only Streams to check. Default: all streams.
+ * @returns The files, sorted by name.
+ * @throws BackupError `fileAccess`
+ */
+export async function findOrphanedConfigurations(
+  folder: string,
+  live: LiveNames,
+  only?: ReadonlySet<string>,
+): Promise<OrphanedConfiguration[]> {
+  const names = await configurationNamesIn(folder);
+  const files = await inParallel(names, maxConcurrentReads, (name) => inspectFile(folder, name));
+  const byPart = new Map([...assignStreamNames(live.streams)].map(([stream, part]) => [part, stream]));
+  for (const { name, stream } of files) {
+    const part = partsOfFileName(name)?.stream;
+    if (stream !== undefined && part !== undefined) byPart.set(part, stream);
+  }
+  const gone = files.flatMap(({ name, sha256, stream, consumer, canonical }): OrphanedConfiguration[] => {
+    const parts = partsOfFileName(name);
+    if (!canonical || parts === undefined) return [];
+    const owner = stream ?? byPart.get(parts.stream);
+    if (owner === undefined || (only !== undefined && !only.has(owner))) return [];
+    const file = { name, sha256, stream: owner };
+    if (consumer === undefined) return !live.streams.has(owner) && isStreamFileName(name, owner) ? [file] : [];
+    const isGone = !live.streams.has(owner) || live.consumers.get(owner)?.has(consumer) === false;
+    const hasOwnName = parts.consumer !== undefined && isConsumerPart(parts.consumer, consumer);
+    return isGone && hasOwnName ? [{ ...file, consumer }] : [];
+  });
+  return gone.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * Removes the files found by {@link findOrphanedConfigurations} that the user or a script has confirmed. A file is removed only
+ * if its contents have not changed since the confirmation.
+ *
+ * @param saveOriginal Called with the contents before the file is removed.
+ * @returns The names of the removed files.
+ * @throws BackupError `diskFull`, `fileAccess`
+ */
+export async function removeConfirmedOrphans(
+  folder: string,
+  gone: readonly GoneFile[],
+  confirmed: readonly GoneFile[],
+  saveOriginal: (name: string, text: string) => Promise<void>,
+): Promise<string[]> {
+  const hashes = new Map(confirmed.map(({ name, sha256 }) => [name, sha256]));
+  const removed: string[] = [];
+  for (const { name, sha256 } of gone) {
+    if (hashes.get(name) !== sha256) continue;
+    const path = join(folder, name);
+    const bytes = await withFileErrors('read the file', path, () => readSmallFile(path, maxConfigurationBytes));
+    if (sha256Of(bytes) !== sha256) continue;
+    await saveOriginal(name, bytes.toString());
+    await withFileErrors('remove the file', path, () => rm(path, { force: true }));
+    removed.push(name);
+  }
+  return removed;
+}
+
+async function inspectFile(folder: string, name: string): Promise<InspectedFile> {
+  const path = join(folder, name);
+  try {
+    const bytes = await readSmallFile(path, maxConfigurationBytes);
+    const [text, sha256] = [bytes.toString(), sha256Of(bytes)];
+    const parsed = parseConfiguration(text, path);
+    if (parsed.kind === 'stream') {
+      return { name, sha256, stream: parsed.name, canonical: isSameText(text, canonicalStreamConfig(parsed.config)) };
+    }
+    return { name, sha256, consumer: parsed.name, canonical: isSameText(text, canonicalConsumerConfig(parsed.config)) };
+  } catch {
+    // An unreadable or invalid file is treated as the user's file.
+    return { name, sha256: '', canonical: false };
+  }
+}

@@ -1,0 +1,73 @@
+import { basename } from 'node:path';
+import { ConfigurationError } from '../../config/text/configurationError';
+import { parseConfiguration, type ParsedConfiguration } from '../../config/text/parseConfiguration';
+import { toBackupError } from '../../errors';
+import { formatBytes } from '../../util/formatBytes';
+import { assertInside } from '../../disk/assertInside';
+import type { ConfigurationProblem } from './configurationSource';
+import { withFileErrors } from '../../disk/fileError';
+import { isConfigurationName } from '../layout/layout';
+import { streamFileName } from '../layout/names';
+import { sha256Of } from '../../disk/privateFile';
+import { readSmallFile, statRegularFile } from '../../disk/readJson';
+
+/** Maximum size of a configuration file. A larger file is not a configuration. */
+export const maxConfigurationBytes = 1024 * 1024;
+
+/** Result of reading a file: the parsed configuration or a problem. */
+export type ReadConfiguration = { file: string } & (
+  { parsed: ParsedConfiguration; sha256: string } | { problem: ConfigurationProblem }
+);
+
+/**
+ * Reads one configuration file. If `inside` is given, the file must not be a symlink that points outside that folder.
+ */
+export async function readConfigurationFile(file: string, inside?: string): Promise<ReadConfiguration> {
+  try {
+    if (inside !== undefined) await assertInside(inside, file);
+    const { size } = await withFileErrors('read the file', file, () => statRegularFile(file));
+    if (size > maxConfigurationBytes) {
+      const what =
+        `is ${formatBytes(size)}, which exceeds the ${formatBytes(maxConfigurationBytes)} limit for a ` +
+        `configuration file. Move it out of this folder.`;
+      throw new ConfigurationError('limitExceeded', file, what);
+    }
+    const bytes = await readSmallFile(file, maxConfigurationBytes);
+    const parsed = parseConfiguration(decode(bytes, file), file);
+    assertIntendedAsStream(file, parsed);
+    return { file, parsed, sha256: sha256Of(bytes) };
+  } catch (error) {
+    return { file, problem: problemOf(file, error) };
+  }
+}
+
+/**
+ * Throws if the file may be unrelated JSON. Many JSON files have a name and a description, which is enough to create a
+ * stream, so in that case the file name must identify it as a configuration.
+ */
+function assertIntendedAsStream(file: string, parsed: ParsedConfiguration): void {
+  if (parsed.kind !== 'stream' || parsed.uncertain !== true || isConfigurationName(basename(file))) return;
+  const what =
+    `has no stream-specific fields. If it is a stream configuration, add "subjects" or ` +
+    `rename the file to ${streamFileName(basename(file, '.json'))}.`;
+  throw new ConfigurationError('notABackup', file, what, parsed.line);
+}
+
+export function problemOf(file: string, thrown: unknown): ConfigurationProblem {
+  const error = toBackupError(thrown);
+  const line = error instanceof ConfigurationError ? error.line : undefined;
+  return { file, ...(line === undefined ? {} : { line }), error };
+}
+
+/** Decodes UTF-8. The decoder strips the byte order mark that Windows editors add. */
+function decode(bytes: Buffer, file: string): string {
+  const start = bytes.toString('hex', 0, 2);
+  if (start === 'fffe' || start === 'feff') {
+    throw new ConfigurationError('notABackup', file, 'is encoded as UTF-16. Save it as UTF-8.', 1);
+  }
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch {
+    throw new ConfigurationError('notABackup', file, 'is not valid UTF-8. Save it as UTF-8, or export it again.');
+  }
+}

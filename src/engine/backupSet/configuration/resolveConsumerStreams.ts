@@ -1,0 +1,127 @@
+import { basename, dirname } from 'node:path';
+import type { ConfigurationProblem } from './configurationSource';
+import { ConfigurationError } from '../../config/text/configurationError';
+import type { FoundConfiguration } from './collectedConfigurations';
+import { isSetFolderName, undoFolderName } from '../layout/layout';
+import { isConsumerPart, isStreamFileName, partsOfFileName, streamOfPart } from '../layout/names';
+import type { ReadConfiguration } from './readConfigurationFile';
+import { existingNameProblem } from '../../util/existingName';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
+
+type Parsed = Extract<ReadConfiguration, { parsed: unknown }>;
+
+const separator = '_consumer_';
+
+/**
+ * Determines the stream of each configuration in one folder. A file's contents decide what it configures, but a plain
+ * consumer file does not name its stream, so the stream file with the same name prefix is used. If a file's name does
+ * not match its contents, the contents win and a warning is added. Yields to the event loop periodically.
+ *
+ * @param siblings Stream files that are read only to resolve the streams of consumers.
+ */
+export async function resolveConsumerStreams(
+  read: readonly ReadConfiguration[],
+  siblings: readonly ReadConfiguration[] = [],
+): Promise<{ found: FoundConfiguration[]; problems: ConfigurationProblem[] }> {
+  const problems = read.flatMap((each) => ('problem' in each ? [each.problem] : []));
+  const parsed = read.filter((each): each is Parsed => 'parsed' in each);
+  const streams = new Map<string, string | undefined>();
+  const turns = new EventLoopYielder();
+  for (const each of [...siblings, ...read]) {
+    await turns.yieldIfDue();
+    if ('problem' in each) streams.set(stem(each.file), undefined);
+    else if (each.parsed.kind === 'stream') streams.set(stem(each.file), each.parsed.name);
+  }
+  const found: FoundConfiguration[] = [];
+  for (const each of parsed) {
+    await turns.yieldIfDue();
+    const named = resolveStream(each, streams);
+    if ('problem' in named) problems.push(named.problem);
+    else found.push(named);
+  }
+  return { found, problems };
+}
+
+function resolveStream(
+  read: Parsed,
+  streams: ReadonlyMap<string, string | undefined>,
+): FoundConfiguration | { problem: ConfigurationProblem } {
+  const { file, parsed, sha256 } = read;
+  const { form, line } = parsed;
+  const at = line === undefined ? {} : { line };
+  const base = { file, form, ...(form === 'plain' ? { sha256 } : {}), ...at };
+  if (parsed.kind === 'stream') {
+    const { name: stream, config } = parsed;
+    return { ...base, ...toWarnings(checkStreamFileName(read)), kind: 'stream', stream, config };
+  }
+  const { name: consumer, config } = parsed;
+  const prefix = parsed.stream === undefined ? prefixOf(file, consumer, streams) : undefined;
+  const stream = parsed.stream ?? (prefix === undefined ? streamOfUndoFile(file, consumer) : streams.get(prefix));
+  if (stream === undefined) return { problem: { file, ...at, error: missingStreamError(file, consumer, prefix, line) } };
+  const isMisnamed = prefix !== undefined && !isConsumerPart(partAfter(prefix, file), consumer);
+  return { ...base, ...toWarnings(isMisnamed ? nameMismatchWarning(read) : undefined), kind: 'consumer', stream, consumer, config };
+}
+
+/**
+ * Returns the stream specified by the name of a consumer file in an undo folder. Commit 066f190 saved overwritten
+ * consumer files there without their stream file. In other folders, the file name is not reliable enough for this.
+ */
+function streamOfUndoFile(file: string, consumer: string): string | undefined {
+  const folder = dirname(file);
+  if (!isSetFolderName(basename(folder)) || basename(dirname(folder)) !== undoFolderName) return undefined;
+  const parts = partsOfFileName(basename(file));
+  if (parts?.consumer === undefined || !isConsumerPart(parts.consumer, consumer)) return undefined;
+  const stream = streamOfPart(parts.stream);
+  return stream !== undefined && existingNameProblem(stream) === undefined ? stream : undefined;
+}
+
+/**
+ * Returns the stream prefix of a consumer file name. In names written by this extension, the first `_consumer_` is the
+ * separator. Tools that do not escape names can also have it inside the stream name.
+ */
+function prefixOf(file: string, consumer: string, streams: ReadonlyMap<string, unknown>): string | undefined {
+  const name = stem(file);
+  const prefixes = [...name.matchAll(/_(?=consumer_)/g)].map(({ index }) => name.slice(0, index));
+  const known = prefixes.filter((prefix) => streams.has(prefix));
+  const fits = (prefix: string) => isConsumerPart(partAfter(prefix, file), consumer);
+  return known.find(fits) ?? known[0];
+}
+
+function partAfter(prefix: string, file: string): string {
+  return stem(file).slice(prefix.length + separator.length);
+}
+
+function missingStreamError(file: string, consumer: string, prefix: string | undefined, line?: number): ConfigurationError {
+  const why =
+    prefix === undefined
+      ? `its folder has no stream file such as ${stem(file).split(separator)[0] ?? ''}.json`
+      : `the stream file ${prefix}.json cannot be used`;
+  const what =
+    `defines consumer ${JSON.stringify(consumer)}, but its stream is unknown: ${why}. ` +
+    `Add a valid stream file to the same folder.`;
+  return new ConfigurationError('notABackup', file, what, line);
+}
+
+function checkStreamFileName(read: Parsed): string | undefined {
+  const { file, parsed } = read;
+  const own = basename(file);
+  if (parsed.form === 'backupJson' || !own.startsWith('stream_') || isStreamFileName(own, parsed.name))
+    return undefined;
+  return nameMismatchWarning(read);
+}
+
+function nameMismatchWarning({ file, parsed: { kind, name, line } }: Parsed): string {
+  const where = line === undefined ? '' : `, line ${line},`;
+  return (
+    `${file}${where} defines ${kind} ${name}, which does not match the file name. ` +
+    `Check that this is the ${kind} you intended.`
+  );
+}
+
+function toWarnings(warning: string | undefined): { warnings?: string[] } {
+  return warning === undefined ? {} : { warnings: [warning] };
+}
+
+function stem(file: string): string {
+  return basename(file, '.json');
+}

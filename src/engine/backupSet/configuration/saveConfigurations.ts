@@ -1,0 +1,46 @@
+import { join } from 'node:path';
+import type { ConsumerConfig, StreamConfig } from '../../model';
+import { ConfigurationFiles, updateConfigurationFile } from './configurationFolder';
+import { setFolderName, undoFolderName } from '../layout/layout';
+import { contextFolderName } from '../layout/names';
+import { createPrivateFolder, writePrivateFile } from '../../disk/privateFile';
+
+/**
+ * Returns the folder in which a context's configurations are saved before a change: `<backupFolder>/<context>/undo`.
+ */
+export function undoFolderOf(backupFolder: string, context: string): string {
+  return join(backupFolder, contextFolderName(context), undoFolderName);
+}
+
+/**
+ * Saves the configurations from before a change in a new folder named after the current time.
+ *
+ * @param saved.consumers Consumers by stream name. Each stream must be in `saved.streams`.
+ * @returns The absolute path of the new folder.
+ * @throws BackupError `diskFull`, `fileAccess`
+ */
+export async function saveConfigurations(
+  undoFolder: string,
+  saved: { streams: StreamConfig[]; consumers: ReadonlyMap<string, ConsumerConfig[]> },
+  now = new Date(),
+): Promise<string> {
+  const folder = await createUndoFolder(undoFolder, setFolderName(now));
+  const files = new ConfigurationFiles(saved.streams.map(({ name }) => name));
+  for (const config of saved.streams) {
+    for (const file of files.of(config, saved.consumers.get(config.name) ?? [])) {
+      await updateConfigurationFile(folder, file);
+    }
+  }
+  return folder;
+}
+
+/** Creates the folder for one change. Appends `-2`, `-3` and so on if several changes happen in the same second. */
+export async function createUndoFolder(undoFolder: string, name: string): Promise<string> {
+  // Undo data is only useful locally, so exclude it from git.
+  if ((await createPrivateFolder(undoFolder)) !== undefined)
+    await writePrivateFile(join(undoFolder, '.gitignore'), '*\n');
+  for (let number = 1; ; number += 1) {
+    const folder = join(undoFolder, number === 1 ? name : `${name}-${number}`);
+    if ((await createPrivateFolder(folder)) !== undefined) return folder;
+  }
+}

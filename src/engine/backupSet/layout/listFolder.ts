@@ -1,0 +1,104 @@
+import { opendir, stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { toBackupError, type BackupError } from '../../errors';
+import type { ArchiveFormat } from '../../model';
+import { errorNumber, withFileErrors } from '../../disk/fileError';
+import { inParallel } from '../../util/inParallel';
+import { archiveNames, backupJsonName, isConfigurationName, manifestName } from './layout';
+import { ifExists } from '../../disk/readJson';
+
+/** The entries of a folder, classified by name without reading any file. */
+export interface FolderListing {
+  path: string;
+  hasManifest: boolean;
+  hasBackupJson: boolean;
+  /** Archive formats according to the file names only. A V2 archive may be named `stream.tar.s2`. */
+  archives: ArchiveFormat[];
+  files: string[];
+  folders: string[];
+  /** Symbolic links to folders; dangling links and link loops are in `files`. */
+  linkedFolders: string[];
+}
+
+/** A folder's listing, or the error that prevented it. */
+export type FolderListingResult = FolderListing | { path: string; problem: BackupError };
+
+const maxConcurrentFolders = 16;
+
+/**
+ * Lists the given subfolders in order. A subfolder that has since been deleted is omitted, and one that is inaccessible
+ * is returned with its error. Neither affects the others.
+ *
+ * @param before Called with each subfolder's path before it is listed. An error that it throws ends the search.
+ */
+export async function listSubfolders(
+  folder: string,
+  names: readonly string[],
+  before?: (path: string) => void,
+): Promise<FolderListingResult[]> {
+  const listings = await inParallel(names, maxConcurrentFolders, (name) => {
+    before?.(join(folder, name));
+    return listFolderIfExists(join(folder, name));
+  });
+  return listings.filter((listing) => listing !== undefined);
+}
+
+/** Lists a folder. Returns undefined if it does not exist. */
+export async function listFolderIfExists(path: string): Promise<FolderListingResult | undefined> {
+  try {
+    return await listFolder(path);
+  } catch (error) {
+    const problem = toBackupError(error);
+    return errorNumber(problem.cause) === 'ENOENT' ? undefined : { path, problem };
+  }
+}
+
+/**
+ * Lists a folder.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function listFolder(path: string): Promise<FolderListing> {
+  const files: string[] = [];
+  const folders: string[] = [];
+  const linkedFolders: string[] = [];
+  await withFileErrors('list the folder', path, async () => {
+    // Read the entries in batches, because a user's folder may hold a million files.
+    for await (const entry of await opendir(path, { bufferSize: 512 })) {
+      if (entry.isDirectory()) folders.push(entry.name);
+      else if (!entry.isSymbolicLink()) files.push(entry.name);
+      else if ((await stat(join(path, entry.name)).catch(() => undefined))?.isDirectory())
+        linkedFolders.push(entry.name);
+      else files.push(entry.name);
+    }
+  });
+  return {
+    path,
+    hasManifest: files.includes(manifestName),
+    hasBackupJson: files.includes(backupJsonName),
+    archives: (['v1', 'v2'] as const).filter((format) => files.includes(archiveNames[format])),
+    files: files.sort(),
+    folders: folders.sort(),
+    linkedFolders: linkedFolders.sort(),
+  };
+}
+
+/**
+ * Returns the names of the files that are named like configuration files, or none if the folder does not exist.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function configurationNamesIn(folder: string): Promise<string[]> {
+  if ((await ifExists(stat(folder))) === undefined) return [];
+  return (await listFolder(folder)).files.filter(isConfigurationName);
+}
+
+/** Returns whether a folder appears to hold one stream's data, complete or not. */
+export function isStreamFolder(listing: FolderListing): boolean {
+  return listing.hasBackupJson || listing.archives.length > 0;
+}
+
+/** Returns whether a folder is empty. The NATS CLI leaves an empty folder for a stream that it could not back up. */
+export function isEmptyFolder({ files, folders, linkedFolders }: FolderListing): boolean {
+  return files.length + folders.length + linkedFolders.length === 0;
+}

@@ -1,0 +1,100 @@
+import { randomBytes } from 'node:crypto';
+import { mkdir, readdir, rm, rmdir } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { BackupError } from '../../errors';
+import { claimFolder, isAbandoned, ownerFile } from '../../disk/owner';
+import { privateFolderMode, writePrivateFile } from '../../disk/privateFile';
+import { untilAborted } from '../../util/abort';
+import { settledWithin } from '../../util/withTimeout';
+import { isReadLockName, readLockPathOf } from '../layout/layout';
+import { findEnclosingSet } from './knownSource';
+
+/**
+ * Timeouts for releasing the locks, normally and after cancellation. A hung disk must not block a finished run, but a
+ * busy one is awaited because the set may be deleted next.
+ */
+const [releaseTimeoutMs, canceledReleaseTimeoutMs] = [5000, 300];
+
+const ignoreFile = '.gitignore';
+
+/**
+ * Runs `body` while holding a read lock, a folder next to the set that prevents any window or machine from deleting or
+ * renaming it. If the lock cannot be created, this process cannot delete the set either.
+ *
+ * @param source The set or any path inside it. Paths outside a set are not locked.
+ * @param signal Ends the wait for an unresponsive disk. `body` must handle cancellation itself.
+ */
+export async function withReadLock<T>(
+  source: string | readonly string[],
+  body: () => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T> {
+  const acquired = Promise.all([source].flat().map(holdSet));
+  await untilAborted(acquired, signal, 'Reading the backup').catch(() => undefined);
+  try {
+    return await body();
+  } finally {
+    const released = acquired.then((releases) => Promise.all(releases.map((release) => release())));
+    await settledWithin(released, signal?.aborted === true ? canceledReleaseTimeoutMs : releaseTimeoutMs);
+  }
+}
+
+/** Keeps the set that contains `source` from being deleted or renamed until the returned function is called. Never throws. */
+export async function holdSet(source: string): Promise<() => Promise<void>> {
+  return (await createReadLock(source)) ?? (() => Promise.resolve());
+}
+
+/**
+ * Checks that no process holds a read lock on a set. Removes stale locks of exited processes.
+ *
+ * @throws BackupError `fileAccess`
+ */
+export async function assertNotRead(set: string): Promise<void> {
+  if ((await sweepStaleLocks(set)) === 0) return;
+  const text =
+    `${set} is being read by an operation in this window or another process. ` +
+    'Wait for that operation to finish, or cancel it.';
+  throw new BackupError('fileAccess', text);
+}
+
+/** Removes the stale locks of exited processes and returns the number of remaining locks. */
+async function sweepStaleLocks(set: string): Promise<number> {
+  const entries = await readdir(dirname(set), { withFileTypes: true }).catch(() => []);
+  let left = 0;
+  for (const { name } of entries.filter((each) => each.isDirectory() && isReadLockName(each.name, basename(set)))) {
+    const lockPath = join(dirname(set), name);
+    if (await isAbandoned(lockPath)) await removeReadLock(lockPath);
+    else left += 1;
+  }
+  return left;
+}
+
+/** Removes only a lock's own files, so that an unrelated folder with such a name is kept. Never throws. */
+async function removeReadLock(path: string): Promise<void> {
+  await Promise.allSettled([ownerFile, ignoreFile].map((name) => rm(join(path, name))));
+  await rmdir(path).catch(() => undefined);
+}
+
+/**
+ * Creates a read lock.
+ *
+ * @returns A function that releases the lock, or undefined if it could not be created.
+ */
+async function createReadLock(source: string): Promise<(() => Promise<void>) | undefined> {
+  const set = await findEnclosingSet(source).catch(() => undefined);
+  if (set === undefined) return undefined;
+  const path = readLockPathOf(set, randomBytes(4).toString('hex'));
+  try {
+    await sweepStaleLocks(set);
+    await mkdir(path, { mode: privateFolderMode });
+    await writePrivateFile(join(path, ignoreFile), '*\n');
+    const heartbeat = await claimFolder(path);
+    return async () => {
+      await heartbeat.stop();
+      await removeReadLock(path);
+    };
+  } catch {
+    await removeReadLock(path);
+    return undefined;
+  }
+}

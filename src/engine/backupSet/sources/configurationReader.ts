@@ -1,0 +1,66 @@
+import { stat } from 'node:fs/promises';
+import { basename } from 'node:path';
+import type { ConfigurationProblem, SourceConfiguration } from '../configuration/configurationSource';
+import { readConfigurationFiles } from './fromFolder';
+import { listFolder } from '../layout/listFolder';
+import { resolveConsumerStreams } from '../configuration/resolveConsumerStreams';
+import { deduplicateConfigurations } from '../configuration/deduplicateConfigurations';
+import { readConfigurationFile, type ReadConfiguration } from '../configuration/readConfigurationFile';
+import { fileStamp } from '../../disk/fileStamp';
+import { ifExists } from '../../disk/readJson';
+
+/** The configuration files in one folder. */
+export interface FolderContent {
+  /** Absolute path of the folder. */
+  folder: string;
+  /**
+   * Configurations sorted by stream name, with each stream before its consumers. An unchanged file returns the same
+   * `config` object on every read.
+   */
+  configurations: SourceConfiguration[];
+  problems: ConfigurationProblem[];
+  /** Names of all files that were read, valid or not. */
+  files: ReadonlySet<string>;
+}
+
+/**
+ * Reads the configuration files in one folder, without subfolders, and caches them. A file is read again only when its
+ * file system metadata changes. Each file is parsed in a separate event loop iteration, so that thousands of files do
+ * not block the thread.
+ */
+export class ConfigurationReader {
+  private known = new Map<string, { stamp: string; read: ReadConfiguration }>();
+
+  /** @param folder Absolute path. The folder does not have to exist. */
+  constructor(readonly folder: string) {}
+
+  /**
+   * @returns Undefined if the folder does not exist.
+   * @throws BackupError `fileAccess` if the folder cannot be listed.
+   */
+  async read(): Promise<FolderContent | undefined> {
+    if ((await ifExists(stat(this.folder)))?.isDirectory() !== true) {
+      this.known.clear();
+      return undefined;
+    }
+    const before = this.known;
+    this.known = new Map();
+    const read = await readConfigurationFiles(await listFolder(this.folder), {
+      others: true,
+      read: (file) => this.readOne(file, before),
+    });
+    const named = await resolveConsumerStreams(read);
+    const { configurations, problems } = await deduplicateConfigurations(named.found);
+    const files = new Set(read.map(({ file }) => basename(file)));
+    return { folder: this.folder, configurations, problems: [...named.problems, ...problems], files };
+  }
+
+  private async readOne(file: string, before: typeof this.known): Promise<ReadConfiguration> {
+    // Get the stamp before reading, so that a concurrent write is detected on the next read.
+    const stamp = await fileStamp(file);
+    const known = before.get(file);
+    const read = known?.stamp === stamp ? known.read : await readConfigurationFile(file);
+    this.known.set(file, { stamp, read });
+    return read;
+  }
+}

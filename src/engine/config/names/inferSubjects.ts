@@ -1,0 +1,46 @@
+import { mapYielding, EventLoopYielder } from '../../util/eventLoopYielder';
+
+/**
+ * Infers a stream's subjects from the subjects of its messages, using the widest wildcards that do not overlap other
+ * streams. For example, `orders.new.1` gives `orders.>`, but the result is `shop.orders.>` if another stream listens on
+ * `shop.returns`. Yields to the event loop periodically, because there can be 100,000 messages.
+ *
+ * @param isTaken Returns whether a subject overlaps the subjects of another stream.
+ */
+export async function inferSubjects(
+  messageSubjects: Iterable<string>,
+  isTaken: (subject: string) => boolean,
+): Promise<string[]> {
+  const all = await mapYielding(new Set(messageSubjects), (subject) => subject.split('.'));
+  return (await findWidestPatterns(all, 1, isTaken)).sort();
+}
+
+/** @param depth Number of tokens before the wildcard. All subjects share the first `depth - 1` tokens. */
+async function findWidestPatterns(
+  subjects: readonly (readonly string[])[],
+  depth: number,
+  isTaken: (subject: string) => boolean,
+): Promise<string[]> {
+  const turns = new EventLoopYielder();
+  const groups = new Map<string, (readonly string[])[]>();
+  for (const tokens of subjects) {
+    await turns.yieldIfDue();
+    const start = tokens.slice(0, depth).join('.');
+    const group = groups.get(start);
+    if (group === undefined) groups.set(start, [tokens]);
+    else group.push(tokens);
+  }
+  const found: string[] = [];
+  for (const [start, group] of groups) {
+    await turns.yieldIfDue();
+    const longer = group.filter((tokens) => tokens.length > depth);
+    if (longer.length < group.length) found.push(start);
+    if (longer.length === 0) continue;
+    const all = `${start}.>`;
+    // System subjects start with a type token, as in `$KV.bucket.key`, so never use a wildcard directly after it.
+    const isFree = !(depth === 1 && start.startsWith('$')) && !isTaken(all);
+    if (isFree) found.push(all);
+    else for (const subject of await findWidestPatterns(longer, depth + 1, isTaken)) found.push(subject);
+  }
+  return found;
+}

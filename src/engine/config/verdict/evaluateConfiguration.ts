@@ -1,0 +1,303 @@
+import type { ConfigurationKind, FieldChange, Verdict } from '../../configurationResults';
+import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
+import { isAtLeast, minorOf } from '../../util/serverVersion';
+import { accountCreateRules, accountRules, tierNote } from './server/accountRules';
+import { withoutServerMetadata } from '../text/canonicalJson';
+import { consumerCreateRules, consumerRules, consumerUpdateRules } from './consumers/consumerRules';
+import { differencesOf, type FieldDifference } from '../fields/differences';
+import { checkFieldType } from '../fields/fieldTypes';
+import { violation, type RuleContext, type Rule, type Violation } from './server/ruleContext';
+import { fieldsOf, memberFields } from '../fields/knownFields';
+import { omittedListsNote } from './omittedLists';
+import { normalForm } from './server/normalForm';
+import { isOneWay } from './server/updateRows';
+import { plainValue } from '../fields/plainValue';
+import { isNewerThanTable, newestKnownVersion, splitUnknownFields, omitPaths, type UnknownField } from '../fields/serverFields';
+import { valueAt } from '../fields/valueAt';
+import { withConsumerDefaults, predictStoredConsumer } from './consumers/storedConsumer';
+import { withStreamDefaults, predictStoredStream, type StoredConfiguration } from './streams/storedStream';
+import { streamCreateRules, streamRules } from './streams/streamRules';
+import { streamUpdateRules } from './streams/streamUpdateRules';
+
+export type { RuleContext, ServerValidation } from './server/ruleContext';
+
+/**
+ * Predicts how the server handles each changed field of an existing stream if `wanted` is sent as its complete
+ * configuration. An omitted field is treated as set to its default. Returns an empty array if nothing changes.
+ */
+export function evaluateStreamUpdate(live: StreamConfig, wanted: StreamConfig, server: RuleContext): FieldChange[] {
+  return evaluate('stream', live, wanted, server);
+}
+
+/**
+ * Predicts how the server handles each changed field of an existing consumer if `wanted` is sent as its complete
+ * configuration.
+ */
+export function evaluateConsumerUpdate(live: ConsumerConfig, wanted: ConsumerConfig, server: RuleContext): FieldChange[] {
+  return evaluate('consumer', live, wanted, server);
+}
+
+/** Returns the fields that the server rejects or ignores when a stream or consumer is created from `wanted`. */
+export function evaluateCreate(kind: ConfigurationKind, wanted: JsonObject, server: RuleContext): FieldChange[] {
+  return evaluate(kind, undefined, wanted, server).filter(({ verdict }) => verdict !== 'applies');
+}
+
+/**
+ * Returns the fields that the server rejects or ignores when a stream or consumer is restored. Some rules apply only to
+ * create requests.
+ */
+export function evaluateRestore(kind: ConfigurationKind, wanted: JsonObject, server: RuleContext): FieldChange[] {
+  return evaluateCreate(kind, wanted, { ...server, restores: true });
+}
+
+/**
+ * Returns the configuration to send. Omits the server's own metadata, null fields, and unsupported fields that have
+ * their default value.
+ */
+export function configurationToSend<T extends JsonObject>(kind: ConfigurationKind, wanted: T, version: string): T {
+  const given = Object.entries(withoutServerMetadata(wanted)).filter(([, value]) => value !== null);
+  return splitUnknownFields(kind, Object.fromEntries(given) as T, version).config;
+}
+
+/**
+ * Removes all unsupported fields for a cluster that has a member older than 2.12. That member would silently drop them
+ * while a newer member might accept them, and a stream replicated on both would go offline.
+ */
+export function withoutUnknownInCluster<T extends JsonObject>(
+  kind: ConfigurationKind,
+  toSend: T,
+  { version, clustered }: Pick<RuleContext, 'version' | 'clustered'>,
+): T {
+  if (!clustered || isAtLeast(version, 12)) return toSend;
+  const { config, unknown } = splitUnknownFields(kind, toSend, version);
+  return omitPaths(
+    config,
+    unknown.map(({ field }) => field),
+  );
+}
+
+/**
+ * Returns whether the server can decode every value. An undecodable value can crash the server: 2.9 to 2.11 crash on
+ * `storage: "any"`.
+ */
+export function isReadable(kind: ConfigurationKind, wanted: JsonObject, version: string): boolean {
+  return findTypeErrors(kind, wanted, version).length === 0;
+}
+
+function evaluate(
+  kind: ConfigurationKind,
+  live: JsonObject | undefined,
+  wanted: JsonObject,
+  server: RuleContext,
+): FieldChange[] {
+  const { config, unknown } = splitUnknownFields(kind, configurationToSend(kind, wanted, server.version), server.version);
+  const known = omitPaths(
+    config,
+    unknown.map(({ field }) => field),
+  );
+  const isCreate = live === undefined;
+  const before = isCreate ? normalForm(kind, {}) : withDefaults(kind, live, server.version);
+  const wrong = findTypeErrors(kind, known, server.version);
+  const readable = omitPaths(
+    known,
+    wrong.flatMap(({ fields }) => fields),
+  );
+  const stored = kind === 'stream' ? predictStoredStream(readable, server, isCreate) : predictStoredConsumer(readable, live, server);
+  const requested = [
+    ...changesOf(before, stored, readable, kind, isCreate, server),
+    ...wrong.map(({ fields: [field = ''] }) =>
+      applies({ field, from: valueAt(before, field), to: valueAt(known, field) }),
+    ),
+    ...unknown.map((each) => unknownChange(each, before, server)),
+  ];
+  // If nothing changes, no request is sent, so no rule can be violated.
+  if (requested.length === 0 && !isCreate) return [];
+  const broken = wrong.length > 0 ? wrong : findViolations(kind, isCreate ? undefined : before, stored.checked, server);
+  // The rules are certain only for the server versions that they were verified against.
+  const byRule = isNewerThanTable(server.version) ? 'probablyRefused' : 'refused';
+  const byServer = server.answer?.valid === false && server.answer.changing === true ? 'probablyRefused' : 'refused';
+  const marked = markViolations(broken, byRule, requested, before, stored.config);
+  return markViolations(serverViolations(server), byServer, marked, before, stored.config);
+}
+
+/** Returns the violations that the server reported, with its own error text. */
+function serverViolations({ answer, version }: RuleContext): Violation[] {
+  if (answer?.valid !== false) return [];
+  return answer.fields.map((field) => violation(field, `nats-server ${version}: ${answer.text} (${answer.code}).`));
+}
+
+function withDefaults(kind: ConfigurationKind, live: JsonObject, version: string): JsonObject {
+  return kind === 'stream' ? withStreamDefaults(live, version) : withConsumerDefaults(live);
+}
+
+function findViolations(
+  kind: ConfigurationKind,
+  live: JsonObject | undefined,
+  wanted: JsonObject,
+  server: RuleContext,
+): Violation[] {
+  const input = { ...(live === undefined ? {} : { live }), wanted, server };
+  return rulesOf(kind, live === undefined, server).flatMap((rule) => rule(input) ?? []);
+}
+
+/**
+ * Returns the rules to check locally. For streams, these are only the rules that server validation does not cover. For
+ * consumers, the remaining rules are included if the server did not validate the configuration.
+ */
+function rulesOf(kind: ConfigurationKind, isCreate: boolean, { answer, restores }: RuleContext): readonly Rule[] {
+  if (kind === 'stream') {
+    const createRules = restores === true ? accountCreateRules : [...streamCreateRules, ...accountCreateRules];
+    const transitions = isCreate ? createRules : streamUpdateRules;
+    return [...streamRules, ...accountRules, ...transitions];
+  }
+  const transitions = isCreate ? consumerCreateRules : consumerUpdateRules;
+  return answer === undefined ? [...consumerRules, ...transitions] : transitions;
+}
+
+function findTypeErrors(kind: ConfigurationKind, config: JsonObject, version: string): Violation[] {
+  if (isNewerThanTable(version)) return [];
+  const check = (object: JsonObject, fields: ReturnType<typeof fieldsOf>, path: string): Violation[] =>
+    Object.entries(object).flatMap(([name, value]) => {
+      const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
+      if (field === undefined) return [];
+      const reason = checkFieldType(field.type, value, version);
+      if (reason !== undefined) return [{ fields: [`${path}${name}`], reason }];
+      const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
+      if (members === undefined) return [];
+      const within = (Array.isArray(value) ? value : [value]).flatMap((each) =>
+        check((each ?? {}) as JsonObject, members, `${path}${name}.`),
+      );
+      // Arrays are compared as a single value, so report the array itself.
+      return Array.isArray(value)
+        ? within.map(({ reason: why }) => ({ fields: [`${path}${name}`], reason: why }))
+        : within;
+    });
+  return check(config, fieldsOf(kind), '');
+}
+
+/**
+ * Returns the differences between the current configuration and the one the server would store, plus the requested
+ * values that the server would override.
+ */
+function changesOf(
+  before: JsonObject,
+  stored: StoredConfiguration,
+  sent: JsonObject,
+  kind: ConfigurationKind,
+  isCreate: boolean,
+  server: RuleContext,
+): FieldChange[] {
+  const overrides = new Map(stored.overrides.map(({ field, reason }) => [field, reason]));
+  const changes = differencesOf(before, stored.config).map((difference): FieldChange => {
+    const { field, from } = difference;
+    const note = noteOf(kind, difference, isCreate, server) ?? (isCreate ? undefined : omittedListsNote(field, from, sent));
+    const reason = overrides.get(field) ?? note;
+    return { ...applies(difference), ...(reason === undefined ? {} : { reason }) };
+  });
+  const requested = normalForm(kind, sent);
+  for (const [field, reason] of overrides) {
+    const overridden =
+      Object.hasOwn(sent, field) && differencesOf({ [field]: stored.config[field] }, { [field]: requested[field] });
+    if (!overridden || overridden.length === 0 || changes.some((change) => change.field === field)) continue;
+    changes.push({ field, from: plainValue(before[field]), to: plainValue(requested[field]), verdict: 'ignored', reason });
+  }
+  return changes;
+}
+
+/** Returns a note for the user about a change that the server accepts. */
+function noteOf(
+  kind: ConfigurationKind,
+  { field, from, to }: FieldDifference,
+  isCreate: boolean,
+  server: RuleContext,
+): string | undefined {
+  if (isCreate) return undefined;
+  if (kind === 'stream' && field === 'first_seq')
+    return 'Sequence numbers are unchanged, because first_seq applies only when a stream is created.';
+  if (isOneWay(kind, field) && to === true) return 'Once enabled, this setting cannot be disabled.';
+  if (kind === 'stream' && field === 'mirror')
+    return 'The mirror is promoted to a regular stream and stops receiving messages from its origin.';
+  const noteForTier = kind === 'stream' ? tierNote(field, to, server) : undefined;
+  if (noteForTier !== undefined) return noteForTier;
+  if (server.clustered && (isInside(field, 'placement') || field === 'num_replicas')) {
+    return 'The cluster will check whether enough servers have free space and the required tags.';
+  }
+  if (kind === 'consumer' && field === 'deliver_subject' && from !== '') {
+    return 'This change succeeds only if the current deliver_subject has no subscribers (10013).';
+  }
+  if (kind === 'consumer' && field === 'inactive_threshold' && Number(to) > 0) {
+    return 'If the consumer is inactive for this long, the server deletes it and its position is lost.';
+  }
+  return undefined;
+}
+
+function applies({ field, from, to }: FieldDifference): FieldChange {
+  return { field, from: plainValue(from), to: plainValue(to), verdict: 'applies' };
+}
+
+function unknownChange(
+  { field, value, since, until }: UnknownField,
+  before: JsonObject,
+  server: RuleContext,
+): FieldChange {
+  const who =
+    since !== undefined
+      ? `This field requires server 2.${since} or later`
+      : until !== undefined
+        ? `This field was removed in server 2.${until}`
+        : `This field is unknown to servers 2.9 through 2.${minorOf(newestKnownVersion)}`;
+  const refused = isAtLeast(server.version, 12);
+  // Only a newer server can have accepted the field. During a rolling upgrade, the leader responds while older servers
+  // still host streams.
+  const isMixed = refused && since !== undefined && server.answer?.valid === true;
+  // The server's own validation takes precedence over the field table.
+  if (refused && server.answer !== undefined && !isMixed)
+    return applies({ field, from: valueAt(before, field), to: value });
+  const what = isMixed
+    ? `a replica on nats-server ${server.version} would go offline. Omit the field until the entire cluster is upgraded`
+    : refused
+      ? `nats-server ${server.version} rejects it (10025). Remove it`
+      : `nats-server ${server.version} silently ignores it`;
+  return {
+    field,
+    from: plainValue(valueAt(before, field)),
+    to: plainValue(value),
+    verdict: refused ? 'refused' : 'ignored',
+    reason: `${who}; ${what}.`,
+  };
+}
+
+/**
+ * Marks each change that violates a rule as rejected. If a change violates several rules, the first one is reported.
+ */
+function markViolations(
+  broken: Violation[],
+  verdict: 'refused' | 'probablyRefused',
+  changes: FieldChange[],
+  before: JsonObject,
+  after: JsonObject,
+): FieldChange[] {
+  const marked = [...changes];
+  for (const { fields, reason } of broken) {
+    const index = fields
+      .map((field) => marked.findIndex((change) => isInside(change.field, field)))
+      .find((each) => each >= 0);
+    const change = index === undefined ? undefined : marked[index];
+    if (index !== undefined && change !== undefined) {
+      if (!isRefusal(change.verdict)) marked[index] = { ...change, verdict, reason };
+      continue;
+    }
+    const field = fields[0] ?? '';
+    const [from, to] = [plainValue(valueAt(before, field)), plainValue(valueAt(after, field))];
+    marked.push({ field, from, to, verdict, reason });
+  }
+  return marked;
+}
+
+function isRefusal(verdict: Verdict): boolean {
+  return verdict === 'refused' || verdict === 'probablyRefused';
+}
+
+function isInside(changed: string, field: string): boolean {
+  return changed === field || changed.startsWith(`${field}.`);
+}

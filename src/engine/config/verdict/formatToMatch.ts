@@ -1,0 +1,120 @@
+import type { ConfigurationKind, FieldChange } from '../../configurationResults';
+import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
+import { parseJson } from '../../util/json/losslessJson';
+import { AccountStreams } from './server/accountStreams';
+import { canonicalConsumerConfig, canonicalStreamConfig, withoutServerMetadata } from '../text/canonicalJson';
+import { differencesOf } from '../fields/differences';
+import { consumerConfigOrder, streamConfigOrder } from '../fields/fieldOrder';
+import { findMisspelling } from '../fields/fieldSpelling';
+import { newestKnownVersion } from '../fields/serverFields';
+import { valueAt } from '../fields/valueAt';
+import { evaluateConsumerUpdate, evaluateStreamUpdate, type RuleContext } from './evaluateConfiguration';
+import { copyMemberIntoText } from '../text/jsonEdits';
+import { isObject } from '../../util/isObject';
+
+/**
+ * Formats a configuration to match an existing text, so that a diff of the two shows only real differences. If the two
+ * are equivalent after defaults are applied, returns that text byte for byte. Otherwise replaces, adds or removes only
+ * the differing values, and preserves field order, whitespace, line endings, single-line arrays and omitted defaults.
+ *
+ * @param text Contents of a configuration file. If it is not a valid configuration, the canonical text is returned.
+ * @param server The server whose defaults apply.
+ */
+export function formatToMatch(
+  kind: ConfigurationKind,
+  config: StreamConfig | ConsumerConfig,
+  text: string,
+  server: ServerDefaults,
+): string {
+  const canonical = () =>
+    kind === 'stream' ? canonicalStreamConfig(config as StreamConfig) : canonicalConsumerConfig(config);
+  const file = tryParseConfiguration(kind, text);
+  if (file === undefined) return canonical();
+  const own = withoutServerMetadata(config);
+  const order = kind === 'stream' ? streamConfigOrder : consumerConfigOrder;
+  let formatted = text;
+  for (const { field } of changesBetween(kind, config, file, server)) {
+    for (const path of pathsOf(field, own, file)) formatted = copyMemberIntoText(formatted, path, own, order);
+  }
+  const result = tryParseConfiguration(kind, formatted);
+  // Fall back to the canonical text if the edited text does not match the server's configuration.
+  return result !== undefined && changesBetween(kind, config, result, server).length === 0 ? formatted : canonical();
+}
+
+/** The server properties that determine default values. */
+export interface ServerDefaults extends Pick<RuleContext, 'version' | 'clustered' | 'account'> {
+  /** The stream from which the configuration inherits some defaults. See `relatedStreamName`. */
+  related?: StreamConfig;
+}
+
+/** The server whose defaults apply if no server is connected. */
+export const newestServer: ServerDefaults = { version: newestKnownVersion, clustered: false };
+
+/**
+ * Returns the fields that differ between two configurations after the server's defaults are applied. Plans, file
+ * decorations, diffs and checks of server responses all use this comparison. The first configuration is the server's
+ * and supplies `from`. The second is the requested one.
+ */
+export function changesBetween(
+  kind: ConfigurationKind,
+  one: JsonObject,
+  other: JsonObject,
+  { version, clustered, account, related }: ServerDefaults,
+): FieldChange[] {
+  const server: RuleContext = {
+    version,
+    clustered,
+    streams: new AccountStreams(related === undefined ? [] : [related]),
+    ...(account === undefined ? {} : { account }),
+    ...(kind === 'stream' || related === undefined ? {} : { stream: related }),
+  };
+  const changes =
+    kind === 'stream'
+      ? evaluateStreamUpdate(one as StreamConfig, other as StreamConfig, server)
+      : evaluateConsumerUpdate(one, other, server);
+  // A rule violation can be attributed to a field that has not changed.
+  return changes.filter(({ from, to }) => JSON.stringify(from) !== JSON.stringify(to));
+}
+
+/**
+ * Parses the text. Returns undefined if it is not a JSON object, or if the server would interpret its field names
+ * differently.
+ */
+function tryParseConfiguration(kind: ConfigurationKind, text: string): JsonObject | undefined {
+  try {
+    const value = parseJson(text);
+    return isObject(value) && findMisspelling(kind, value) === undefined ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+type Path = (string | number)[];
+
+/**
+ * Returns the paths to edit for a changed field. This is the field itself or, for arrays whose elements match by name,
+ * the differing properties of those elements. A name can contain dots, as in metadata.
+ */
+function pathsOf(field: string, config: JsonObject, file: JsonObject): Path[] {
+  const path = resolvePath(field, config, file);
+  const [a, b] = [valueAt(config, path), valueAt(file, path)];
+  if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return [path];
+  const within = a.map((element, index) => pathsWithin(element, b[index] ?? null));
+  if (within.some((each) => each === undefined)) return [path];
+  return within.flatMap((paths, index) => (paths ?? []).map((each) => [...path, index, ...each]));
+}
+
+/** Returns the differing paths in two array elements, or undefined if they are not objects with the same name. */
+function pathsWithin(a: JsonValue, b: JsonValue): Path[] | undefined {
+  if (!isObject(a) || !isObject(b) || typeof a['name'] !== 'string' || a['name'] !== b['name']) return undefined;
+  return differencesOf(b, a).map(({ field }) => resolvePath(field, a, b));
+}
+
+function resolvePath(field: string, a: JsonValue | undefined, b: JsonValue | undefined): string[] {
+  const names = [a, b].flatMap((each) => (isObject(each) ? Object.keys(each) : []));
+  if (names.includes(field)) return [field];
+  const name = names.find((each) => field.startsWith(`${each}.`));
+  if (name === undefined) return [field];
+  const [below, other] = [a, b].map((each) => (isObject(each) ? each[name] : undefined));
+  return [name, ...resolvePath(field.slice(name.length + 1), below, other)];
+}

@@ -1,0 +1,69 @@
+import type { AccountInfo, ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
+import type { AccountStreams } from './accountStreams';
+
+/** The server's response to a request that validates a configuration without applying it. */
+export type ServerValidation =
+  | { valid: true }
+  | {
+      valid: false;
+      /** The server's `err_code`. */
+      code: number;
+      text: string;
+      /**
+       * Fields that each cause the same error on their own. Empty if the error concerns the configuration as a whole.
+       */
+      fields: readonly string[];
+      /** Whether the response may change after an earlier step of the same plan is applied. */
+      changing?: boolean;
+    };
+
+/** The server state that the configuration rules depend on. */
+export interface RuleContext {
+  /** Version string as reported by the server. */
+  version: string;
+  /** Whether the server is part of a cluster. */
+  clustered: boolean;
+  /** The account's streams, including earlier changes in the same plan. */
+  streams: Pick<AccountStreams, 'find' | 'overlapWith' | 'reservedWithout'>;
+  /** The account's limits. If undefined, only the server can check them. */
+  account?: Pick<AccountInfo, 'limits' | 'tiers'>;
+  /**
+   * For a consumer, its stream's configuration at the time the consumer is sent. If undefined, rules that depend on the
+   * stream are skipped.
+   */
+  stream?: StreamConfig;
+  /**
+   * The server's validation result for this configuration. If set, only the rules that server validation does not cover
+   * are checked.
+   */
+  answer?: ServerValidation;
+  /** Set if the stream or consumer is created by restoring an archive, which is exempt from some rules. */
+  restores?: true;
+  /** Known consumers: for a consumer, the other consumers of its stream; for a stream, its own. */
+  consumers?: readonly ConsumerConfig[];
+}
+
+/** A rule that a configuration violates. */
+export interface Violation {
+  /**
+   * Fields that the rule concerns, in order of priority. The violation is attributed to the first changed field, or to
+   * the first field if none changed.
+   */
+  fields: readonly string[];
+  /** User-facing explanation of the rule and how to fix the violation. */
+  reason: string;
+}
+
+/** The input to a rule. Both configurations are in normal form, and `wanted` is as the server would store it. */
+export interface RuleInput {
+  /** Current configuration on the server. Undefined if the stream or consumer is being created. */
+  live?: JsonObject;
+  wanted: JsonObject;
+  server: RuleContext;
+}
+
+export type Rule = (input: RuleInput) => Violation | Violation[] | undefined;
+
+export function violation(fields: string, reason: string): Violation {
+  return { fields: fields.split(' '), reason };
+}

@@ -1,0 +1,102 @@
+import { mkdir, rm, rmdir, stat, utimes } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { throwIfAborted } from '../util/abort';
+import { errorNumber, withFileErrors } from './fileError';
+import { claimFolder, isAbandoned } from './owner';
+import { createPrivateFolder, privateFolderMode } from './privateFile';
+import { ifExists } from './readJson';
+
+/** Interval between attempts to acquire the lock. */
+const pollIntervalMs = 200;
+/**
+ * Maximum age of a valid waiter marker. A waiter refreshes the marker on every attempt, so an older one belongs to a
+ * process that has exited or acquired the lock.
+ */
+const waiterTimeoutMs = 3 * pollIntervalMs;
+/**
+ * Time after which a removal marker is stale. Removing a folder never takes this long, so the process that started it
+ * has exited.
+ */
+const removalTimeoutMs = 30_000;
+
+/**
+ * Acquires a lock that is shared by all processes on this machine. The process that creates the folder holds the lock.
+ * A lock whose owner has exited is taken over.
+ *
+ * @param folder Absolute path of the lock folder, which must not be used for anything else.
+ * @param onWait Called once if the lock is already held.
+ * @returns A function that releases the lock and never throws.
+ * @throws BackupError `cancelled`, `fileAccess`
+ */
+export async function acquireLock(folder: string, signal: AbortSignal, onWait: () => void): Promise<() => Promise<void>> {
+  await createPrivateFolder(dirname(folder));
+  // Let a process that is already waiting go first.
+  if (await hasLockWaiter(folder)) await delay(2 * pollIntervalMs);
+  let hasWaited = false;
+  for (; !(await tryCreateFolder(folder)); hasWaited = true) {
+    if (!hasWaited) onWait();
+    await markWaiting(folder);
+    if (await isAbandoned(folder)) await removeAbandoned(folder);
+    else await delay(pollIntervalMs);
+    throwIfAborted(signal, 'Waiting for a lock');
+  }
+  if (hasWaited) await rmdir(waiterMarkerOf(folder)).catch(() => undefined);
+  const remove = () => rm(folder, { recursive: true, force: true }).catch(() => undefined);
+  try {
+    const heartbeat = await claimFolder(folder);
+    return async () => {
+      await heartbeat.stop();
+      await remove();
+    };
+  } catch (error) {
+    await remove();
+    throw error;
+  }
+}
+
+/** Checks whether another caller is waiting for the lock, in which case the holder should release it soon. */
+export async function hasLockWaiter(folder: string): Promise<boolean> {
+  const marker = await ifExists(stat(waiterMarkerOf(folder))).catch(() => undefined);
+  return marker !== undefined && Date.now() - marker.mtimeMs < waiterTimeoutMs;
+}
+
+async function markWaiting(folder: string): Promise<void> {
+  const now = new Date();
+  if (!(await tryCreateFolder(waiterMarkerOf(folder)))) await utimes(waiterMarkerOf(folder), now, now).catch(() => undefined);
+}
+
+function waiterMarkerOf(folder: string): string {
+  return `${folder}.wanted`;
+}
+
+async function tryCreateFolder(folder: string): Promise<boolean> {
+  return await withFileErrors('create the folder', folder, async () => {
+    try {
+      await mkdir(folder, { mode: privateFolderMode });
+      return true;
+    } catch (error) {
+      if (errorNumber(error) === 'EEXIST') return false;
+      throw error;
+    }
+  });
+}
+
+/**
+ * Removes an abandoned lock. A second lock serializes removals, and the state is checked again under it. Otherwise one
+ * process could remove the lock that another has just acquired.
+ */
+async function removeAbandoned(folder: string): Promise<void> {
+  const removal = `${folder}.removal`;
+  if (!(await tryCreateFolder(removal))) {
+    const since = await ifExists(stat(removal));
+    if (since !== undefined && Date.now() - since.mtimeMs > removalTimeoutMs) await rmdir(removal).catch(() => undefined);
+    else await delay(pollIntervalMs);
+    return;
+  }
+  try {
+    if (await isAbandoned(folder)) await rm(folder, { recursive: true, force: true });
+  } finally {
+    await rmdir(removal).catch(() => undefined);
+  }
+}

@@ -1,0 +1,296 @@
+import { maxConcurrentFlushes, type BackupSetWriter } from '../../backupSet/write/writeSet';
+import { setTimeout as delay } from 'node:timers/promises';
+import { BackupError, isBackupError, toBackupError, type ErrorCode } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { serverCodes } from '../../nats/api/apiRequest';
+import { isImported } from '../../nats/api/importedApi';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { missingExportsError } from '../../nats/stream/missingExports';
+import type { RunEvent, TransferProgress } from '../../progress';
+import type { BackupResult } from '../../results';
+import { untilAborted } from '../../util/abort';
+import { Semaphore } from '../../util/semaphore';
+import { inParallel } from '../../util/inParallel';
+import { EventLoopYielder } from '../../util/eventLoopYielder';
+import { acceptSnapshot, type AcceptContext } from './acceptSnapshot';
+import type { ListedStream, StreamBackup } from './backupManifest';
+import type { Snapshot } from './completeSnapshot';
+import { emptyResult, failedStream } from './backupStreams';
+import { RunMeter } from '../run/runMeter';
+import type { ServerWatch } from '../run/serverWatch';
+import { InFlightLimiter, maxSmallStreamBytes } from '../run/inFlightLimiter';
+import type { BackupTask, BackupTaskResult } from '../../transfer/threads/transferTasks';
+import { maxSmallTransfersPerWorker, type WorkerPool } from '../../transfer/threads/workerPool';
+import type { BackupRequest } from './backupRequest';
+import { withErrors } from './incompleteBackup';
+import { readersFirst } from './readersFirst';
+import { isConsumerUnreachable, isRetryableSnapshotError } from './snapshotErrors';
+
+/** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
+const defaultIdleTimeoutMs = 30_000;
+const defaultChunkSize = 128 * 1024;
+
+/**
+ * Maximum message bytes and consumers (whose state can be large) of a small stream. Many small streams are backed up
+ * concurrently, because latency would otherwise dominate.
+ */
+const small = { bytes: maxSmallStreamBytes, consumers: 50 };
+/** Maximum total bytes in flight for small streams. They are buffered in memory until they are written. */
+const maxInFlightBytes = 4 * 1024 * 1024;
+const maxConcurrentTails = 2;
+
+/** Error codes that a snapshot can fail with if its stream is deleted. */
+const deletedStreamErrorCodes = new Set<ErrorCode>([
+  'stalled',
+  'archiveTruncated',
+  'archiveDamaged',
+  'archiveMismatch',
+  'serverError',
+]);
+
+/** Poll interval and timeout for waiting on another client's snapshot. A server may never release a snapshot. */
+const [busyPollIntervalMs, busyTimeoutMs] = [1000, 15 * 60_000];
+
+/**
+ * Schedules the data transfers of a backup. Streams run concurrently, largest first except as ordered by
+ * {@link readersFirst}. Each is compared with the live server when it finishes.
+ */
+export class BackupScheduler {
+  private meter = new RunMeter('backup', []);
+  private imported = false;
+  /** Whether snapshot data from the exporting account is blocked. Once detected for one stream, this applies to all. */
+  private lacksExports = false;
+  private readonly big: Semaphore;
+  /** Limit for small streams. It is twice the transfer limit, so that some are compared while others are received. */
+  private readonly small = new Semaphore(2 * maxSmallTransfersPerWorker);
+  private readonly inFlightLimiter = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });
+  /** Streams whose files are written but not yet flushed. */
+  private readonly unflushed = new Map<string, ListedStream>();
+  /** Yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O. */
+  private readonly yielder = new EventLoopYielder();
+  private readonly context: AcceptContext;
+
+  constructor(
+    private readonly set: BackupSetWriter,
+    private readonly server: ServerWatch,
+    private readonly api: JetStreamApi,
+    private readonly request: BackupRequest,
+    private readonly pool: WorkerPool,
+    private readonly emit: (event: RunEvent<BackupResult>) => void,
+    private readonly signal: AbortSignal,
+  ) {
+    this.big = new Semaphore(request.parallel);
+    const { settings, consumers: withConsumers } = request;
+    const log: AcceptContext['log'] = (level, text) => emit({ kind: 'message', level, text });
+    this.context = { set, server, api, pool, settings, withConsumers, tails: new Semaphore(maxConcurrentTails), log, signal };
+  }
+
+  /**
+   * Backs up the streams and returns one entry for each, in the same order. Streams that already failed are passed
+   * through.
+   */
+  async run(backups: StreamBackup[]): Promise<StreamBackup[]> {
+    const done = new Map<string, StreamBackup>();
+    const readable = backups.filter(
+      (backup): backup is ListedStream => backup.info !== undefined && backup.result.outcome === 'configurationOnly',
+    );
+    this.meter = new RunMeter(
+      'backup',
+      readable.map(({ info }) => [info.config.name, info.state.bytes]),
+    );
+    this.imported = await isImported(this.api.connection);
+    await this.yielder.yieldIfDue();
+    const bigFirst = readable.toSorted((a, b) => b.info.state.bytes - a.info.state.bytes);
+    const configOf = ({ info }: ListedStream) => info.config;
+    await readersFirst(bigFirst, configOf, async (backup) => {
+      const name = backup.info.config.name;
+      const semaphore = isSmall(backup.info) ? this.small : this.big;
+      done.set(name, await semaphore.run(() => this.backUp(backup)));
+      this.emit({ kind: 'progress', progress: this.meter.end(name) });
+    });
+    this.emit({ kind: 'progress', progress: { ...this.meter.current(), phase: 'flush' } });
+    await inParallel([...this.unflushed.values()], maxConcurrentFlushes, async (backup) => {
+      const failed = await this.flush(backup);
+      if (failed !== undefined) done.set(backup.info.config.name, failed);
+    });
+    return backups.map((backup) => done.get(backup.result.name) ?? backup);
+  }
+
+  private async backUp(backup: ListedStream): Promise<StreamBackup> {
+    const name = backup.info.config.name;
+    await this.yielder.yieldIfDue();
+    try {
+      if (this.mayRejectSnapshot(backup) && !this.api.clustered) return this.memoryOnly(backup);
+      if (this.lacksExports) throw missingExportsError(name, this.request.settings);
+      await this.server.waitUntilReachable(`The backup of stream ${name}`);
+      return await this.attemptWithRetry(backup);
+    } catch (thrown) {
+      const error = await this.diagnoseError(backup, toBackupError(thrown));
+      this.lacksExports ||= this.imported && error.code === 'notSupported';
+      // After cancellation, leave the cleanup to the set. Otherwise an unresponsive disk would be accessed once per
+      // stream.
+      if (error.code !== 'cancelled') await this.set.discardStream(name);
+      if (this.mayRejectSnapshot(backup) && error.serverCode === serverCodes.snapshotFailed) return this.memoryOnly(backup);
+      return this.failed(backup, error);
+    }
+  }
+
+  private failed(backup: ListedStream, error: BackupError): StreamBackup {
+    if (error.code !== 'cancelled') this.emit({ kind: 'message', level: 'error', text: error.message });
+    return { ...backup, result: failedStream(backup.info.config.name, error) };
+  }
+
+  /**
+   * Flushes a small stream. This is deferred until all streams are written, because flushing many files together costs
+   * little more than flushing one. After cancellation, flushes only if the streams are kept.
+   *
+   * @returns The failed backup, or undefined if there was no error.
+   */
+  private async flush(backup: ListedStream): Promise<StreamBackup | undefined> {
+    if (this.signal.aborted && !this.request.keepPartial) return undefined;
+    const name = backup.info.config.name;
+    try {
+      await this.set.flushStream(name);
+      return undefined;
+    } catch (thrown) {
+      await this.set.discardStream(name);
+      return this.failed(backup, toBackupError(thrown));
+    }
+  }
+
+  /**
+   * Returns whether the server may reject a snapshot of a memory stream. In a cluster this depends on the stream's
+   * leader, which may be newer than the connected server.
+   */
+  private mayRejectSnapshot({ info }: ListedStream): boolean {
+    return info.config.storage === 'memory' && !this.api.rules.memorySnapshots;
+  }
+
+  /**
+   * Returns a `streamNotFound` error if the snapshot stalled or was truncated because the stream was deleted. Otherwise
+   * returns the original error.
+   */
+  private async diagnoseError({ info }: ListedStream, error: BackupError): Promise<BackupError> {
+    if (!deletedStreamErrorCodes.has(error.code)) return error;
+    const name = info.config.name;
+    const after = await this.api.findStream(name).catch(() => info);
+    if (after?.created === info.created) return error;
+    const text = `Stream ${name} was deleted during the backup, so its incomplete snapshot was discarded.`;
+    return new BackupError('streamNotFound', text, { cause: error });
+  }
+
+  /** Takes a snapshot and retries it, because the failure of a snapshot of an active stream is usually transient. */
+  private async attemptWithRetry(backup: ListedStream): Promise<StreamBackup> {
+    const name = backup.info.config.name;
+    const { consumers } = this.request;
+    try {
+      return await this.attempt(backup, consumers);
+    } catch (thrown) {
+      const error = await this.diagnoseError(backup, toBackupError(thrown));
+      if (this.mayRejectSnapshot(backup) || !isRetryableSnapshotError(error)) throw error;
+      this.warn(`Retrying the backup of stream ${name}, because the first attempt failed: ${error.message}`);
+    }
+    await this.set.discardStream(name);
+    try {
+      return await this.attempt(backup, consumers);
+    } catch (error) {
+      if (!consumers || !isConsumerUnreachable(toBackupError(error))) throw error;
+      this.warn(`A consumer of stream ${name} is not responding. Taking a snapshot without consumers instead.`);
+    }
+    await this.set.discardStream(name);
+    return await this.attempt(backup, false);
+  }
+
+  /**
+   * Takes one snapshot and adds it to the set.
+   *
+   * @param consumers Whether the snapshot includes consumers. If they were requested but are excluded, they are stored
+   * in the manifest.
+   */
+  private async attempt(backup: ListedStream, consumers: boolean): Promise<StreamBackup> {
+    const name = backup.info.config.name;
+    const snapshot = await this.retryWhileBusy(name, () => this.transfer(backup.info, consumers));
+    const accepted = await acceptSnapshot(this.context, backup, snapshot);
+    if (!snapshot.isFlushed) this.unflushed.set(name, backup);
+    return accepted;
+  }
+
+  /**
+   * Runs the transfer, waiting for any snapshot by another run or client to finish. Servers before 2.15 allow only one
+   * snapshot per stream at a time.
+   */
+  private async retryWhileBusy<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
+    const since = performance.now();
+    for (let isWaiting = false; ; isWaiting = true) {
+      try {
+        return await transfer();
+      } catch (error) {
+        const busy = isBackupError(error) && error.serverCode === serverCodes.snapshotFailed && isBusy(error.message);
+        if (!busy || performance.now() - since > busyTimeoutMs) throw error;
+      }
+      const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
+      if (!isWaiting) this.emit({ kind: 'message', level: 'info', text });
+      const nothing = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
+      this.emit({ kind: 'progress', progress: this.meter.report({ stream, phase: 'wait', ...nothing }) });
+      await untilAborted(delay(busyPollIntervalMs), this.signal, `The backup of stream ${stream}`);
+    }
+  }
+
+  private async transfer(info: StreamInfo, consumers: boolean): Promise<Snapshot> {
+    const { settings, checkMessages, chunkSize, windowSize, idleTimeoutMs } = this.request;
+    const stream = info.config.name;
+    const folder = await this.set.makeStreamFolder(stream);
+    // The first chunk immediately follows the snapshot response, so the first progress event marks the snapshot time.
+    let takenAt: Date | undefined;
+    const task: BackupTask = {
+      kind: 'backup',
+      settings,
+      serverVersion: this.api.rules.version,
+      stream,
+      folder,
+      expectedBytes: info.state.bytes,
+      noConsumers: !consumers,
+      checkMessages,
+      chunkSize: chunkSize ?? defaultChunkSize,
+      idleTimeoutMs: idleTimeoutMs ?? defaultIdleTimeoutMs,
+      imported: this.imported,
+      isSmall: isSmall(info),
+      ...(windowSize === undefined ? {} : { windowSize }),
+    };
+    const progress = (value: TransferProgress) => {
+      takenAt ??= new Date();
+      this.server.recordActivity();
+      this.emit({ kind: 'progress', progress: this.meter.report(value) });
+    };
+    const receive = () => this.pool.run(task, progress, this.signal);
+    const carried = ({ summary }: BackupTaskResult) => summary.archiveBytes;
+    const result = await (isSmall(info) ? this.inFlightLimiter.run(info.state.bytes, receive, carried) : receive());
+    const { chunks, summary } = result;
+    const { archiveBytes, uncompressedBytes: bytes } = summary;
+    // A small stream reports no intermediate progress.
+    this.meter.report({ stream, phase: 'backup', bytes, total: info.state.bytes, archiveBytes, chunks });
+    return { ...result, folder, takenAt: takenAt ?? new Date() };
+  }
+
+  private warn(text: string): void {
+    this.emit({ kind: 'message', level: 'warning', text });
+  }
+
+  private memoryOnly(backup: ListedStream): StreamBackup {
+    const name = backup.info.config.name;
+    const text =
+      `Only the configuration of stream ${name} was saved, because nats-server ${this.api.rules.version} cannot ` +
+      'snapshot memory streams. That requires version 2.15 or later.';
+    this.warn(text);
+    const errors = withErrors([backup.result.error, { code: 'notSupported', message: text }]);
+    return { ...backup, result: { ...emptyResult(name), ...errors } };
+  }
+}
+
+function isSmall({ state }: StreamInfo): boolean {
+  return state.bytes <= small.bytes && state.consumerCount <= small.consumers;
+}
+
+function isBusy(text: string): boolean {
+  return text.includes('snapshot in progress');
+}

@@ -1,0 +1,302 @@
+import { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { integer, text } from '../../../config/verdict/server/normalForm';
+import { withStreamDefaults, predictStoredStream } from '../../../config/verdict/streams/storedStream';
+import type { MessagesAtStake } from '../../../configurationResults';
+import { isBackupError, messageOf } from '../../../errors';
+import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { deletedSequences, messageFrom, subjectTotals } from '../../../nats/api/streamDetails';
+import { throwIfAborted } from '../../../util/abort';
+import { formatBytes } from '../../../util/formatBytes';
+import { formatDuration } from '../../../util/formatDuration';
+import { inParallel } from '../../../util/inParallel';
+import { isAtLeast } from '../../../util/serverVersion';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import { StreamInterest, findInterestLoss } from './streamInterest';
+import type { PlannedConfiguration } from './plan';
+import { countOf } from '../../../util/countOf';
+import { groupDigits } from '../../../util/groupDigits';
+
+/** Maximum number of streams queried for details concurrently. */
+const maxConcurrentStreams = 4;
+/** Maximum number of deleted sequences to fetch for an exact count. */
+const maxDeletedSequences = 100_000;
+
+/** The number of messages that one limit removes. */
+interface Removed {
+  messages: number;
+  exact: boolean;
+  reason: string;
+}
+
+/**
+ * Annotates each update with the messages that the server would remove, either immediately or, if the reason says so,
+ * later. A stream is queried only if its listing entry is not enough.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function withMessagesAtRisk(
+  api: JetStreamApi,
+  items: readonly PlannedConfiguration[],
+  streams: ReadonlyMap<string, StreamInfo>,
+  signal: AbortSignal,
+): Promise<PlannedConfiguration[]> {
+  const turns = new EventLoopYielder();
+  const counted = await inParallel(items, maxConcurrentStreams, async (item) => {
+    const { kind, stream } = item.change;
+    const info = streams.get(stream);
+    if (kind !== 'stream' || !isUpdate(item) || info === undefined) return item;
+    throwIfAborted(signal, `Counting messages in stream ${stream}`);
+    await turns.yieldIfDue();
+    const deletes = await countMessagesAtRisk(api, info, item.wanted, signal);
+    return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
+  });
+  return await withLostInterest(api, counted, streams, signal);
+}
+
+/**
+ * Annotates consumer updates with the messages that they remove. Evaluates them sequentially, because two consumers
+ * that share a subject could otherwise each drop it on the assumption that the other keeps it.
+ */
+async function withLostInterest(
+  api: JetStreamApi,
+  items: readonly PlannedConfiguration[],
+  streams: ReadonlyMap<string, StreamInfo>,
+  signal: AbortSignal,
+): Promise<PlannedConfiguration[]> {
+  const turns = new EventLoopYielder();
+  const changed = new Map(
+    items.flatMap((item) =>
+      item.change.kind === 'stream' && isUpdate(item) ? [[item.change.stream, item.wanted as StreamConfig]] : [],
+    ),
+  );
+  const known = new Map<string, Promise<StreamInterest>>();
+  const all: PlannedConfiguration[] = [];
+  for (const item of items) {
+    await turns.yieldIfDue();
+    const { kind, stream } = item.change;
+    const info = streams.get(stream);
+    if (kind !== 'consumer' || !isUpdate(item) || info === undefined) {
+      all.push(item);
+      continue;
+    }
+    const config = changed.get(stream) ?? info.config;
+    const deletes = await countConsumerMessagesAtRisk(api, { ...info, config }, item, signal, known);
+    all.push(deletes === undefined ? item : { ...item, change: { ...item.change, deletes } });
+  }
+  return all;
+}
+
+function isUpdate({ change: { action } }: PlannedConfiguration): boolean {
+  return action === 'update' || action === 'differs';
+}
+
+/**
+ * Counts the messages that a consumer update removes from an interest stream: those in which no other consumer has
+ * interest.
+ *
+ * @param info Stream info with the configuration that the stream will have at that point.
+ * @param known Interest data already read, by stream. Updates evaluated with it are treated as applied.
+ * @throws BackupError `cancelled`
+ */
+export async function countConsumerMessagesAtRisk(
+  api: JetStreamApi,
+  info: StreamInfo,
+  { change: { consumer = '' }, live, wanted }: PlannedConfiguration,
+  signal?: AbortSignal,
+  known = new Map<string, Promise<StreamInterest>>(),
+): Promise<MessagesAtStake | undefined> {
+  const { config, state } = info;
+  if (state.messages === 0 || text(config, 'retention') !== 'interest' || live === undefined) return undefined;
+  const loss = findInterestLoss(consumer, live, wanted, config, api.rules.version);
+  if (loss === undefined) return undefined;
+  const throwIfCanceled = () => throwIfAborted(signal, `Counting messages in stream ${config.name}`);
+  return await countOrAssumeAll(state.messages, async () => {
+    const interest = known.get(config.name) ?? StreamInterest.read(api, info, throwIfCanceled);
+    known.set(config.name, interest);
+    return await (await interest).applyLoss(consumer, loss);
+  });
+}
+
+/**
+ * Runs `count`. If it fails, reports all messages as the upper bound.
+ *
+ * @throws BackupError `cancelled`
+ */
+async function countOrAssumeAll(
+  all: number,
+  count: () => Promise<MessagesAtStake | undefined>,
+): Promise<MessagesAtStake | undefined> {
+  try {
+    return await count();
+  } catch (error) {
+    if (isBackupError(error) && error.code === 'cancelled') throw error;
+    const reason = `up to ${countOf(all, 'message')} (the entire stream) may be deleted; counting failed: ${messageOf(error)}`;
+    return { messages: all, exact: false, reason };
+  }
+}
+
+/**
+ * Counts the messages that a stream update removes. Returns undefined if it removes none. If counting fails, reports
+ * all messages as the upper bound.
+ *
+ * @throws BackupError `cancelled`
+ */
+export async function countMessagesAtRisk(
+  api: JetStreamApi,
+  info: StreamInfo,
+  wanted: JsonObject,
+  signal?: AbortSignal,
+): Promise<MessagesAtStake | undefined> {
+  const { version } = api.rules;
+  if (info.state.messages === 0) return undefined;
+  const before = withStreamDefaults(info.config, version);
+  const after = predictStoredStream(wanted, { version, clustered: false, streams: new AccountStreams() }, false).config;
+  const change = {
+    api,
+    info,
+    before,
+    after,
+    goOn: () => throwIfAborted(signal, `Counting messages in stream ${info.config.name}`),
+  };
+  return await countOrAssumeAll(info.state.messages, async () => {
+    // All of these remove the oldest messages, so their combined effect is the largest count.
+    const oldest = [byCount(change), byBytes(change), await byAge(change), await byInterest(change)].filter(isDefined);
+    const perSubject = await bySubject(change);
+    return combineCounts(oldest, perSubject, info.state.messages);
+  });
+}
+
+interface Change {
+  api: JetStreamApi;
+  info: StreamInfo;
+  /** Configuration before the update (`after` is the one after it), with all server defaults applied. */
+  before: JsonObject;
+  after: JsonObject;
+  /** Called before each request. Throws if the run is canceled. */
+  goOn: () => void;
+}
+
+function combineCounts(oldest: Removed[], perSubject: Removed | undefined, all: number): MessagesAtStake | undefined {
+  const largest = oldest.reduce<Removed | undefined>(
+    (a, b) => (a === undefined || b.messages > a.messages ? b : a),
+    undefined,
+  );
+  if (largest === undefined || perSubject === undefined) return largest ?? perSubject;
+  // The two counts can overlap, because the oldest messages may also exceed their subject's limit.
+  const messages = Math.min(all, largest.messages + perSubject.messages);
+  return {
+    messages,
+    exact: false,
+    reason: `${largest.reason}; ${perSubject.reason}; the combined count is an upper bound`,
+  };
+}
+
+function enforcesImmediately({ api, after }: Change): boolean {
+  return after['discard'] === 'old' || !api.rules.discardNewKeepsAll;
+}
+
+function byCount(change: Change): Removed | undefined {
+  const limit = integer(change.after, 'max_msgs');
+  const { messages } = change.info.state;
+  if (limit <= 0n || BigInt(messages) <= limit || !enforcesImmediately(change)) return undefined;
+  const reason = `max_msgs ${groupDigits(limit)} is below the ${countOf(messages, 'message')} in the stream`;
+  return { messages: messages - Number(limit), exact: true, reason };
+}
+
+/**
+ * Estimates the messages that `max_bytes` removes from their average size, because only the server knows the individual
+ * sizes.
+ */
+function byBytes(change: Change): Removed | undefined {
+  const limit = integer(change.after, 'max_bytes');
+  const { messages, bytes } = change.info.state;
+  if (limit <= 0n || BigInt(bytes) <= limit || !enforcesImmediately(change)) return undefined;
+  const reason = `max_bytes ${formatBytes(Number(limit))} is below the stream's size of ${formatBytes(bytes)}`;
+  return {
+    messages: Math.min(messages, Math.ceil((bytes - Number(limit)) / (bytes / messages))),
+    exact: false,
+    reason,
+  };
+}
+
+async function byAge({ api, info, before, after, goOn: throwIfCanceled }: Change): Promise<Removed | undefined> {
+  const [was, age] = [integer(before, 'max_age'), integer(after, 'max_age')];
+  if (age <= 0n || (was > 0n && age >= was)) return undefined;
+  const oldestKept = Date.now() - Number(age / 1_000_000n);
+  const { firstSeq, lastSeq, firstTime, lastTime, messages } = info.state;
+  if (Date.parse(firstTime) >= oldestKept) return undefined;
+  const { name } = info.config;
+  let [low, high] = [Date.parse(lastTime) < oldestKept ? lastSeq + 1n : firstSeq, lastSeq + 1n];
+  // Binary search for the first sequence from which all messages are within `max_age`.
+  while (low < high) {
+    throwIfCanceled();
+    const middle = (low + high) / 2n;
+    const message = await messageFrom(api, name, middle);
+    if (message === undefined || Date.parse(message.time) >= oldestKept) high = middle;
+    else low = message.sequence + 1n;
+  }
+  const removed = await countBelow(api, info, low);
+  if (removed.messages === 0) return undefined;
+  const reason = `max_age ${formatDuration(age)} is exceeded by ${countOf(Math.min(removed.messages, messages), 'message')}`;
+  return { ...removed, reason };
+}
+
+/**
+ * Counts the messages removed by a switch to interest retention, which keeps only messages that a consumer still needs.
+ * Since 2.14, a stream without consumers keeps none.
+ */
+async function byInterest({ api, info, before, after }: Change): Promise<Removed | undefined> {
+  if (text(after, 'retention') !== 'interest' || text(before, 'retention') === 'interest') return undefined;
+  const { messages, consumerCount } = info.state;
+  if (consumerCount === 0) {
+    if (!isAtLeast(api.rules.version, 14)) return undefined;
+    return { messages, exact: true, reason: 'with retention "interest", a stream without consumers keeps no messages' };
+  }
+  const consumers = await api.listConsumers(info.config.name);
+  const floors = consumers.map(({ position }) => position.ackFloor.stream);
+  const floor = floors.reduce((a, b) => (b < a ? b : a), info.state.lastSeq);
+  const { messages: acknowledged } = await countBelow(api, info, floor + 1n);
+  if (acknowledged === 0) return undefined;
+  const reason = 'with retention "interest", messages that all consumers have acknowledged are deleted';
+  return { messages: acknowledged, exact: false, reason };
+}
+
+/**
+ * Counts the messages that `max_msgs_per_subject` removes. Before 2.12, a newly added limit takes effect only on a
+ * subject's next message or on a server restart.
+ */
+async function bySubject({ api, info, before, after, goOn: throwIfCanceled }: Change): Promise<Removed | undefined> {
+  const [was, limit] = [integer(before, 'max_msgs_per_subject'), integer(after, 'max_msgs_per_subject')];
+  if (limit <= 0n || (was > 0n && limit >= was) || BigInt(info.state.messages) <= limit) return undefined;
+  const later = was <= 0n && !isAtLeast(api.rules.version, 12);
+  const totals = await subjectTotals(api, info.config.name, throwIfCanceled);
+  const messages = [...totals.values()].reduce((sum, total) => sum + Math.max(0, total - Number(limit)), 0);
+  if (messages === 0) return undefined;
+  const subjects = [...totals.values()].filter((total) => total > Number(limit)).length;
+  const when = later ? 'later, when each subject receives its next message or the server restarts: ' : '';
+  const reason = `${when}max_msgs_per_subject ${groupDigits(limit)} is exceeded on ${countOf(subjects, 'subject')}`;
+  return { messages, exact: true, reason };
+}
+
+/** Counts the messages below a sequence. */
+async function countBelow(
+  api: JetStreamApi,
+  { config, state }: StreamInfo,
+  sequence: bigint,
+): Promise<Omit<Removed, 'reason'>> {
+  if (sequence <= state.firstSeq) return { messages: 0, exact: true };
+  const span = Number(sequence - state.firstSeq);
+  if (state.numDeleted === 0) return { messages: Math.min(span, state.messages), exact: true };
+  if (state.numDeleted <= maxDeletedSequences) {
+    const deleted = await deletedSequences(api, config.name);
+    const messages = span - deleted.filter((each) => each < sequence).length;
+    return { messages: Math.min(messages, state.messages), exact: true };
+  }
+  const share = state.messages / Number(state.lastSeq - state.firstSeq + 1n);
+  return { messages: Math.round(span * share), exact: false };
+}
+
+function isDefined<T>(value: T | undefined): value is T {
+  return value !== undefined;
+}

@@ -1,0 +1,54 @@
+import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
+import { validatePlanOnServer } from './validateOnServer';
+import { entityKey } from '../../../config/names/entityKey';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { LivePlanState } from './livePlanState';
+import { withMessagesAtRisk } from './messagesAtRisk';
+import type { ConfigurationPlan, ConfigurationRequest, PlannedConfiguration } from './plan';
+import { Planner, type PlannedServer } from './planner';
+
+/** A plan evaluated with updates both enabled and disabled, and a summary of its server validation. */
+export type EvaluatedPlan = Pick<ConfigurationPlan, 'items' | 'switched' | 'asked'>;
+
+/**
+ * Plans each source twice: with `updateStreams` as requested and with the opposite value. Toggling the option can
+ * affect other items, because a stream that is not updated keeps subjects that another stream may need.
+ *
+ * @param server Creates a new server state for each pass, because a planner records its planned changes in it.
+ * @throws BackupError `cancelled`
+ */
+export async function planWithAndWithoutUpdates(
+  api: JetStreamApi,
+  live: LivePlanState,
+  server: () => Promise<PlannedServer>,
+  sources: readonly SourceConfiguration[],
+  { updateStreams, askServer = true }: Pick<ConfigurationRequest, 'updateStreams' | 'askServer'>,
+  signal: AbortSignal,
+): Promise<EvaluatedPlan> {
+  const draft = await new Planner(live, await server()).planAll(sources, updateStreams, signal);
+  const withoutValidation = { answers: new Map(), asked: { questions: 0, unasked: [] } };
+  const { answers, asked } = askServer ? await validatePlanOnServer(api, draft, signal) : withoutValidation;
+  const plan = async (updates: boolean) =>
+    await new Planner(live, await server(), answers).planAll(sources, updates, signal);
+  const evaluated = answers.size === 0 ? draft : await plan(updateStreams);
+  const items = await withMessagesAtRisk(api, evaluated, live.streams, signal);
+  const changed = items.filter(differsFromLive);
+  if (changed.length === 0) return { items, switched: items, asked };
+  const counted = new Map(changed.map(({ change }) => [entityKey(change), change]));
+  const others = await plan(!updateStreams);
+  // Query the server only once for the messages that a change deletes.
+  const isCounted = (item: PlannedConfiguration) => differsFromLive(item) && counted.has(entityKey(item.change));
+  const uncounted = others.filter((item) => !isCounted(item));
+  for (const { change } of await withMessagesAtRisk(api, uncounted, live.streams, signal))
+    counted.set(entityKey(change), change);
+  const switched = others.map((item) => {
+    const deletes = differsFromLive(item) ? counted.get(entityKey(item.change))?.deletes : undefined;
+    return deletes === undefined ? item : { ...item, change: { ...item.change, deletes } };
+  });
+  return { items, switched, asked };
+}
+
+/** Returns whether an item exists and differs, so that `updateStreams` determines its action. */
+function differsFromLive({ change }: PlannedConfiguration): boolean {
+  return change.action === 'update' || change.action === 'differs';
+}

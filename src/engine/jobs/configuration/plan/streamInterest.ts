@@ -1,0 +1,116 @@
+import { subjectsOverlap } from '../../../config/names/subjects';
+import { filtersOf } from '../../../config/verdict/consumers/consumerWorkQueue';
+import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
+import { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { integer } from '../../../config/verdict/server/normalForm';
+import type { MessagesAtStake } from '../../../configurationResults';
+import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { subjectTotals } from '../../../nats/api/streamDetails';
+import { formatDuration } from '../../../util/formatDuration';
+import { isAtLeast } from '../../../util/serverVersion';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
+
+/** The interest that a consumer loses through an update. */
+interface InterestLoss {
+  /** Returns whether the consumer loses interest in this subject. */
+  of: (subject: string) => boolean;
+  /** Filters that remain after the update. Empty if the server will delete the consumer. */
+  left: string[];
+  reason: string;
+}
+
+/**
+ * Tracks consumer interest in a stream with retention "interest". The server deletes messages in which no consumer has
+ * interest.
+ */
+export class StreamInterest {
+  private constructor(
+    private readonly totals: Map<string, number>,
+    /**
+     * Index of consumer filters for fast lookup. Each consumer is modeled as a stream that listens on its filter
+     * subjects.
+     */
+    private readonly takers: AccountStreams,
+    /** Consumers that have not acknowledged any of the stored messages. */
+    private readonly wantAll: ReadonlySet<string>,
+  ) {}
+
+  /** @param throwIfCanceled Called before each request. Throws if the run is canceled. */
+  static async read(api: JetStreamApi, { config, state }: StreamInfo, throwIfCanceled: () => void): Promise<StreamInterest> {
+    throwIfCanceled();
+    const consumers = await api.listConsumers(config.name);
+    const totals = await subjectTotals(api, config.name, throwIfCanceled);
+    const wantAll = consumers.filter((each) => hasAckedNothingFrom(state.firstSeq, each)).map(({ name }) => name);
+    return new StreamInterest(
+      totals,
+      new AccountStreams(consumers.map((each) => consumerAsStream(each.name, effectiveFilters(each.config)))),
+      new Set(wantAll),
+    );
+  }
+
+  /**
+   * Returns the messages that a consumer update deletes, and records the update so that later calls take it into
+   * account.
+   */
+  async applyLoss(consumer: string, { of, left, reason }: InterestLoss): Promise<MessagesAtStake | undefined> {
+    let [messages, exact] = [0, true];
+    const turns = new EventLoopYielder();
+    for (const [subject, total] of this.totals) {
+      await turns.yieldIfDue();
+      if (!of(subject)) continue;
+      const taken = { name: consumer, subjects: [subject] };
+      if (this.takers.overlapWith(taken, ({ name }) => this.wantAll.has(name)) !== undefined) continue;
+      // Only the server knows which of these messages another consumer has acknowledged.
+      if (this.takers.overlapWith(taken) !== undefined) exact = false;
+      messages += total;
+      this.totals.delete(subject);
+    }
+    this.takers.set(consumerAsStream(consumer, left));
+    return messages === 0 ? undefined : { messages, exact, reason };
+  }
+}
+
+/**
+ * Returns the interest that a consumer loses through an update, or undefined if it loses none. Servers before 2.10 do
+ * not delete messages because of a filter change.
+ */
+export function findInterestLoss(
+  name: string,
+  live: ConsumerConfig,
+  wanted: ConsumerConfig,
+  stream: StreamConfig,
+  version: string,
+): InterestLoss | undefined {
+  const server = { version, clustered: false, streams: new AccountStreams(), stream };
+  const after = predictStoredConsumer(wanted, live, server).config;
+  const [before, left] = [effectiveFilters(live), effectiveFilters(after)];
+  const matchesAny = (filters: string[]) => (subject: string) => filters.some((filter) => subjectsOverlap(filter, subject));
+  const [was, threshold] = [integer(live, 'inactive_threshold'), integer(after, 'inactive_threshold')];
+  if (threshold > 0n && (was <= 0n || threshold < was)) {
+    const when = `later, once consumer ${name} has been inactive for ${formatDuration(threshold)}`;
+    const reason = `${when} (inactive_threshold), the server deletes it and the messages that no other consumer needs`;
+    return { of: matchesAny(before), left: [], reason };
+  }
+  if (!isAtLeast(version, 10) || before.every((filter) => left.includes(filter))) return undefined;
+  const reason = `consumer ${name} will match only ${left.join(', ')}, and no other consumer needs the remaining messages`;
+  return { of: (subject) => matchesAny(before)(subject) && !matchesAny(left)(subject), left, reason };
+}
+
+function effectiveFilters(consumer: JsonObject): string[] {
+  const filters = filtersOf(consumer);
+  return filters.length === 0 ? ['>'] : filters;
+}
+
+/**
+ * Models a consumer as a stream. Without subjects it gets a dummy source, because it would otherwise listen on its
+ * name.
+ */
+function consumerAsStream(name: string, subjects: string[]): StreamConfig {
+  return subjects.length === 0 ? { name, sources: [{ name }] } : { name, subjects };
+}
+
+function hasAckedNothingFrom(first: bigint, { position }: ConsumerInfo): boolean {
+  const { delivered, ackFloor, ackPending } = position;
+  return ackFloor.stream < first && delivered.consumer - ackFloor.consumer === BigInt(ackPending);
+}

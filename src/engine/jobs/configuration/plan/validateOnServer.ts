@@ -1,0 +1,153 @@
+import { configurationToSend, isReadable, type ServerValidation } from '../../../config/verdict/evaluateConfiguration';
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { entityKey } from '../../../config/names/entityKey';
+import type { ConfigurationKind } from '../../../configurationResults';
+import { isBackupError, messageOf } from '../../../errors';
+import type { JsonObject, StreamConfig } from '../../../model';
+import { dryRunConsumer, dryRunStream, type DryRunResult } from '../../../nats/api/dryRun';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { throwIfAborted } from '../../../util/abort';
+import { inParallel } from '../../../util/inParallel';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
+import type { ValidationSummary, PlannedConfiguration } from './plan';
+
+/**
+ * Maximum number of concurrent validation requests. With 10,000 pending requests, a server drops the requests of all
+ * its accounts.
+ */
+const maxConcurrentValidations = 64;
+
+/**
+ * The server's validation results by {@link entityKey}. There is no entry if no request was sent or no response
+ * arrived.
+ */
+export type ServerValidations = ReadonlyMap<string, ServerValidation>;
+
+/** A configuration for the server to validate. */
+export interface ValidationRequest {
+  kind: ConfigurationKind;
+  stream: string;
+  consumer?: string;
+  /** Configuration to send. */
+  wanted: JsonObject;
+  /** Current configuration on the server. Undefined if the stream or consumer is to be created. */
+  live?: JsonObject;
+  /** Names of the changed fields. */
+  changed: readonly string[];
+}
+
+/**
+ * Has the server validate a plan's creations and updates without applying them.
+ *
+ * @param items Plan items evaluated with local rules only.
+ * @throws BackupError `cancelled`, `connectionLost`
+ */
+export async function validatePlanOnServer(
+  api: JetStreamApi,
+  items: readonly PlannedConfiguration[],
+  signal: AbortSignal,
+): Promise<{ answers: ServerValidations; asked: ValidationSummary }> {
+  const turns = new EventLoopYielder();
+  const questions: ValidationRequest[] = [];
+  for (const item of items) {
+    await turns.yieldIfDue();
+    if (!shouldValidate(api, item)) continue;
+    const { wanted, live } = item;
+    const { kind, stream, consumer, changes } = item.change;
+    const changed = [...new Set(changes.map(({ field }) => field.split('.')[0] ?? field))];
+    const about = { kind, stream, ...(consumer === undefined ? {} : { consumer }) };
+    questions.push({ ...about, wanted, changed, ...(live === undefined ? {} : { live }) });
+  }
+  return await validateAllOnServer(api, questions, signal);
+}
+
+/**
+ * Sends validation requests concurrently. The first request of each kind is sent alone, because if the user lacks
+ * permission for it, the others would get no response either.
+ *
+ * @throws BackupError `cancelled`, `connectionLost`
+ */
+export async function validateAllOnServer(
+  api: JetStreamApi,
+  questions: readonly ValidationRequest[],
+  signal: AbortSignal,
+): Promise<{ answers: ServerValidations; asked: ValidationSummary }> {
+  const answers = new Map<string, ServerValidation>();
+  const unasked = new Set<string>();
+  const validator = new ServerValidator(api);
+  const ask = async (request: ValidationRequest) => {
+    throwIfAborted(signal, 'Server validation');
+    try {
+      answers.set(entityKey(request), await validator.validate(request));
+      return true;
+    } catch (error) {
+      if (isBackupError(error) && error.code === 'connectionLost') throw error;
+      unasked.add(messageOf(error));
+      return false;
+    }
+  };
+  for (const kind of ['stream', 'consumer'] as const) {
+    const [first, ...others] = questions.filter((request) => request.kind === kind);
+    if (first !== undefined && (await ask(first))) await inParallel(others, maxConcurrentValidations, ask);
+  }
+  return { answers, asked: { questions: validator.questions, unasked: [...unasked] } };
+}
+
+/** Returns whether an item is a creation or update that the server can validate. */
+function shouldValidate(api: JetStreamApi, { change, wanted, liveStream }: PlannedConfiguration): boolean {
+  const { kind, action, error } = change;
+  if (action === 'unchanged' || error !== undefined) return false;
+  return canValidateOnServer(api, kind, wanted) && (kind === 'stream' || liveStream !== undefined);
+}
+
+/**
+ * Returns whether the server can validate a configuration. It cannot if it is unable to decode the configuration, or if
+ * it might create the consumer instead of only responding. A cluster does not respond for a durable consumer with
+ * `direct`, which no server accepts.
+ */
+export function canValidateOnServer({ rules }: JetStreamApi, kind: ConfigurationKind, wanted: JsonObject): boolean {
+  if (!isReadable(kind, wanted, rules.version)) return false;
+  return kind === 'stream' || (rules.consumerActions && wanted['direct'] !== true);
+}
+
+/** Validates a configuration on the server and, if it is rejected, finds the changed fields that cause the error. */
+export class ServerValidator {
+  /** Number of requests sent. */
+  questions = 0;
+
+  constructor(private readonly api: JetStreamApi) {}
+
+  /** @throws BackupError The same errors as `dryRunStream`. */
+  async validate(request: ValidationRequest): Promise<ServerValidation> {
+    const answer = await this.send(request, request.wanted);
+    if (answer.valid) return answer;
+    return { ...answer, fields: await this.findRejectedFields(request, answer) };
+  }
+
+  /**
+   * Returns the fields that cause the same error when changed on their own. Returns none if the server rejects the
+   * current configuration with that error too.
+   */
+  private async findRejectedFields(request: ValidationRequest, { text, code }: DryRunResult & { valid: false }): Promise<readonly string[]> {
+    const { kind, live, wanted, changed } = request;
+    if (live === undefined) return [];
+    const present = configurationToSend(kind, withoutServerMetadata(live), this.api.rules.version);
+    const isSame = async (config: JsonObject) => {
+      const answer = await this.send(request, config);
+      return !answer.valid && answer.code === code && answer.text === text;
+    };
+    if (await isSame(present)) return [];
+    const rejected: string[] = [];
+    for (const field of changed) {
+      // A field set to undefined is omitted from the request.
+      if (await isSame({ ...present, [field]: wanted[field] })) rejected.push(field);
+    }
+    return rejected;
+  }
+
+  private async send({ kind, stream }: ValidationRequest, config: JsonObject): Promise<DryRunResult> {
+    this.questions += 1;
+    if (kind === 'stream') return await dryRunStream(this.api, config as StreamConfig);
+    return await dryRunConsumer(this.api, stream, config);
+  }
+}

@@ -1,0 +1,155 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { toBackupError, type BackupError } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { ReplicaOutcome } from '../../peerResults';
+import type { RunProgress } from '../../progress';
+import type { RecoveryPeer } from '../../recoveryResults';
+import { inParallel } from '../../util/inParallel';
+import { mapYielding } from '../../util/eventLoopYielder';
+import { namesOf } from '../recovery/conditions';
+import { SeenServers } from '../recovery/seenServers';
+import type { ServerWatch } from '../run/serverWatch';
+import { countOf } from '../../util/countOf';
+
+const pollIntervalMs = 1000;
+/**
+ * Time without progress after which a stream is no longer awaited. nats-server 2.9.10 takes 30 seconds to start moving
+ * a stream.
+ */
+const stallTimeoutMs = 60_000;
+/** Maximum number of streams that are requested individually. Above this, the account's stream list is read instead. */
+const maxIndividualRequests = 16;
+
+interface ReplicaStatus {
+  outcome: ReplicaOutcome;
+  /** True if the stream is only waiting for a server to host a missing replica. */
+  lacksServer?: boolean;
+}
+
+/** The latest polled status of a stream, with its serialized form and the time of its last change. */
+interface TrackedReplicaStatus extends ReplicaStatus {
+  seen: string;
+  since: number;
+}
+
+/** The streams to wait for. */
+export interface ReplicaGoal {
+  names: readonly string[];
+  /** A removed server, which is ignored if a stream still lists it as a peer. */
+  removed?: string;
+  /** Streams for which no other server can host a replica. They are done once their remaining replicas are current. */
+  stuck?: readonly string[];
+}
+
+/**
+ * Polls until each stream has all its replicas and every replica is current. If progress stalls or the signal is
+ * aborted, returns the last known state of each stream.
+ */
+export async function pollReplicas(
+  api: JetStreamApi,
+  watch: ServerWatch,
+  { names, removed, stuck = [] }: ReplicaGoal,
+  emit: (event: { kind: 'progress'; progress: RunProgress }) => void,
+  signal: AbortSignal,
+): Promise<ReplicaOutcome[]> {
+  const begin = performance.now();
+  const followed = new Map<string, TrackedReplicaStatus>();
+  const isStuck = new Set(stuck);
+  const poll = async () => {
+    const waiting = names.filter((name) => followed.get(name)?.outcome.outcome !== 'current');
+    const now = performance.now();
+    await mapYielding(await readStreams(api, waiting), ([name, info]) => {
+      const found = evaluateReplicas(name, info, removed);
+      const [before, seen] = [followed.get(name), JSON.stringify(found)];
+      followed.set(name, { ...found, seen, since: before?.seen === seen ? before.since : now });
+    });
+  };
+  for (;;) {
+    // Leader elections can be in progress, so a request that fails is likely to succeed on the next poll.
+    const failure = await watch.requestWithRetry(poll).then(() => undefined, toBackupError);
+    const all = names.map((name): ReplicaStatus & { since: number } => {
+      return followed.get(name) ?? { outcome: uncheckedReplicaOutcome(name, failure), since: begin };
+    });
+    const active = all.filter(({ outcome }) => outcome.outcome !== 'current');
+    const progress: RunProgress = {
+      ...{ phase: 'replicate', bytes: 0, total: 0, bytesPerSecond: 0 },
+      ...{ streamsDone: all.length - active.length, streamsTotal: names.length },
+      active: active.map(({ outcome }) => outcome.name),
+    };
+    emit({ kind: 'progress', progress });
+    const isStalled = active.every(
+      ({ outcome: { name }, lacksServer, since }) =>
+        (isStuck.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,
+    );
+    const shouldStop = isStalled || failure?.code === 'permissionDenied';
+    if (shouldStop || signal.aborted || watch.connection.lost !== undefined) return all.map(({ outcome }) => outcome);
+    await delay(pollIntervalMs, undefined, { signal }).catch(() => undefined);
+  }
+}
+
+/** Returns the outcome for a stream that was changed but could not be checked afterward. */
+export function uncheckedReplicaOutcome(name: string, failure?: BackupError): ReplicaOutcome {
+  const why =
+    failure === undefined ? 'The stream was not checked.' : `The stream could not be checked. ${failure.message}`;
+  return { name, outcome: 'waiting', replicas: 0, current: 0, why };
+}
+
+async function readStreams(api: JetStreamApi, names: readonly string[]): Promise<[string, StreamInfo | undefined][]> {
+  if (names.length <= maxIndividualRequests) {
+    const ignoreError = () => undefined;
+    return await inParallel(names, maxConcurrentApiRequests, async (name) => [name, await api.findStream(name).catch(ignoreError)]);
+  }
+  const listed = new Map((await api.listStreams()).streams.map((info) => [info.config.name, info]));
+  return names.map((name) => [name, listed.get(name)]);
+}
+
+function evaluateReplicas(name: string, info: StreamInfo | undefined, removed: string | undefined): ReplicaStatus {
+  if (info === undefined) {
+    return { outcome: { name, outcome: 'waiting', replicas: 0, current: 0, why: 'No server replies for the stream.' } };
+  }
+  const replicas = info.config.num_replicas ?? 1;
+  const { cluster } = info;
+  if (cluster === undefined) return { outcome: { name, outcome: 'current', replicas, current: replicas } };
+  const servers = new SeenServers([], Date.now());
+  servers.recordStream(info);
+  const peers = servers.peersOf(cluster).filter(({ server }) => server !== removed);
+  const current = peers.filter(({ state }) => state === 'current').length;
+  const why = findWaitReason(peers, cluster);
+  if (why !== undefined) return { outcome: { name, outcome: 'waiting', replicas, current, why } };
+  if (peers.length === replicas) return { outcome: { name, outcome: 'current', replicas, current } };
+  const lacksServer = peers.length < replicas;
+  const other = lacksServer
+    ? `It has ${peers.length} of ${countOf(replicas, 'replica')}, and no replacement server has been assigned.`
+    : `It still has ${countOf(peers.length, 'replica')}.`;
+  return { outcome: { name, outcome: 'waiting', replicas, current, why: other }, lacksServer };
+}
+
+/**
+ * Returns advice for a stream without a leader. With two replicas, 2.9.10 sometimes leaves the replica that has the
+ * messages waiting indefinitely for a leader that was removed.
+ */
+function describeLeaderWorkaround(peers: readonly RecoveryPeer[]): string {
+  const holder = peers.find(({ state }) => state === 'current');
+  if (holder === undefined) return '';
+  return ` If this persists, restart ${holder.server}, which has the stream's messages and may be waiting for a removed server.`;
+}
+
+/** Returns the reason why the existing replicas are not ready, or undefined if all are current. */
+function findWaitReason(
+  peers: readonly RecoveryPeer[],
+  { leader, change }: NonNullable<StreamInfo['cluster']>,
+): string | undefined {
+  const [lagging, offline] = (['lagging', 'offline'] as const).map((state) =>
+    peers.filter((each) => each.state === state),
+  );
+  if (change !== undefined) return `The server reports: ${change}.`;
+  if (leader === undefined) return `It has no leader.${describeLeaderWorkaround(peers)}`;
+  if (offline !== undefined && offline.length > 0)
+    return `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline.`;
+  if (lagging !== undefined && lagging.length > 0) {
+    const lag = Math.max(...lagging.map((each) => each.lag ?? 0));
+    return `${namesOf(lagging)} ${lagging.length === 1 ? 'is' : 'are'} catching up${lag > 0 ? ` (entries behind: ${lag})` : ''}.`;
+  }
+  return undefined;
+}

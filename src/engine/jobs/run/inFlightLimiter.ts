@@ -1,0 +1,48 @@
+import { Semaphore } from '../../util/semaphore';
+
+/**
+ * Maximum size of a small stream in bytes. This much data may always be in flight: a 0.5 Mbit/s network transfers it in
+ * 4 s.
+ */
+export const maxSmallStreamBytes = 256 * 1024;
+
+/** Target time for all in-flight data to arrive, in milliseconds. */
+const targetLatencyMs = 1000;
+
+/**
+ * Limits the small streams in flight on one connection to the amount of data that the network recently transferred in
+ * one second. More would queue behind each other and cause timeouts: the server aborts a restore after 5 s without a
+ * chunk, and drops a client that has not received its pending data within 10 s.
+ */
+export class InFlightLimiter {
+  private readonly streams: Semaphore;
+  private readonly bytes = new Semaphore(maxSmallStreamBytes);
+  private arrived = 0;
+
+  /** @param limits Upper limits that apply regardless of throughput. */
+  constructor(
+    private readonly limits: { streams: number; bytes: number },
+    private readonly now: () => number = () => performance.now(),
+  ) {
+    this.streams = new Semaphore(limits.streams);
+  }
+
+  /**
+   * Runs a transfer when capacity is available, and adjusts the limit to the measured throughput.
+   *
+   * @param size Maximum size of the stream, up to {@link maxSmallStreamBytes}.
+   * @param transferredBytes Returns the number of bytes known to have been transferred. Zero leaves the limit unchanged.
+   */
+  async run<T>(size: number, transfer: () => Promise<T>, transferredBytes: (result: T) => number): Promise<T> {
+    const measured = async () => {
+      const [begin, arrivedBefore] = [this.now(), this.arrived];
+      const result = await transfer();
+      const bytes = transferredBytes(result);
+      this.arrived += bytes;
+      const bytesPerWindow = ((this.arrived - arrivedBefore) * targetLatencyMs) / Math.max(1, this.now() - begin);
+      if (bytes > 0) this.bytes.resize(Math.max(maxSmallStreamBytes, Math.min(this.limits.bytes, Math.floor(bytesPerWindow))));
+      return result;
+    };
+    return await this.streams.run(() => this.bytes.run(measured, size));
+  }
+}

@@ -1,0 +1,138 @@
+import { createHash } from 'node:crypto';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { hasLockWaiter, acquireLock } from '../../disk/lock';
+import { isCancelled, messageOf } from '../../errors';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { RunEvent } from '../../progress';
+import { throwIfAborted } from '../../util/abort';
+import { Semaphore } from '../../util/semaphore';
+
+/**
+ * How long a run hands the lock from one of its streams to the next before it checks whether another run is waiting.
+ */
+const waiterCheckIntervalMs = 500;
+
+/** An acquired machine-wide lock on a server. */
+interface HeldLock {
+  release(): Promise<void>;
+  shouldRelease(): Promise<boolean>;
+}
+
+/** A handle through which one task acquires and releases the server lock. */
+export interface ServerLockHandle {
+  /**
+   * Acquires the lock.
+   *
+   * @throws BackupError `cancelled`
+   */
+  acquire(): Promise<void>;
+  /** Releases the lock if it is held. Never throws. */
+  release(): Promise<void>;
+}
+
+/**
+ * Serializes conflicting operations on one server across all runs on this machine. A standalone server can crash if a
+ * stream is created or deleted while another is being restored (`ServerRules.restoresAlone`). The lock has no effect on
+ * other clients.
+ */
+export class ServerLock {
+  /** Queue for the tasks of this run. Only the first task waits for other runs on the machine. */
+  private readonly localQueue = new Semaphore(1);
+  private held: HeldLock | undefined;
+
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly emit: (event: RunEvent<never>) => void,
+    private readonly signal: AbortSignal,
+    private readonly folder = serverLockFolder(),
+  ) {}
+
+  /**
+   * Runs `work` while holding the lock. Starts immediately if the lock is free.
+   *
+   * @param what Description of the work, such as `The restore of stream ORDERS`.
+   * @throws BackupError `cancelled` while waiting, or any error that `work` throws
+   */
+  async runExclusive<T>(what: string, onWait: () => void, work: () => Promise<T>): Promise<T> {
+    const lock = this.createHandle(what, onWait);
+    await lock.acquire();
+    try {
+      return await work();
+    } finally {
+      await lock.release();
+    }
+  }
+
+  /** Creates a lock handle for work that needs the lock for only part of its duration. */
+  createHandle(what: string, onWait: () => void): ServerLockHandle {
+    let end: (() => Promise<void>) | undefined;
+    return {
+      acquire: async () => {
+        end = await this.acquire(what, onWait);
+      },
+      release: async () => {
+        const giveBack = end;
+        end = undefined;
+        await giveBack?.();
+      },
+    };
+  }
+
+  private async acquire(what: string, onWait: () => void): Promise<() => Promise<void>> {
+    if (!this.api.restoresAlone) return () => Promise.resolve();
+    const leave = await this.localQueue.acquire();
+    try {
+      throwIfAborted(this.signal, what);
+      this.held ??= await this.acquireMachineLock(what, onWait);
+      return () => this.handOver(leave);
+    } catch (error) {
+      await this.handOver(leave);
+      throw error;
+    }
+  }
+
+  /**
+   * Hands the lock directly to this run's next task. Releases it instead if no task is queued, or if a periodic check
+   * finds another run waiting.
+   */
+  private async handOver(leave: () => void): Promise<void> {
+    if (!this.localQueue.hasWaiting || (await this.held?.shouldRelease()) === true) {
+      const { held } = this;
+      this.held = undefined;
+      await held?.release();
+    }
+    leave();
+  }
+
+  private async acquireMachineLock(what: string, onWait: () => void): Promise<HeldLock> {
+    const { info, settings } = this.api.connection;
+    // Servers do not report a user's account, so all accounts share one lock.
+    const key = createHash('sha256').update(`${info.serverId} ${settings.apiPrefix}`).digest('hex').slice(0, 16);
+    const folder = join(this.folder, key);
+    try {
+      const giveBack = await acquireLock(folder, this.signal, () => {
+        const text = `${what} is waiting for another operation on this computer that is restoring, creating or deleting streams on ${info.serverName}.`;
+        this.emit({ kind: 'message', level: 'info', text });
+        onWait();
+      });
+      let lastCheckedAt = performance.now();
+      const isDue = async () => {
+        if (performance.now() - lastCheckedAt < waiterCheckIntervalMs) return false;
+        lastCheckedAt = performance.now();
+        return await hasLockWaiter(folder);
+      };
+      return { release: giveBack, shouldRelease: isDue };
+    } catch (error) {
+      if (isCancelled(error)) throw error;
+      const text = `${what} is continuing without waiting for other operations on this computer: ${messageOf(error)}`;
+      this.emit({ kind: 'message', level: 'warning', text });
+      return { release: () => Promise.resolve(), shouldRelease: () => Promise.resolve(true) };
+    }
+  }
+}
+
+/** Returns the lock folder, which is shared by all VS Code windows and by the command-line tool. */
+function serverLockFolder(): string {
+  return join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup', 'turns');
+}

@@ -1,0 +1,102 @@
+import { lstat } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import { withFileErrors } from '../../disk/fileError';
+import { ifExists } from '../../disk/readJson';
+import { isPartialFolderName, manifestName } from '../../backupSet/layout/layout';
+import type { Manifest } from '../../backupSet/manifest/manifest';
+import { readManifest } from '../../backupSet/manifest/manifestFile';
+import { assertNotRead } from '../../backupSet/manifest/readLocks';
+import { summarize, type SetSummary } from '../../backupSet/manifest/summarize';
+import type { Catalog } from '../../catalog/catalog';
+import { CatalogReader } from '../../catalog/catalogReader';
+import { BackupError, toBackupError } from '../../errors';
+import { findOperationNeeding } from '../replace/record/findOperations';
+
+/** Data that would be lost by deleting a set. */
+export interface SetDeletionImpact {
+  /** Absolute path of the set. */
+  directory: string;
+  /** Summary of the set. Absent if its manifest is damaged. */
+  summary?: SetSummary;
+  /** Total size of the set's files. */
+  bytes: number;
+  /** Streams for which this set is the only remaining verified backup among all known sets. */
+  lastOf: string[];
+  /** Streams for which this set is the last good backup before an open reset. */
+  beforeResetOf: string[];
+}
+
+/**
+ * Checks that a folder may be deleted, moved or renamed. It must be a backup set that is not being written or read and
+ * that no unfinished operation needs.
+ *
+ * @returns The set's manifest, or undefined if the manifest is damaged.
+ * @throws BackupError `notABackup`, `fileAccess`
+ */
+export async function assertSetNotInUse(directory: string): Promise<Manifest | undefined> {
+  const found = await withFileErrors('access the backup', directory, () => lstat(directory));
+  if (found.isSymbolicLink()) {
+    const text = `${directory} is a symbolic link, so it was not changed. Remove the link yourself, or open the folder that it points to.`;
+    throw new BackupError('notABackup', text);
+  }
+  const manifest = found.isDirectory() ? await ifExists(lstat(join(directory, manifestName))) : undefined;
+  if (manifest?.isFile() !== true || isPartialFolderName(basename(directory))) {
+    const text = `${directory} is not a backup set, so it was not changed. Choose the folder that contains ${manifestName}.`;
+    throw new BackupError('notABackup', text);
+  }
+  await assertNotRead(directory);
+  const operation = await findOperationNeeding(directory);
+  if (operation !== undefined) {
+    const text = `${directory} is needed by an unfinished operation on stream ${operation.stream}. Resolve that operation first.`;
+    throw new BackupError('fileAccess', text);
+  }
+  try {
+    return await readManifest(directory);
+  } catch (thrown) {
+    const error = toBackupError(thrown);
+    if (error.code === 'notABackup' || error.code === 'fileAccess') throw error;
+    return undefined;
+  }
+}
+
+/**
+ * Describes what deleting some sets would lose.
+ *
+ * @param directories Absolute paths of the sets.
+ * @param folders The folders that are searched for other backups of their streams.
+ * @throws BackupError as {@link assertSetNotInUse}
+ */
+export async function assessSetDeletion(
+  directories: readonly string[],
+  folders: readonly string[],
+  reader = new CatalogReader(),
+): Promise<SetDeletionImpact[]> {
+  const sets = new Map<string, SetDeletionImpact>();
+  for (const directory of directories.map((each) => resolve(each))) {
+    const manifest = await assertSetNotInUse(directory);
+    const bytes = (manifest?.files ?? []).reduce((sum, { size }) => sum + size, 0);
+    sets.set(directory, {
+      directory,
+      bytes,
+      lastOf: [],
+      beforeResetOf: [],
+      ...(manifest && { summary: summarize(manifest) }),
+    });
+  }
+  for (const [context, all] of await reader.find([...folders, ...sets.keys()])) {
+    const remaining = [...all].filter((directory) => !sets.has(directory));
+    if (remaining.length === all.size) continue;
+    addLosses(sets, await reader.readSets(all, context), await reader.readSets(remaining, context));
+  }
+  return [...sets.values()];
+}
+
+function addLosses(sets: ReadonlyMap<string, SetDeletionImpact>, before: Catalog, after: Catalog): void {
+  for (const [stream, { latest, onlyCopy, resets }] of before.histories) {
+    const left = after.histories.get(stream);
+    const hasCopy = (left?.latest ?? left?.onlyCopy ?? left?.resets.find((reset) => reset.before)) !== undefined;
+    const last = latest ?? onlyCopy;
+    if (last !== undefined && !hasCopy) sets.get(last.set.directory)?.lastOf.push(stream);
+    for (const { before: point } of resets) sets.get(point?.set.directory ?? '')?.beforeResetOf.push(stream);
+  }
+}

@@ -1,0 +1,43 @@
+import { createHash } from 'node:crypto';
+import { isBackupError } from '../../errors';
+import type { StreamInfo } from '../../model';
+import { apiRequest, serverCodes } from './apiRequest';
+import type { JetStreamApi } from './jetstreamApi';
+import { bigintOf, objectOf } from './replies';
+
+const digits = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz';
+
+/**
+ * Returns the ID by which servers 2.15 and later distinguish a stream from another with the same name. It also appears
+ * in the headers of messages sourced from the stream.
+ *
+ * @param created Creation time as reported by the server: RFC 3339, UTC.
+ */
+export function streamIdentity(created: string): string {
+  return shortHash(created);
+}
+
+/** Returns the eight-character hash that servers use to abbreviate a string in stored data. */
+export function shortHash(text: string): string {
+  const hash = createHash('sha256').update(text).digest().subarray(0, 8);
+  return Array.from(hash, (byte) => digits[byte % digits.length]).join('');
+}
+
+/**
+ * Finds the sequence of the first message at or after a time, or the next sequence if there is no such message yet.
+ * Requires 2.11 or later.
+ *
+ * @param stream Recent stream info. Messages published since then are also found.
+ * @param time Timestamp in RFC 3339 format.
+ * @throws BackupError as `apiRequest`
+ */
+export async function findFirstSequenceSince(api: JetStreamApi, { config, state }: StreamInfo, time: string): Promise<bigint> {
+  const tokens = ['STREAM', 'MSG', 'GET', config.name];
+  try {
+    const reply = await apiRequest(api.connection, tokens, `Reading a message of ${config.name}`, { start_time: time });
+    return bigintOf(objectOf(reply['message'])['seq']);
+  } catch (error) {
+    if (isBackupError(error) && error.serverCode === serverCodes.noMessage) return state.lastSeq + 1n;
+    throw error;
+  }
+}

@@ -1,0 +1,45 @@
+import { BackupError } from '../../errors';
+import type { ServerConnection } from '../connection/serverConnection';
+import { parseSubject, subjectBelow } from '../connection/subject';
+
+/** Reports the streams for which a restore chunk has been seen since monitoring started. */
+export interface RestoreMonitor {
+  isInProgress(stream: string): boolean;
+  /** @throws BackupError `permissionDenied` if the user may not subscribe, in which case the results are meaningless */
+  assertSubscribed(): void;
+  stop(): void;
+}
+
+/**
+ * Monitors restores of the given streams. Any client that restores a stream publishes its chunks to subjects that other
+ * clients of the account can also subscribe to.
+ */
+export function listenForRestores(connection: ServerConnection, streams: readonly string[]): RestoreMonitor {
+  const activeStreams = new Set<string>();
+  let permissionError: Error | undefined;
+  const unsubscribers = streams.map((stream) => {
+    const subject = subjectBelow(parseSubject('$JS.SNAPSHOT.RESTORE'), stream);
+    const unsubscribe = connection.subscribeBelow(subject, (error) => {
+      if (error !== null) permissionError = error;
+      else activeStreams.add(stream);
+      // Unsubscribe immediately: one chunk is enough, and chunks are large.
+      unsubscribe();
+    });
+    return unsubscribe;
+  });
+  const removeErrorListener = connection.onPermissionError((error) => (permissionError = error));
+  return {
+    isInProgress: (stream) => activeStreams.has(stream),
+    assertSubscribed: () => {
+      if (permissionError === undefined) return;
+      const text =
+        `Context "${connection.settings.context}": cannot detect whether a restore is in progress. ` +
+        'Ask for permission to subscribe to $JS.SNAPSHOT.RESTORE.>';
+      throw new BackupError('permissionDenied', `${text}.`, { cause: permissionError });
+    },
+    stop: () => {
+      removeErrorListener();
+      for (const unsubscribe of unsubscribers) unsubscribe();
+    },
+  };
+}

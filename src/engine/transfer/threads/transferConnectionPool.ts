@@ -1,0 +1,69 @@
+import { connectServer } from '../../nats/connection/connect';
+import type { ServerConnection } from '../../nats/connection/serverConnection';
+import type { ConnectionSettings } from '../../model';
+import { untilAborted } from '../../util/abort';
+
+/** A pooled connection and the number of transfers that use it. */
+interface PoolEntry {
+  key: string;
+  opening: Promise<ServerConnection>;
+  /** Controller that closes the connection, even while it is being dialed. */
+  life: AbortController;
+  users: number;
+}
+
+/**
+ * The connection pool of a worker thread. A connection is opened for the first stream and reused for later and
+ * concurrent ones. After any error on a connection, no further transfer starts on it.
+ */
+export class TransferConnectionPool {
+  private readonly entries = new Set<PoolEntry>();
+
+  /** Connects ahead of the first stream. A failure is ignored here and reported when that stream connects again. */
+  prepare(settings: ConnectionSettings): void {
+    this.findOrDial(settings);
+  }
+
+  /**
+   * Runs `body` with a pooled connection.
+   *
+   * @throws BackupError as `connectServer`; any error of `body`
+   */
+  async use<T>(
+    settings: ConnectionSettings,
+    signal: AbortSignal,
+    body: (connection: ServerConnection) => Promise<T>,
+  ): Promise<T> {
+    const entry = this.findOrDial(settings);
+    entry.users += 1;
+    try {
+      return await body(await untilAborted(entry.opening, signal, `Connecting to context "${settings.context}"`));
+    } catch (error) {
+      this.entries.delete(entry);
+      throw error;
+    } finally {
+      entry.users -= 1;
+      if (entry.users === 0 && !this.entries.has(entry)) await closeEntry(entry);
+    }
+  }
+
+  private findOrDial(settings: ConnectionSettings): PoolEntry {
+    const key = JSON.stringify(settings);
+    return [...this.entries].find((each) => each.key === key) ?? this.dial(key, settings);
+  }
+
+  private dial(key: string, settings: ConnectionSettings): PoolEntry {
+    const life = new AbortController();
+    const opening = connectServer(settings, { purpose: 'transfer', signal: life.signal });
+    const entry = { key, opening, life, users: 0 };
+    this.entries.add(entry);
+    const forget = () => void this.entries.delete(entry);
+    opening.then((connection) => connection.closed).then(forget, forget);
+    return entry;
+  }
+}
+
+async function closeEntry({ opening, life }: PoolEntry): Promise<void> {
+  life.abort();
+  await opening.then((connection) => connection.close()).catch(() => undefined);
+}

@@ -1,0 +1,15 @@
+/**
+ * Characters that break a line, move the cursor, reorder text or are invisible at the end of a name: control
+ * characters, separators, spaces other than U+0020, bidirectional marks, `U+200B` and similar. Joiners and variation
+ * selectors are allowed after a non-ASCII character, because they are part of it.
+ */
+const invisibleCharacters =
+  /[\p{Cc}\p{Zl}\p{Zp}]|(?! )\p{Zs}|(?!(?<=\P{ASCII})[\p{Join_Control}\p{Variation_Selector}])\p{Default_Ignorable_Code_Point}/gu;
+
+/**
+ * Escapes invisible characters, as in `\u202e`, for single-line display in a tree item, dialog, document or log. Names
+ * come from untrusted servers and files, and must not be able to inject a line or imitate another name.
+ */
+export function escapeInvisible(text: string): string {
+  return text.replace(invisibleCharacters, (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`);
+}

@@ -1,0 +1,41 @@
+import { BackupError } from '../errors';
+import { tokenProblem } from './token';
+
+/** The server's maximum length for a stream or consumer name, in UTF-8 bytes. */
+const maxNameBytes = 255;
+
+/**
+ * Returns the reason why no server version accepts this stream or consumer name, as a phrase that completes "because it
+ * …". Returns undefined for a valid name. A slash is allowed, because servers before 2.10 accepted it and their streams
+ * can be backed up.
+ */
+export function existingNameProblem(name: string): string | undefined {
+  const problem = tokenProblem(name);
+  if (problem !== undefined) return problem;
+  const size = Buffer.byteLength(name);
+  return size > maxNameBytes ? `is ${size} bytes long (the maximum is ${maxNameBytes})` : undefined;
+}
+
+/**
+ * Describes an invalid name as a sentence predicate, such as `has the stream name "A B", which …`. Returns undefined for a
+ * valid name.
+ */
+export function describeInvalidName(kind: 'stream' | 'consumer', name: string): string | undefined {
+  const problem = existingNameProblem(name);
+  if (problem === undefined) return undefined;
+  const shown = JSON.stringify(name.length > 300 ? `${name.slice(0, 300)}…` : name);
+  return `has the ${kind} name ${shown}, which is invalid because it ${problem}`;
+}
+
+/**
+ * Rejects stream names that cannot exist on any server, before a request is sent.
+ *
+ * @param option Name of the option that contains the stream names.
+ * @throws BackupError `invalidOption`
+ */
+export function checkStreamNames(names: readonly string[] | undefined, option = 'streams'): void {
+  for (const name of names ?? []) {
+    const wrong = describeInvalidName('stream', name);
+    if (wrong !== undefined) throw new BackupError('invalidOption', `The option "${option}" ${wrong}.`, { option });
+  }
+}

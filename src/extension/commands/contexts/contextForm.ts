@@ -1,0 +1,223 @@
+import {
+  checkContextFile,
+  contextNameProblem,
+  isBackupError,
+  messageOf,
+  resolveContext,
+  type ContextFile,
+} from '../../../engine';
+import { askSteps, type Choice, type Step, type StepButton, type TextStep } from '../../ui/questions/ask';
+import { t } from '../../ui/l10n';
+import type { ContextDraft, CredentialsKind, OptionalContextSetting } from './contextDraft';
+
+/**
+ * Prompts the user for the settings of a context, step by step.
+ *
+ * @param test Tests the connection with the values entered so far. Never rejects.
+ * @param existingNames Names that are not available for a new context. If omitted, the form does not prompt for a name.
+ * @returns Whether the user completed all steps.
+ */
+export function promptForContextSettings(
+  title: string,
+  draft: ContextDraft,
+  test: () => Promise<void>,
+  existingNames?: ReadonlySet<string>,
+): Promise<boolean> {
+  const buttons: StepButton[] = [{ icon: 'plug', title: t('Test Connection'), run: test }];
+  const testable = (step: Step): Step => ({ ...step, buttons });
+  return askSteps(title, () => [
+    ...(existingNames === undefined ? [] : [nameStep(draft, existingNames)]),
+    text(draft, 'url', t('Server URLs, separated by commas; leave empty for localhost'), {
+      placeholder: 'nats://127.0.0.1:4222',
+      validate: (url) => problemOf(draft, { url }),
+    }),
+    kindStep(draft),
+    ...credentialSteps(draft),
+    ...[...(draft.hasSecret ? [secretStorageStep(draft)] : []), extrasStep(draft), ...extraSteps(draft)].map(testable),
+  ]);
+}
+
+function nameStep(draft: ContextDraft, existingNames: ReadonlySet<string>): TextStep {
+  return {
+    kind: 'text',
+    prompt: t('Context name, as shown by the NATS CLI'),
+    placeholder: 'production',
+    value: draft.name,
+    validate: (name) => {
+      const problem = contextNameProblem(name);
+      if (problem !== undefined) return name === '' ? t('Enter a name.') : t('The name {0}.', problem);
+      return existingNames.has(name) ? t('Context "{0}" already exists.', name) : undefined;
+    },
+    apply: (name) => (draft.name = name),
+  };
+}
+
+const kinds: readonly Choice<CredentialsKind>[] = [
+  { value: 'none', label: t('None'), description: t('no authentication, or credentials in the URL') },
+  { value: 'user', label: t('User and password') },
+  { value: 'token', label: t('Token') },
+  { value: 'creds', label: t('Credentials file'), description: t('"creds": a file with a JWT and seed') },
+  { value: 'nkey', label: t('NKEY file'), description: t('"nkey": a file with an NKEY seed') },
+  { value: 'jwt', label: t('JWT and seed'), description: t('"user_jwt" and "user_seed", entered directly') },
+];
+
+function kindStep(draft: ContextDraft): Step {
+  const other: Choice<CredentialsKind> = { value: 'other', label: 'nsc', description: draft.text('nsc') };
+  return {
+    kind: 'pick',
+    prompt: t('Select an authentication method'),
+    choices: draft.text('nsc') === '' ? kinds : [other, ...kinds],
+    active: draft.kind,
+    apply: (kind: CredentialsKind) => (draft.kind = kind),
+  };
+}
+
+function credentialSteps(draft: ContextDraft): Step[] {
+  switch (draft.kind) {
+    case 'none':
+    case 'other':
+      return [];
+    case 'user':
+      return [
+        text(draft, 'user', t('User'), { validate: validateRequired }),
+        text(draft, 'password', t('Password'), { secret: true }),
+      ];
+    case 'token':
+      return [text(draft, 'token', t('Token'), { secret: true, validate: validateRequired })];
+    case 'creds':
+      return [file(draft, 'creds', t('Credentials file'), '~/.nats/user.creds')];
+    case 'nkey':
+      return [file(draft, 'nkey', t('File with the NKEY seed'), '~/.nats/user.nk')];
+    case 'jwt':
+      return [
+        text(draft, 'user_jwt', t('User JWT'), {
+          validate: (user_jwt) => validateRequired(user_jwt) ?? validateResolvable(draft, { user_jwt }),
+        }),
+        text(draft, 'user_seed', t('NKEY seed'), {
+          secret: true,
+          validate: (user_seed) => validateRequired(user_seed) ?? validateResolvable(draft, { user_jwt: draft.text('user_jwt'), user_seed }),
+        }),
+      ];
+  }
+}
+
+function secretStorageStep(draft: ContextDraft): Step {
+  return {
+    kind: 'pick',
+    prompt: t('Where should the secret be stored?'),
+    choices: [
+      {
+        value: true,
+        label: t('In the context file'),
+        description: t('readable only by you (except on Windows); also used by the NATS CLI'),
+      },
+      {
+        value: false,
+        label: t('In VS Code only'),
+        description: t('the NATS CLI cannot use this context'),
+      },
+    ],
+    active: draft.keepInFile,
+    apply: (inFile: boolean) => (draft.keepInFile = inFile),
+  };
+}
+
+const extras: readonly Choice<OptionalContextSetting>[] = [
+  {
+    value: 'ca',
+    label: t('Certificate authority'),
+    description: t('"ca": a PEM file, if the system does not trust the server certificate'),
+  },
+  { value: 'clientCert', label: t('Client certificate and key'), description: t('"cert" and "key": two PEM files') },
+  {
+    value: 'tlsFirst',
+    label: t('TLS handshake first'),
+    description: t('"tls_first": before the server sends INFO'),
+  },
+  { value: 'domain', label: t('JetStream domain'), description: '"jetstream_domain"' },
+  {
+    value: 'apiPrefix',
+    label: t('JetStream API prefix'),
+    description: t('"jetstream_api_prefix": for an account that imports the API'),
+  },
+  { value: 'inboxPrefix', label: t('Inbox prefix'), description: t('"inbox_prefix": instead of _INBOX') },
+  { value: 'description', label: t('Description') },
+];
+
+function extrasStep(draft: ContextDraft): Step {
+  return {
+    kind: 'tick',
+    prompt: t('Select additional settings, or press Enter if you need none.'),
+    choices: extras,
+    ticked: [...draft.extras],
+    apply: (chosen: OptionalContextSetting[]) => (draft.extras = new Set(chosen)),
+  };
+}
+
+function extraSteps(draft: ContextDraft): Step[] {
+  const steps: Readonly<Record<OptionalContextSetting, () => Step[]>> = {
+    ca: () => [file(draft, 'ca', t('PEM file of the certificate authority'), '~/certs/ca.pem')],
+    clientCert: () => [
+      file(draft, 'cert', t('PEM file of the client certificate'), '~/certs/client.pem', 'key'),
+      file(draft, 'key', t('PEM file of the client key'), '~/certs/client-key.pem', 'cert'),
+    ],
+    tlsFirst: () => [],
+    domain: () => [subject(draft, 'jetstream_domain', t('JetStream domain'), 'hub')],
+    apiPrefix: () => [subject(draft, 'jetstream_api_prefix', t('JetStream API prefix'), '$JS.hub.API')],
+    inboxPrefix: () => [subject(draft, 'inbox_prefix', t('Inbox prefix'), '_INBOX_joe')],
+    description: () => [text(draft, 'description', t('Description'))],
+  };
+  return extras.filter(({ value }) => draft.extras.has(value)).flatMap(({ value }) => steps[value]());
+}
+
+/**
+ * Creates a text step for a field. Errors refer to the field by its name in the file, so the prompt includes that name
+ * if it differs from the title.
+ */
+function text(draft: ContextDraft, field: string, title: string, more: Partial<TextStep> = {}): TextStep {
+  const apply = (value: string) => (draft.file[field] = value);
+  const prompt = title.toLowerCase() === field ? title : `${title} ("${field}")`;
+  return { kind: 'text', prompt, value: draft.text(field), apply, ...more };
+}
+
+/**
+ * Creates a step for a file path or a reference such as `op://`.
+ *
+ * @param pairedField The field that must also be set for this field to be used.
+ */
+function file(draft: ContextDraft, field: string, prompt: string, placeholder: string, pairedField?: string): TextStep {
+  const validate = (path: string) =>
+    validateRequired(path) ?? validateResolvable(draft, { [field]: path, ...(pairedField === undefined ? {} : { [pairedField]: path }) });
+  return text(draft, field, prompt, { file: true, placeholder, validate });
+}
+
+function subject(draft: ContextDraft, field: string, prompt: string, placeholder: string): TextStep {
+  const validate = (value: string) => validateRequired(value) ?? problemOf(draft, { [field]: value });
+  return text(draft, field, prompt, { placeholder, validate });
+}
+
+function validateRequired(value: string): string | undefined {
+  return value === '' ? t('This field is required.') : undefined;
+}
+
+function problemOf(draft: ContextDraft, file: ContextFile): string | undefined {
+  try {
+    checkContextFile(file, draft.name);
+    return undefined;
+  } catch (error) {
+    return messageOf(error);
+  }
+}
+
+/**
+ * Checks that the credentials or files that the fields refer to are readable and of the right type, without running any
+ * credential program. Returns the error message, if any.
+ */
+async function validateResolvable(draft: ContextDraft, file: ContextFile): Promise<string | undefined> {
+  try {
+    await resolveContext(draft.name, file);
+    return undefined;
+  } catch (error) {
+    return isBackupError(error) && error.option === 'allowPrograms' ? undefined : messageOf(error);
+  }
+}

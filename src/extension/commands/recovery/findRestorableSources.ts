@@ -1,0 +1,19 @@
+import type { ServerRemovalPlan } from '../../../engine';
+import { describeTimestamp } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import type { RestoreSource } from '../restore/restoreSource';
+
+/**
+ * Returns the streams of a context that can be restored from a verified backup before a server is removed, grouped by
+ * backup. Excludes streams with a replica on another server, because that replica has more data than the backup.
+ */
+export function findRestorableSources(context: string, { atStake }: ServerRemovalPlan): RestoreSource[] {
+  const sources = new Map<string, RestoreSource>();
+  for (const { context: of, name, loses, lastVerifiedBackup: backup } of atStake) {
+    if (of !== context || loses === 'newest' || backup === undefined) continue;
+    const { directory: source, takenAt } = backup;
+    const known = sources.get(source) ?? { source, name: t('the backup of {0}', describeTimestamp(takenAt)), streams: [] };
+    sources.set(source, { ...known, streams: [...known.streams, name] });
+  }
+  return [...sources.values()];
+}

@@ -1,0 +1,111 @@
+import { formatBytes, escapeInvisible, type PlannedStream } from '../../../engine';
+import { countOf, nameOrCount } from '../../ui/format';
+import { t } from '../../ui/l10n';
+
+/** The part of a restore that comes from one backup. */
+export interface RestorePart {
+  /** Display name of the backup; see `sourceNames.ts`. */
+  from: string;
+  streams: readonly PlannedStream[];
+}
+
+/** Content of the confirmation dialog, or of the message shown if nothing can be restored. */
+export interface RestoreQuestion {
+  text: string;
+  detail: string;
+  restorable: boolean;
+  /** Whether the restore deletes an existing stream. */
+  deletes: boolean;
+}
+
+/** Maximum number of plan lines in the dialog. The rest are only counted. */
+const maxDialogLines = 12;
+
+/** Builds the confirmation, which names the streams, the target context and each source backup. */
+export function restoreQuestion(context: string, parts: readonly RestorePart[]): RestoreQuestion {
+  const detail = parts.map((part) => describePart(part, Math.ceil(maxDialogLines / parts.length))).join('\n\n');
+  const restorable = parts.flatMap(({ streams }) =>
+    streams.filter(({ action }) => action === 'restore' || action === 'replace'),
+  );
+  if (restorable.length === 0)
+    return { text: t('Nothing can be restored into {0}.', context), detail, restorable: false, deletes: false };
+  const what = nameOrCount(restorable.map(nameOf));
+  const messages = restorable.reduce((sum, { expected }) => sum + expected.messages, 0);
+  const bytes = restorable.reduce((sum, { expected }) => sum + expected.bytes, 0);
+  const verified = parts.length === 1 ? t('The backup is verified.') : t('The backups are verified.');
+  const text = t(
+    'Restore {0} into {1}? {2}, {3}. {4}',
+    what,
+    context,
+    countOf(messages, 'message'),
+    formatBytes(bytes),
+    verified,
+  );
+  const deletions = describeDeletions(restorable);
+  return { text: [text, ...deletions].join(' '), detail, restorable: true, deletes: deletions.length > 0 };
+}
+
+/** Describes every deletion for the dialog's main text, because its detail may omit streams. */
+function describeDeletions(streams: readonly PlannedStream[]): string[] {
+  const replaced = streams.filter(({ action }) => action === 'replace');
+  const saved = replaced.filter(({ unanswered }) => unanswered !== true).map(({ name }) => name);
+  const unsaved = replaced.filter(({ unanswered }) => unanswered === true).map(({ name }) => name);
+  return [
+    ...(saved.length === 0 ? [] : [t('This deletes {0} on the server, after a safety backup.', nameOrCount(saved))]),
+    ...(unsaved.length === 0
+      ? []
+      : [t('This deletes {0} on the server. No backup will be taken.', nameOrCount(unsaved))]),
+  ];
+}
+
+function describePart({ from, streams }: RestorePart, maxLines: number): string {
+  const more = streams.length > maxLines ? [t('… and {0} more', streams.length - maxLines)] : [];
+  const sorted = streams.toSorted((a, b) => importanceOf(b) - importanceOf(a));
+  const shown = more.length > 0 ? sorted : streams;
+  return [t('From {0}:', from), ...shown.slice(0, maxLines).map(describePlanned), ...more].map(escapeInvisible).join('\n');
+}
+
+/**
+ * Ranks losses and warnings first, so that they are not among the streams that the dialog only counts. Every replace
+ * has a warning.
+ */
+function importanceOf({ action, warnings, hasCosts, unanswered }: PlannedStream): number {
+  if (hasCosts === true || unanswered === true) return 2;
+  return action === 'refused' || warnings.length > 0 ? 1 : 0;
+}
+
+/** Returns `ORDERS`, or `ORDERS as COPY` if the stream is renamed. */
+function nameOf({ name, renamedFrom }: PlannedStream): string {
+  return renamedFrom === undefined ? name : t('{0} as {1}', renamedFrom, name);
+}
+
+/**
+ * Returns whether a restore that deletes nothing is still risky: its outputs affect applications, or data is missing.
+ */
+function isRisky({ outputs, unfinished, upload }: PlannedStream): boolean {
+  return outputs === 'active' || unfinished !== undefined || upload?.source.manifestEntry?.error !== undefined;
+}
+
+/**
+ * Formats one line of the plan, such as `✓ ORDERS: 500 messages, 143 KiB`, with any warnings or the reason for
+ * rejection.
+ */
+function describePlanned(planned: PlannedStream): string {
+  const { action, expected, warnings, unfinished = [], error } = planned;
+  const name = nameOf(planned);
+  const counts = `${countOf(expected.messages, 'message')}, ${formatBytes(expected.bytes)}`;
+  switch (action) {
+    case 'restore':
+      return warnings.length === 0
+        ? `✓ ${name}: ${counts}`
+        : `${isRisky(planned) ? '⚠' : '✓'} ${name}: ${counts}. ${warnings.join(' ')}`;
+    case 'replace':
+      return t('⚠ {0}: {1} in the backup. {2}', name, counts, warnings.join(' '));
+    case 'update':
+      return [t('✓ {0}: already exists, configuration will be updated', name), ...warnings].join('. ');
+    case 'skip':
+      return [t('– {0}: already exists, will be skipped', name), ...unfinished].join('. ');
+    case 'refused':
+      return [`✗ ${error?.message ?? name}`, ...unfinished].join(' ');
+  }
+}

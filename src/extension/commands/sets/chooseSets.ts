@@ -1,0 +1,42 @@
+import { basename } from 'node:path';
+import { BackupError, escapeInvisible } from '../../../engine';
+import type { BackupSets } from '../../services/backups/backupSets';
+import { joinNames } from '../../ui/format';
+import { t } from '../../ui/l10n';
+import { chooseBackup } from '../backup/chooseBackup';
+import type { Selection } from '../options/selection';
+import { nameOfSource } from '../options/sourceNames';
+
+/**
+ * Returns the selected backup sets, or prompts for one. Returns undefined if the user cancels.
+ *
+ * @param question Prompt to show if nothing is selected.
+ * @throws BackupError `invalidOption` if only part of a set is selected.
+ */
+export async function chooseSets(
+  { sources, paths }: Selection,
+  sets: BackupSets,
+  question: string,
+): Promise<string[] | undefined> {
+  const part = sources.find(({ streams }) => streams !== undefined);
+  if (part?.streams !== undefined) {
+    const names = joinNames(part.streams.map(({ name }) => escapeInvisible(name)));
+    const text = t(
+      'The selection ({0}) is only part of {1}. This command applies to an entire backup, so select the backup itself.',
+      names,
+      await nameOfSource(part.source),
+    );
+    throw new BackupError('invalidOption', text);
+  }
+  if (sources.length > 0) return sources.map(({ source }) => source);
+  const [other] = paths;
+  if (other !== undefined)
+    throw new BackupError('invalidOption', t('{0} is not a backup set. Select a backup.', other));
+  const chosen = await chooseBackup(sets, question, 'set');
+  return chosen === undefined ? undefined : [chosen];
+}
+
+/** Returns whether a `confirm` option names a set, by its folder name or its absolute path. */
+export function isSetConfirmed(confirmed: readonly string[], directory: string): boolean {
+  return confirmed.includes(directory) || confirmed.includes(basename(directory));
+}

@@ -1,0 +1,48 @@
+import {
+  BackupError,
+  toPlainError,
+  type BackupResult,
+  type PlainError,
+  type StreamRestoreResult,
+} from '../../../engine';
+import { t } from '../../ui/l10n';
+
+/**
+ * Returns a result with the reason for each stream whose copy ended at the backup stage. A canceled run keeps nothing,
+ * not even the streams that were already complete.
+ *
+ * @param from The source context.
+ */
+export function notCopiedResults(
+  from: string,
+  { directory, streams }: { directory: string | undefined; streams: BackupResult['streams'] },
+): StreamRestoreResult[] {
+  return streams.flatMap(({ name, outcome, error }) => {
+    if (outcome !== 'backedUp' || error !== undefined) return [failed(name, error ?? withoutMessages(name, from))];
+    return directory === undefined ? [failed(name, cancelled(name))] : [];
+  });
+}
+
+function failed(name: string, error: PlainError): StreamRestoreResult {
+  return {
+    name,
+    restoredAs: name,
+    outcome: error.code === 'cancelled' ? 'cancelled' : 'failed',
+    expected: { messages: 0, bytes: 0, firstSeq: '0', lastSeq: '0', consumers: 0 },
+    compared: 'notCompared',
+    notComparedBecause: t('Nothing was restored.'),
+    differences: [],
+    explained: [],
+    leftBehind: 'nothing',
+    error,
+  };
+}
+
+function withoutMessages(name: string, from: string): PlainError {
+  const message = t('Stream {0} in {1} was not copied because its messages cannot be backed up.', name, from);
+  return toPlainError(new BackupError('notSupported', message));
+}
+
+function cancelled(name: string): PlainError {
+  return toPlainError(new BackupError('cancelled', t('Copying stream {0} was canceled.', name)));
+}

@@ -1,0 +1,59 @@
+import { isAbsolute, join, resolve } from 'node:path';
+import { workspace } from 'vscode';
+import { findUndoFolder, undoFolderOf } from '../../../engine';
+import type { Settings } from '../settings';
+
+/** Determines where configurations and streams are saved before they are changed. */
+export class UndoFolders {
+  /**
+   * @param storage Absolute path of the extension's storage folder. It is the fallback when the user cannot be
+   * prompted.
+   */
+  constructor(
+    private readonly settings: Settings,
+    private readonly storage: string,
+  ) {}
+
+  /**
+   * Finds the folder in which to save a configuration before it is changed.
+   *
+   * @param sources Absolute paths of the change's sources.
+   * @returns An absolute path, or undefined if the user must choose one, for example without a workspace.
+   */
+  async find(context: string, sources: readonly string[]): Promise<string | undefined> {
+    const folders = (workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
+    const roots = folders.map(({ uri }) => {
+      const folder = this.settings.backupFolder(uri);
+      return { path: uri.fsPath, backupFolder: isAbsolute(folder) ? folder : join(uri.fsPath, folder) };
+    });
+    const globalFolder = this.settings.backupFolder();
+    if (roots.length === 0 && isAbsolute(globalFolder)) roots.push({ path: globalFolder, backupFolder: globalFolder });
+    return await findUndoFolder(context, sources, roots);
+  }
+
+  /**
+   * Returns the absolute path of the folder in which streams are backed up before they are replaced. There is always
+   * one.
+   */
+  safetyFolder(): string {
+    const folder = workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
+    const path = this.settings.backupFolder(folder);
+    if (isAbsolute(path)) return path;
+    return folder === undefined ? join(this.storage, 'replaced') : join(folder.uri.fsPath, path);
+  }
+
+  /** Returns the absolute paths that backups of a context are written to: one per workspace folder, and that of its schedule. */
+  backupLocations(context: string): string[] {
+    const folders = (workspace.workspaceFolders ?? []).filter(({ uri }) => uri.scheme === 'file');
+    const scheduled = this.settings.scheduleDirectoryOf(context);
+    return [
+      ...folders.map(({ uri }) => resolve(uri.fsPath, this.settings.backupFolder(uri))),
+      ...(scheduled === undefined ? [] : [scheduled]),
+    ];
+  }
+
+  /** Like {@link find}, but falls back to the extension's storage folder, for callers that cannot prompt. */
+  async findOrDefault(context: string, sources: readonly string[]): Promise<string> {
+    return (await this.find(context, sources)) ?? undoFolderOf(this.storage, context);
+  }
+}

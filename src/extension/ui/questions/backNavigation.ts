@@ -1,0 +1,127 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+
+/** A prompt, identified by its full text, and its answer. */
+interface AnsweredPrompt {
+  question: string;
+  answer: unknown;
+  /** Set for a confirmation dialog between two prompts, which back navigation skips. */
+  isSkippedOnBack?: boolean;
+}
+
+/** The prompts of one command, regardless of which function shows them. */
+interface PromptHistory {
+  /** Answers from before the user went back. They remain valid, so their prompts are not shown again. */
+  given: readonly AnsweredPrompt[];
+  readonly asked: AnsweredPrompt[];
+  /** The prompt that the user went back to, with its previous answer. */
+  readonly returnedTo?: AnsweredPrompt;
+  /** Whether back navigation has ended, because something happened that prompting again cannot undo. */
+  isEnded: boolean;
+}
+
+const chains = new AsyncLocalStorage<PromptHistory>();
+
+/** Unwinds the prompting functions up to {@link withBackNavigation}. */
+class BackNavigationSignal extends Error {
+  constructor(readonly chain: PromptHistory) {
+    // Not translated: this error is always caught and never shown.
+    super('The user went back to the previous prompt.');
+  }
+}
+
+/**
+ * Runs `ask` with back navigation between its prompts. Going back reruns `ask` from the start and replays the earlier
+ * answers without prompting, so `ask` must have no side effects between prompts. Starting an engine run or calling
+ * {@link endBackNavigation} ends back navigation.
+ */
+export async function withBackNavigation<T>(ask: () => Promise<T>): Promise<T> {
+  if (current() !== undefined) return await ask();
+  let chain: PromptHistory = { given: [], asked: [], isEnded: false };
+  for (;;) {
+    const attempt = chain;
+    try {
+      return await chains.run(attempt, ask);
+    } catch (error) {
+      const last = attempt.asked.findLastIndex(isQuestion);
+      const returnedTo = attempt.asked[last];
+      if (!(error instanceof BackNavigationSignal) || error.chain !== attempt || returnedTo === undefined) throw error;
+      chain = { given: attempt.asked.slice(0, last), asked: [], returnedTo, isEnded: false };
+    } finally {
+      attempt.isEnded = true;
+    }
+  }
+}
+
+/** Ends back navigation, so that the user can no longer return to earlier prompts. */
+export function endBackNavigation(): void {
+  const chain = current();
+  if (chain !== undefined) chain.isEnded = true;
+}
+
+export function canGoBack(): boolean {
+  return current()?.asked.some(isQuestion) ?? false;
+}
+
+/**
+ * Aborts the prompting function to return to the previous prompt. Call this only if {@link canGoBack} returns true.
+ */
+export function goBack(): never {
+  const chain = current();
+  if (chain === undefined) throw new Error('There is no previous prompt.');
+  throw new BackNavigationSignal(chain);
+}
+
+/** Returns the answer to replay for a prompt, or undefined if the prompt must be shown. */
+export function replayedAnswer(question: string): unknown {
+  const chain = current();
+  if (chain === undefined) return undefined;
+  const at = chain.given.findIndex((each) => each.question === question);
+  const answer = chain.given[at]?.answer;
+  // A prompt that was not shown before invalidates all later answers.
+  chain.given = at < 0 ? [] : chain.given.slice(at + 1);
+  return answer;
+}
+
+/** Returns the user's previous answer if this is the prompt that they went back to. */
+export function previousAnswer(question: string): unknown {
+  const returnedTo = current()?.returnedTo;
+  return returnedTo?.question === question ? returnedTo.answer : undefined;
+}
+
+export function rememberAnswer(question: string, answer: unknown): void {
+  current()?.asked.push({ question, answer });
+}
+
+/** Discards the last answer, because its prompt is about to be shown again. */
+export function forgetAnswer(): void {
+  current()?.asked.pop();
+}
+
+/** Prompts with a system dialog, which has no Back button. Closing the dialog returns to the previous prompt. */
+export async function askInDialog<T>(question: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
+  const answer = (replayedAnswer(question) as T | undefined) ?? (await ask());
+  if (answer !== undefined) rememberAnswer(question, answer);
+  else if (canGoBack()) goBack();
+  return answer;
+}
+
+/**
+ * Asks for confirmation in a system dialog, where closing it means no. Back navigation skips the dialog. It is shown
+ * again only if its text changes or an earlier prompt is answered again.
+ *
+ * @param text The full text of the dialog.
+ */
+export async function confirmInDialog<T>(text: string, ask: () => Promise<T | undefined>): Promise<T | undefined> {
+  const answer = (replayedAnswer(text) as T | undefined) ?? (await ask());
+  if (answer !== undefined) current()?.asked.push({ question: text, answer, isSkippedOnBack: true });
+  return answer;
+}
+
+function isQuestion({ isSkippedOnBack: isPassed = false }: AnsweredPrompt): boolean {
+  return !isPassed;
+}
+
+function current(): PromptHistory | undefined {
+  const chain = chains.getStore();
+  return chain?.isEnded === false ? chain : undefined;
+}

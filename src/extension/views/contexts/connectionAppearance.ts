@@ -1,0 +1,33 @@
+import { ThemeColor, ThemeIcon } from 'vscode';
+import type { Protection } from '../../services/contexts/contextGuard';
+import type { ConnectionState } from '../../services/contexts/sharedConnection';
+import { t } from '../../ui/l10n';
+
+/** Icon and text that a context row shows for its connection state or for an unreadable context file. */
+export interface ConnectionAppearance {
+  icon: ThemeIcon;
+  text: string;
+}
+
+const warning = new ThemeColor('list.warningForeground');
+const failure = new ThemeColor('list.errorForeground');
+
+export const damagedFile: ConnectionAppearance = { icon: new ThemeIcon('error', failure), text: t('damaged file') };
+
+/**
+ * Returns the icon and text for a connection state. A protected context has a lock icon, which shows the state only by
+ * color, so its text includes the state.
+ */
+export function connectionAppearanceOf(state: ConnectionState, protection: Protection): ConnectionAppearance {
+  const { icon, text } = defaultAppearances[state.kind];
+  if (protection === 'none' || state.kind === 'connecting') return { icon, text };
+  return { icon: new ThemeIcon('lock', icon.color), text: state.kind === 'connected' ? t('connected') : text };
+}
+
+const defaultAppearances: Readonly<Record<ConnectionState['kind'], ConnectionAppearance>> = {
+  closed: { icon: new ThemeIcon('circle-outline'), text: '' },
+  connecting: { icon: new ThemeIcon('loading~spin'), text: '' },
+  connected: { icon: new ThemeIcon('plug', new ThemeColor('testing.iconPassed')), text: '' },
+  disconnected: { icon: new ThemeIcon('debug-disconnect', warning), text: t('connection lost, reconnecting') },
+  failed: { icon: new ThemeIcon('debug-disconnect', failure), text: t('not connected') },
+};

@@ -1,0 +1,27 @@
+import { mapYielding, EventLoopYielder } from '../../engine';
+import type { Row } from './row';
+
+/**
+ * Loads the children of each row whose earlier counterpart had its children loaded and has not been collapsed since.
+ *
+ * @returns Whether all rows are unchanged, with the same order and text.
+ */
+export async function preloadExpandedRows(rows: readonly Row[], earlier: readonly Row[]): Promise<boolean> {
+  const turns = new EventLoopYielder();
+  const byId = new Map(await mapYielding(earlier, (row) => [idOf(row), row] as const));
+  let isSame = rows.length === earlier.length;
+  for (const [index, row] of rows.entries()) {
+    await turns.yieldIfDue();
+    const before = byId.get(idOf(row));
+    isSame &&= before !== undefined && before === earlier[index] && row.words() === before.words();
+    if (before?.isLoaded !== true || before.isClosed) continue;
+    const isSameBelow = await preloadExpandedRows(await row.children(), await before.children());
+    isSame &&= isSameBelow;
+  }
+  return isSame;
+}
+
+function idOf(row: Row): string {
+  const { id, label } = row.item();
+  return id ?? JSON.stringify(label);
+}

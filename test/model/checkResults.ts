@@ -1,0 +1,159 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { StreamBackupResult, StreamRestoreResult } from '../../src/engine/results';
+import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
+
+/** A backed-up stream with its state before and after the backup. The backup reflects some moment in between. */
+export interface BackupObservation {
+  before: ObservedStream;
+  after: ObservedStream;
+  /** Whether clients used the stream during the backup. */
+  inUse: boolean;
+  result: StreamBackupResult;
+}
+
+/** Returns whether the stream was unchanged during the backup, in which case the backup must match it exactly. */
+export function isQuiet({ before, after, inUse }: BackupObservation): boolean {
+  return !inUse && isDeepStrictEqual({ ...before, at: after.at }, after);
+}
+
+/** Checks a backup result against the server's state, and returns the problems. */
+export function checkModelBackup(backedUp: BackupObservation): string[] {
+  const { before, result } = backedUp;
+  const { outcome, verified, compared, messages, error } = result;
+  if (outcome !== 'backedUp') return [`backup ${outcome}: ${error?.message}`];
+  if (!verified) return ['backup not verified'];
+  if (!isQuiet(backedUp)) return [];
+  const reported = { compared, messages };
+  const expectedResult = { compared: 'equal', messages: before.messages.size };
+  return isDeepStrictEqual(reported, expectedResult) ? [] : [`backup is ${JSON.stringify(reported)}, and was ${JSON.stringify(expectedResult)}`];
+}
+
+/** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
+export function differencesOf(backedUp: BackupObservation, restored: ObservedStream): string[] {
+  return [...compareSequences(backedUp, restored), ...compareMessages(backedUp, restored), ...compareConsumers(backedUp, restored)];
+}
+
+function compareSequences({ before, after }: BackupObservation, restored: ObservedStream): string[] {
+  const isBetween = restored.lastSeq >= before.lastSeq && restored.lastSeq <= after.lastSeq;
+  return isBetween ? [] : [`last sequence ${restored.lastSeq}, was ${before.lastSeq} to ${after.lastSeq}`];
+}
+
+function compareMessages({ before, after }: BackupObservation, restored: ObservedStream): string[] {
+  const differences: string[] = [];
+  for (const [seq, message] of restored.messages) {
+    const was = before.messages.get(seq) ?? after.messages.get(seq);
+    if (was === undefined) {
+      // An unknown message is acceptable only if it was published and removed during the backup.
+      if (seq <= before.lastSeq || seq > after.lastSeq) differences.push(`message ${seq} was not there`);
+    } else if (!isDeepStrictEqual(was, message)) {
+      differences.push(`message ${seq} is ${describeMessage(message)}, was ${describeMessage(was)}`);
+    }
+  }
+  for (const [seq, message] of before.messages) {
+    if (restored.messages.has(seq) || !after.messages.has(seq)) continue;
+    if (!mayHaveExpired(message, restored)) differences.push(`message ${seq} is missing: ${describeMessage(message)}`);
+  }
+  return differences;
+}
+
+function compareConsumers({ before, after, inUse, result }: BackupObservation, restored: ObservedStream): string[] {
+  const names = new Set([...before.consumers.keys(), ...restored.consumers.keys()]);
+  // Messages can expire between two requests.
+  const isAging = [...before.messages.values()].some((message) => mayHaveExpired(message, restored));
+  return [...names].flatMap((name) => {
+    const [was, then, is] = [before, after, restored].map(({ consumers }) => consumers.get(name));
+    if (is === undefined) return then === undefined ? [] : [`consumer ${name} is missing`];
+    if (was === undefined) return inUse ? [] : [`consumer ${name} was not there`];
+    if (then === undefined || !isDeepStrictEqual(was, then)) return [];
+    if (result.missingConsumers.includes(name)) return checkRecreatedPosition(was, is, restored);
+    if (isMovedToFirst(was, is, restored)) return [];
+    const changed = describeChanges(normalizePositions(was, restored), normalizePositions(is, restored), isAging);
+    return changed === '' ? [] : [`consumer ${name}: ${changed}`];
+  });
+}
+
+/**
+ * Checks the position of a consumer that the server omitted from its snapshot. It is recreated so that it receives its
+ * unacknowledged messages. 2.9.10 does not report the start position of a consumer that has acknowledged nothing.
+ */
+function checkRecreatedPosition(was: ObservedConsumer, is: ObservedConsumer, restored: ObservedStream): string[] {
+  const unused = was.delivered.consumer_seq === 0;
+  const isPositionKnown = unused || was.ack_floor.stream_seq > 0;
+  if (!isPositionKnown || restored.config['retention'] === 'workqueue') return [];
+  const begins = was.config['deliver_policy'] === 'all' ? 0 : was.delivered.stream_seq;
+  const done = unused ? begins : was.ack_floor.stream_seq;
+  const expected = Math.max(done, restored.firstSeq - 1);
+  const actual = Math.max(is.delivered.stream_seq, restored.firstSeq - 1);
+  return expected === actual ? [] : [`consumer ${was.name} is created anew to go on after ${actual}, not ${expected}`];
+}
+
+/**
+ * Normalizes a consumer's positions. All positions before the same next matching message are equivalent, and servers
+ * may report any of them. Normalization never advances a position past the end of the stream.
+ */
+function normalizePositions(consumer: ObservedConsumer, { messages, lastSeq }: ObservedStream): ObservedConsumer {
+  const { filter_subject: one = '', filter_subjects: several = [] } = consumer.config;
+  const filters = [one, ...(several as unknown[])].filter((filter) => filter !== '');
+  const matching = [...messages.values()].filter(({ subject }) => filters.length === 0 || filters.includes(subject));
+  const normalize = (pair: ObservedConsumer['delivered']) => {
+    const next = matching.find(({ seq }) => seq > pair.stream_seq)?.seq ?? lastSeq + 1;
+    return { ...pair, stream_seq: Math.max(pair.stream_seq, next - 1) };
+  };
+  // The ack floor's consumer sequence is internal to the server. 2.9.10 saves a different value than it reports.
+  const ack_floor = { ...normalize(consumer.ack_floor), consumer_seq: 0 };
+  return { ...consumer, delivered: normalize(consumer.delivered), ack_floor };
+}
+
+/**
+ * Returns whether the server reset the consumer. On startup, a server moves a consumer whose ack floor precedes the
+ * first message up to that message, and restarts its delivery count.
+ */
+function isMovedToFirst(was: ObservedConsumer, { delivered, ack_floor }: ObservedConsumer, { firstSeq }: ObservedStream): boolean {
+  const first = { consumer_seq: 0, stream_seq: firstSeq - 1 };
+  return was.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
+}
+
+function describeChanges(was: ObservedConsumer, is: ObservedConsumer, isAging: boolean): string {
+  const fields = ['delivered', 'ack_floor', 'num_ack_pending', 'num_redelivered', 'num_pending', 'config'] as const;
+  // After startup, a server counts one pending message per subject for such a consumer, although it delivers more.
+  const miscounts = was.config['deliver_policy'] === 'last_per_subject';
+  return (
+    fields
+      .filter((field) => !(miscounts || isAging) || field !== 'num_pending')
+      // The redelivery count matters only while messages are awaiting acknowledgment.
+      .filter((field) => field !== 'num_redelivered' || was.num_ack_pending > 0)
+      .filter((field) => !isDeepStrictEqual(was[field], is[field]))
+      .map((field) => `${field} is ${JSON.stringify(is[field])}, was ${JSON.stringify(was[field])}`)
+      .join('; ')
+  );
+}
+
+function describeMessage({ subject, time, hdrs, data }: ObservedMessage): string {
+  const text = hdrs === undefined ? '' : Buffer.from(hdrs, 'base64').toString().trim().replaceAll('\r\n', ' | ');
+  return `${subject} of ${time} with ${data?.length ?? 0} characters of data; ${text}`;
+}
+
+/**
+ * Returns whether `max_age` or a message's own TTL could have removed the message before the restored stream was read.
+ */
+export function mayHaveExpired({ time, hdrs = '' }: ObservedMessage, { config, at }: ObservedStream): boolean {
+  const age = Number(config['max_age'] ?? 0) / 1e6;
+  const ttl = /Nats-TTL: (\d+)s/.exec(Buffer.from(hdrs, 'base64').toString())?.[1];
+  const lifetimeMs = Math.min(age > 0 ? age : Infinity, ttl === undefined ? Infinity : Number(ttl) * 1000);
+  return Date.parse(time) + lifetimeMs <= at;
+}
+
+/**
+ * Checks a restore result against the server's current state, and returns the problems.
+ *
+ * @param found All observed differences, and the subset that no known limitation explains.
+ */
+export function checkModelRestore(
+  { outcome, compared, error, differences, explained }: StreamRestoreResult,
+  found: { all: readonly string[]; unknown: readonly string[] },
+): string[] {
+  if (outcome !== 'restored') return [`restore ${outcome}: ${error?.message}`];
+  if (found.unknown.length > 0 && compared === 'equal' && explained.length === 0) return ['restore is told as equal'];
+  if (found.all.length > 0 || compared === 'equal') return [];
+  return [`restore is told as ${compared}: ${JSON.stringify({ differences, explained })}`];
+}

@@ -1,0 +1,91 @@
+import { inParallel } from '../../src/engine/util/inParallel';
+import type { PlainClient } from './plainClient';
+
+/** A message as the server stores it. The headers and body are Base64-encoded. */
+export interface ObservedMessage {
+  seq: number;
+  subject: string;
+  time: string;
+  hdrs?: string;
+  data?: string;
+}
+
+interface Pair {
+  consumer_seq: number;
+  stream_seq: number;
+}
+
+export interface ObservedConsumer {
+  name: string;
+  config: Record<string, unknown>;
+  delivered: Pair;
+  ack_floor: Pair;
+  num_ack_pending: number;
+  num_redelivered: number;
+  num_pending: number;
+}
+
+/** The complete client-visible state of a stream, read message by message. */
+export interface ObservedStream {
+  config: Record<string, unknown>;
+  firstSeq: number;
+  lastSeq: number;
+  messages: ReadonlyMap<number, ObservedMessage>;
+  consumers: ReadonlyMap<string, ObservedConsumer>;
+  /** Time at which the state was read, in Unix milliseconds. */
+  at: number;
+}
+
+interface Info {
+  config: Record<string, unknown>;
+  state: { messages: number; first_seq: number; last_seq: number };
+}
+
+/** Reads the complete state of a stream. Returns undefined if the stream does not exist. */
+export async function readObservedStream(client: PlainClient, stream: string): Promise<ObservedStream | undefined> {
+  const found = await client.sendRequest<Info>(`STREAM.INFO.${stream}`);
+  if (found.error !== undefined) return undefined;
+  const { config, state } = found;
+  const messages = state.messages === 0 ? [] : await readMessages(client, stream, state.first_seq, state.last_seq);
+  const { consumers } = await client.get<{ consumers: ObservedConsumer[] | null }>(`CONSUMER.LIST.${stream}`);
+  return {
+    config: withoutServerMetadata(config),
+    // An empty stream may report either the next sequence or no sequence as its first.
+    firstSeq: messages[0]?.seq ?? state.last_seq + 1,
+    lastSeq: state.last_seq,
+    messages: new Map(messages.map((message) => [message.seq, message])),
+    consumers: new Map((consumers ?? []).map((each) => [each.name, toObservedConsumer(each)])),
+    at: Date.now(),
+  };
+}
+
+async function readMessages(client: PlainClient, stream: string, first: number, last: number): Promise<ObservedMessage[]> {
+  const sequences = Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  const read = await inParallel(sequences, 64, async (seq) => {
+    const { message } = await client.sendRequest<{ message?: ObservedMessage }>(`STREAM.MSG.GET.${stream}`, { seq });
+    return message === undefined ? [] : [message];
+  });
+  return read.flat();
+}
+
+/**
+ * Extracts the comparable state of a consumer. Last-activity times are omitted, because backups do not preserve them.
+ */
+function toObservedConsumer(info: ObservedConsumer): ObservedConsumer {
+  const pair = ({ consumer_seq, stream_seq }: Pair) => ({ consumer_seq, stream_seq });
+  const { name, config, delivered, ack_floor, num_ack_pending, num_redelivered, num_pending } = info;
+  const counts = { num_ack_pending, num_redelivered, num_pending };
+  return {
+    name,
+    config: withoutServerMetadata(config),
+    delivered: pair(delivered),
+    ack_floor: pair(ack_floor),
+    ...counts,
+  };
+}
+
+/** Removes the metadata in which servers 2.11 and later record their own version and the required version. */
+function withoutServerMetadata({ metadata, ...config }: Record<string, unknown>): Record<string, unknown> {
+  const userEntries = Object.entries(metadata ?? {}).filter(([key]) => !key.startsWith('_nats.'));
+  return userEntries.length === 0 ? config : { ...config, metadata: Object.fromEntries(userEntries) };
+}

@@ -1,0 +1,90 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { AckPolicy } from 'nats';
+import { formatToMatch } from '../../../src/engine/config/verdict/formatToMatch';
+import type { RestoreConfigurationResult } from '../../../src/engine/configurationResults';
+import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
+import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { useTempDir } from '../../support/disk/tempDir';
+import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { natsCliOk } from '../../support/servers/natsCli';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+eachServerTiered('configuration files written by a user or another tool', (server, version) => {
+  const temp = useTempDir();
+  const settings = () => plainSettings(server().url);
+  const write = (name: string, text: string | object) => {
+    mkdirSync(temp('config'), { recursive: true });
+    writeFileSync(temp('config', name), typeof text === 'string' ? text : JSON.stringify(text));
+  };
+  const plan = async (): Promise<ConfigurationPlan> => {
+    const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile };
+    return (await finishRun(planConfiguration(request, never))).result;
+  };
+  const apply = async (made: ConfigurationPlan): Promise<RestoreConfigurationResult> => {
+    const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
+    return (await finishRun(applyConfiguration(request, made, never))).result;
+  };
+  const actions = ({ items }: ConfigurationPlan) =>
+    items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
+
+  it('accepts null for unset fields', async () => {
+    write('stream_NULLS.json', { name: 'NULLS', subjects: ['nulls'], mirror: null, sources: null, placement: null });
+    const made = await plan();
+    assert.deepEqual(actions(made), ['NULLS create']);
+    assert.deepEqual((await apply(made)).failed, []);
+    assert.deepEqual(actions(await plan()), ['NULLS unchanged']);
+  });
+
+  it('accepts the JSON output of nats stream info and nats consumer info', async () => {
+    await withClient(server().url, async (_, jsm) => {
+      await jsm.streams.add({ name: 'TOLD', subjects: ['told'] });
+      await jsm.consumers.add('TOLD', { durable_name: 'C', ack_policy: AckPolicy.Explicit });
+    });
+    const print = (...args: string[]) => natsCliOk(['--server', server().url, ...args, '-j']);
+    write('told.json', await print('stream', 'info', 'TOLD'));
+    write('consumer.json', await print('consumer', 'info', 'TOLD', 'C'));
+    assert.deepEqual(actions(await plan()), ['TOLD unchanged', 'C unchanged']);
+    await withClient(server().url, (_, jsm) => jsm.consumers.delete('TOLD', 'C'));
+    const done = await apply(await plan());
+    assert.deepEqual([done.applied.length, done.failed], [1, []]);
+  });
+
+  it('finds no difference if a file omits fields that the server inherits from a stream', async () => {
+    const limits = isAtLeast(version, 10) ? { consumer_limits: { max_ack_pending: 50 } } : {};
+    const files = {
+      'stream_LIMITED.json': { name: 'LIMITED', ...limits },
+      'stream_LIMITED_consumer_C.json': { durable_name: 'C', ack_policy: 'explicit' },
+      'stream_MIRROR.json': { name: 'MIRROR', mirror: { name: 'ORIGIN' } },
+      'stream_ORIGIN.json': { name: 'ORIGIN', allow_direct: true },
+    };
+    for (const [name, content] of Object.entries(files)) write(name, content);
+    const done = await apply(await plan());
+    assert.deepEqual(
+      done.applied.map(({ differences }) => differences),
+      [[], [], [], []],
+    );
+    assert.deepEqual(
+      (await plan()).items.map(({ change }) => [change.action, change.changes]),
+      Object.keys(files).map(() => ['unchanged', []]),
+    );
+    const streams = ['LIMITED', 'MIRROR', 'ORIGIN'];
+    for (const source of ['', ...Object.keys(files)].map((name) => temp('config', name))) {
+      const request = { settings: settings(), source, streams, workerFile };
+      const { pairs } = (await finishRun(compareConfiguration(request, never))).result;
+      assert.ok(pairs.some(({ left, right }) => left !== undefined && right !== undefined));
+      for (const { compared, left, right, server: facts } of pairs) {
+        if (left === undefined || right === undefined) continue;
+        assert.deepEqual([compared.state, compared.changes], ['same', []], left.file);
+        const text = readFileSync(left.file, 'utf8');
+        assert.equal(formatToMatch(right.kind, right.config, text, facts), text);
+      }
+    }
+  });
+});

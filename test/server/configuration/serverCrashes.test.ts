@@ -1,0 +1,84 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { useTempDir } from '../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../support/engine/engineRun';
+import { eachServer } from '../../support/servers/eachServer';
+import { withClient } from '../../support/streams/sampleStreams';
+import { writeStreamFolder } from '../../support/streams/streamFolder';
+import { natsServerVersions } from '../../support/servers/tools';
+
+const never = new AbortController().signal;
+const config = { name: 'S', subjects: ['s.*'] };
+/** A consumer configuration that crashes old servers. Editing a single number in a backup is enough to produce it. */
+const waiting = { durable_name: 'C', ack_policy: 'explicit', deliver_policy: 'all', max_waiting: 2 ** 53 };
+const mapped = { ...config, republish: { src: 's.*', dest: 'other.{{partition(0,1)}}' } };
+
+eachServer('configurations that crash old servers', (server, version) => {
+  const folder = useTempDir();
+  const isAffected = version === natsServerVersions[0];
+  const settings = () => plainSettings(server().url);
+  const outcome = isAffected ? 'refused' : 'create';
+
+  beforeEach(() => withClient(server().url, (_, jsm) => jsm.streams.delete('S').catch(() => false)));
+
+  /** Runs the restore, then expects either a rejection on an affected server or a stream that accepts a message. */
+  async function assertRestoreOutcome(source: string, expected: RegExp): Promise<void> {
+    const { plan, result } = await runRestore(restoreRequest(settings(), source));
+    await withClient(server().url, async (nc, jsm) => {
+      if (isAffected) return void assert.deepEqual(await jsm.streams.names().next(), []);
+      await nc.jetstream().publish('s.1');
+    });
+    assert.equal(result.streams[0]?.outcome, isAffected ? 'failed' : 'restored', result.streams[0]?.error?.message);
+    if (isAffected) assert.match(plan.streams[0]?.error?.message ?? '', expected);
+  }
+
+  it('rejects an archived consumer with a huge max_waiting on affected versions', async () => {
+    const backup = { format: 'v1' as const, config, consumers: [{ name: 'C', config: waiting }] };
+    await assertRestoreOutcome(
+      await writeStreamFolder(folder('S'), backup),
+      /Consumer C of stream S: .* at 9007199254740992\. Set/,
+    );
+  });
+
+  it('rejects a stream that republishes to 0 partitions on affected versions', async () => {
+    await assertRestoreOutcome(await writeStreamFolder(folder('S'), { format: 'v1', config: mapped }), /Stream S: .* 0 partitions/);
+  });
+
+  it('rejects a huge max_waiting of a consumer that is only in the manifest on affected versions', async () => {
+    await withClient(server().url, (_, jsm) => jsm.streams.add(config));
+    const { result } = await runBackup(backupRequest(settings(), folder('backups'), { streams: ['S'] }));
+    await withClient(server().url, (_, jsm) => jsm.streams.delete('S'));
+    const set = result.directory ?? '';
+    const manifest = JSON.parse(readFileSync(join(set, 'manifest.json'), 'utf8')) as { streams: [object] };
+    const none = { consumer: '0', stream: '0' };
+    const position = { delivered: none, ackFloor: none, ackPending: 0, redelivered: 0 };
+    Object.assign(manifest.streams[0], { missingConsumers: [{ name: 'C', config: waiting, position }] });
+    writeFileSync(join(set, 'manifest.json'), JSON.stringify(manifest));
+    await assertRestoreOutcome(set, /Consumer C of stream S: .* at 9007199254740992\. Set/);
+  });
+
+  it('rejects such configuration files in a plan on affected versions', async () => {
+    mkdirSync(folder('config'));
+    writeFileSync(folder('config', 'stream_S.json'), JSON.stringify(mapped));
+    writeFileSync(folder('config', 'stream_T.json'), JSON.stringify({ name: 'T', subjects: ['t'] }));
+    writeFileSync(folder('config', 'stream_T_consumer_C.json'), JSON.stringify(waiting));
+    const request = { settings: settings(), source: folder('config'), updateStreams: true, workerFile };
+    const { result } = await finishRun(planConfiguration(request, never));
+    const actions = result.items.map(({ change }) => [change.stream, change.kind, change.action]);
+    assert.deepEqual(actions.sort(), [
+      ['S', 'stream', outcome],
+      ['T', 'consumer', outcome],
+      ['T', 'stream', 'create'],
+    ]);
+  });
+});

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { AckPolicy, type JetStreamManager } from 'nats';
+import type { ConfigurationPlan, ConfigurationRequest } from '../../../src/engine/jobs/configuration/plan/plan';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import type { ConnectionSettings } from '../../../src/engine/model';
+import { isAtLeast } from '../../../src/engine/util/serverVersion';
+import { useTempDir } from '../../support/disk/tempDir';
+import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { eachServer } from '../../support/servers/eachServer';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+const minute = 60_000_000_000;
+
+const config = `
+  accounts {
+    A { jetstream: enabled, users: [
+      { user: all, password: all }
+      { user: reader, password: reader, permissions: { publish: { deny: ["$JS.API.STREAM.UPDATE.>", "$JS.API.CONSUMER.>"] } } }
+    ] }
+  }`;
+
+eachServer(
+  'planConfiguration with server-side validation',
+  (server, version) => {
+    const temp = useTempDir();
+    const settings = (user = 'all'): ConnectionSettings => ({
+      ...plainSettings(server().url),
+      credentials: { user, password: user },
+    });
+    const plan = async (
+      files: Readonly<Record<string, object>>,
+      more: Partial<ConfigurationRequest> = {},
+    ): Promise<ConfigurationPlan> => {
+      rmSync(temp('config'), { recursive: true, force: true });
+      mkdirSync(temp('config'));
+      for (const [name, file] of Object.entries(files)) writeFileSync(temp('config', name), JSON.stringify(file));
+      const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile, ...more };
+      return (await finishRun(planConfiguration(request, never))).result;
+    };
+    const jsm = <T>(body: (jsm: JetStreamManager) => Promise<T>) =>
+      withClient(server().url, (_, manager) => body(manager), { user: 'all', pass: 'all' });
+    const summarize = ({ items }: ConfigurationPlan) =>
+      items.map(({ change }) => [change.consumer ?? change.stream, change.action, change.judgedBy]);
+    const verdicts = ({ items }: ConfigurationPlan) =>
+      items.flatMap(({ change }) => change.changes.map(({ field, verdict }) => `${field} ${verdict}`));
+    const orders = { name: 'ORDERS', subjects: ['orders.>'], max_age: 60 * minute };
+    const consumer = { durable_name: 'NEW', ack_policy: 'explicit' };
+
+    before(() =>
+      jsm(async (manager) => {
+        await manager.streams.add(orders);
+        await manager.consumers.add('ORDERS', { durable_name: 'NEW', ack_policy: AckPolicy.Explicit });
+      }),
+    );
+
+    it('accepts or rejects each stream as the server does, without creating any', async () => {
+      const republishing = (name: string, dest: string) => {
+        const src = `${name}.*`;
+        return { name, subjects: [src], republish: { src, dest } };
+      };
+      const made = await plan({
+        'stream_TAKEN.json': republishing('TAKEN', 'again.{{partition(3,1)}}'),
+        'stream_REFUSED.json': republishing('REFUSED', 'again.{{nonsense(1)}}'),
+      });
+      assert.deepEqual(summarize(made), [
+        ['REFUSED', 'refused', 'server'],
+        ['TAKEN', 'create', 'server'],
+      ]);
+      const [refused] = made.items;
+      assert.match(
+        refused?.change.error?.message ?? '',
+        /^nats-server 2\.\d+\.\d+ says to stream REFUSED: .+\(\d+\)\. Correct its configuration\.$/,
+      );
+      assert.deepEqual(await jsm((manager) => manager.streams.names().next()), ['ORDERS']);
+    });
+
+    it("attributes a rejection to the offending field and quotes the server's error", async () => {
+      const made = await plan({
+        'stream_ORDERS.json': { ...orders, description: 'new', duplicate_window: 120 * minute, max_msgs: 10 },
+      });
+      assert.deepEqual(verdicts(made), ['description applies', 'max_msgs applies', 'duplicate_window refused']);
+      const [, , { reason = '' } = {}] = made.items[0]?.change.changes ?? [];
+      assert.match(reason, /^nats-server 2\.\d+\.\d+: duplicates window can not be larger then max age \(10052\)\.$/);
+      assert.equal(made.items[0]?.change.error, undefined);
+    });
+
+    it('validates consumers on the server only on versions where that cannot create them', async () => {
+      const files = {
+        'stream_ORDERS.json': orders,
+        'stream_ORDERS_consumer_NEW.json': { ...consumer, backoff: [5, 6] },
+      };
+      const made = await plan({
+        ...files,
+        'stream_ORDERS_consumer_B.json': { ...consumer, durable_name: 'B', max_deliver: 1, backoff: [5, 6] },
+      });
+      const expectedJudgedBy = isAtLeast(version, 10) ? 'server' : 'rule';
+      assert.deepEqual(summarize(made), [
+        ['ORDERS', 'unchanged', 'rule'],
+        ['B', 'refused', expectedJudgedBy],
+        ['NEW', isAtLeast(version, 10) ? 'update' : 'refused', expectedJudgedBy],
+      ]);
+      const names = await jsm(async (manager) =>
+        (await manager.consumers.list('ORDERS').next()).map(({ name }) => name),
+      );
+      assert.deepEqual(names, ['NEW']);
+    });
+
+    it('sends no validation request if nothing changes or askServer is false', async () => {
+      const errors = () => jsm(async (manager) => (await manager.getAccountInfo()).api.errors);
+      const before = await errors();
+      const same = await plan({ 'stream_ORDERS.json': orders });
+      assert.deepEqual([same.asked, await errors()], [{ questions: 0, unasked: [] }, before]);
+      const files = { 'stream_ORDERS.json': { ...orders, max_msgs: 10 } };
+      const unasked = await plan(files, { askServer: false });
+      assert.deepEqual([summarize(unasked), await errors()], [[['ORDERS', 'update', 'unknown']], before]);
+      assert.equal((await plan(files)).asked.questions, 1);
+      assert.equal(await errors(), before + 1);
+    });
+
+    it('still creates a plan if validation is not permitted, and reports the reason', async () => {
+      const files = { 'stream_ORDERS.json': { ...orders, max_msgs: 10 }, 'stream_NEW.json': { name: 'NEW' } };
+      const made = await plan(files, { settings: settings('reader') });
+      assert.deepEqual(summarize(made), [
+        ['NEW', 'create', 'unknown'],
+        ['ORDERS', 'update', 'unknown'],
+      ]);
+      assert.equal(made.asked.questions, 1);
+      assert.match(made.asked.unasked.join(), /no permission for publish on "\$JS\.API\.STREAM\.UPDATE\./);
+    });
+
+    it('keeps a rejected change that an earlier change in the plan may make valid', async () => {
+      const limited = { ...orders, name: 'SMALL', subjects: ['small.>'], max_msg_size: 100 };
+      const mirror = { name: 'MIRROR', mirror: { name: 'SMALL' }, max_msg_size: 50 };
+      await jsm((manager) => manager.streams.add(limited));
+      const refused = await plan({ 'stream_MIRROR.json': mirror });
+      assert.deepEqual(summarize(refused), [['MIRROR', 'refused', 'server']]);
+      const made = await plan({ 'stream_SMALL.json': { ...limited, max_msg_size: 50 }, 'stream_MIRROR.json': mirror });
+      assert.deepEqual(summarize(made), [
+        ['SMALL', 'update', 'server'],
+        ['MIRROR', 'create', 'server'],
+      ]);
+      assert.match(made.items[1]?.change.warnings.join() ?? '', /What this plan changes before it may alter that\.$/);
+      await jsm((manager) => manager.streams.delete('SMALL'));
+    });
+  },
+  { config },
+);

@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { AckPolicy, RetentionPolicy } from 'nats';
+import type { StreamConfig } from '../../../src/engine/model';
+import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { withUpdates, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { eachServerTiered } from '../../support/servers/eachServer';
+import { finishRun, plainSettings, workerFile } from '../../support/engine/engineRun';
+import { withClient } from '../../support/streams/sampleStreams';
+import { useTempDir } from '../../support/disk/tempDir';
+
+const never = new AbortController().signal;
+
+eachServerTiered('moving subjects between streams or consumers', (server) => {
+  const temp = useTempDir();
+  const chain = Array.from({ length: 12 }, (_, index) => index + 10);
+  const settings = () => plainSettings(server().url);
+  const plan = async (
+    wanted: StreamConfig[],
+    updateStreams: boolean,
+    consumers: { durable_name: string }[] = [],
+  ): Promise<ConfigurationPlan> => {
+    rmSync(temp('config'), { recursive: true, force: true });
+    mkdirSync(temp('config'));
+    for (const config of wanted) writeFileSync(temp('config', `stream_${config.name}.json`), JSON.stringify(config));
+    for (const config of consumers) {
+      writeFileSync(temp('config', `stream_WORK_consumer_${config.durable_name}.json`), JSON.stringify(config));
+    }
+    const request = { settings: settings(), source: temp('config'), updateStreams, workerFile };
+    return (await finishRun(planConfiguration(request, never))).result;
+  };
+  const apply = async (made: ConfigurationPlan) => {
+    const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
+    return (await finishRun(applyConfiguration(request, made, never))).result;
+  };
+  const actions = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
+
+  it("creates a stream with another stream's subject only if the plan also releases that subject", async () => {
+    await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'GIVES', subjects: ['kept', 'given'] }));
+    const wanted = [
+      { name: 'GIVES', subjects: ['kept'] },
+      { name: 'A_TAKES', subjects: ['given'] },
+    ];
+    const left = await plan(wanted, false);
+    const refused = [
+      ['GIVES', 'differs'],
+      ['A_TAKES', 'refused'],
+    ];
+    assert.deepEqual(actions(left), refused);
+    const updating = withUpdates(left, true);
+    assert.deepEqual(actions(updating), [
+      ['GIVES', 'update'],
+      ['A_TAKES', 'create'],
+    ]);
+    assert.deepEqual(actions(withUpdates(await plan(wanted, true), false)), refused);
+    const { applied, failed } = await apply(updating);
+    assert.deepEqual([applied.length, failed], [2, []]);
+  });
+
+  it('shifts filter subjects along a chain of work queue consumers', async () => {
+    const consumers = (by: number) =>
+      chain.map((number) => ({
+        durable_name: `C${number}`,
+        ack_policy: AckPolicy.Explicit,
+        filter_subject: `work.${number + by}`,
+      }));
+    const stream = { name: 'WORK', subjects: ['work.*'], retention: RetentionPolicy.Workqueue };
+    await withClient(server().url, async (_, jsm) => {
+      await jsm.streams.add(stream);
+      for (const config of consumers(0)) await jsm.consumers.add('WORK', config);
+    });
+    for (const by of [1, 0]) {
+      const { applied, failed } = await apply(await plan([stream], true, consumers(by)));
+      assert.deepEqual([applied.length, failed], [chain.length, []]);
+    }
+  });
+
+  it('shifts subjects along a chain of streams', async () => {
+    const shiftedStreams = (by: number) => chain.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + by}`] }));
+    await withClient(server().url, async (_, jsm) => {
+      for (const config of shiftedStreams(0)) await jsm.streams.add(config);
+    });
+    for (const by of [1, 0]) {
+      const { applied, failed } = await apply(await plan(shiftedStreams(by), true));
+      assert.deepEqual([applied.length, failed], [chain.length, []]);
+    }
+  });
+});

@@ -1,0 +1,160 @@
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { StorageType } from 'nats';
+import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
+import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
+import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
+import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import type { ConnectionSettings } from '../../../src/engine/model';
+import { useTempDir } from '../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
+import { startCluster, type Cluster } from '../../support/servers/cluster';
+import { startNatsServer, type NatsServer } from '../../support/servers/natsServer';
+import { natsServerVersions } from '../../support/servers/tools';
+import { withClient } from '../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+const [old, hubVersion, newest] = ['2.9.10', '2.14.9', '2.15.2'];
+
+if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(version))) {
+  describe('a JetStream API that is handled by a server other than the connected one @full', () => {
+    const temp = useTempDir();
+    let hub: Cluster;
+    const leaves: NatsServer[] = [];
+    let address: string;
+    let newestByHub: ConnectionSettings;
+    let hubByNewest: ConnectionSettings;
+    let hubByOld: ConnectionSettings;
+
+    // A standalone leaf node reports a cluster only if it has a server name.
+    const startLeaf = async (version: string, domain: string, name = '') => {
+      const remote = `leafnodes { remotes: [{ url: "nats-leaf://${address}" }] }`;
+      const leaf = await startNatsServer({ version, domain, config: `${name}\n${remote}` });
+      leaves.push(leaf);
+      return leaf.url;
+    };
+
+    before(async () => {
+      const restrictedUser = '{ user: little, password: little, permissions { publish { deny: "$JS.*.API.INFO" } } }';
+      const users = `authorization { users [{ user: all, password: all }, ${restrictedUser}] }\nno_auth_user: all`;
+      const config = `leafnodes { listen: "127.0.0.1:-1" }\n${users}`;
+      hub = await startCluster({ version: hubVersion, domain: 'hub', config });
+      address = /leafnode connections on (\S+)/.exec(hub.servers[0]?.log() ?? '')?.[1] ?? '';
+      const [newestUrl, oldUrl] = [await startLeaf(newest, 'newest', 'server_name: lone'), await startLeaf(old, 'old')];
+      const through = (url: string, domain: string) => ({ ...plainSettings(url), apiPrefix: `$JS.${domain}.API` });
+      newestByHub = through(hub.url, 'newest');
+      hubByNewest = through(newestUrl, 'hub');
+      hubByOld = through(oldUrl, 'hub');
+      for (const { servers, apiPrefix } of [newestByHub, hubByNewest, hubByOld]) {
+        const ask = () => withClient(`nats://${servers[0]}`, (nc) => nc.request(`${apiPrefix}.INFO`));
+        await eventually(ask);
+      }
+      const add = (url: string, prefix: string) =>
+        withClient(url, async (nc, jsm) => {
+          for (const storage of [StorageType.File, StorageType.Memory]) {
+            await jsm.streams.add({ name: `${prefix}-${storage}`, storage });
+            for (let id = 0; id < 20; id += 1)
+              await eventually(() => nc.jetstream().publish(`${prefix}-${storage}`, `${id}`));
+          }
+        });
+      await add(hub.url, 'HUB');
+      await add(newestUrl, 'LEAF');
+    });
+    after(async () => {
+      await Promise.all([...leaves, hub].map((each) => each.stop()));
+    });
+
+    const backUp = async (from: ConnectionSettings) => {
+      const { result } = await runBackup(backupRequest(from, temp('sets')));
+      const set = result.directory ?? '';
+      const streams = result.streams.map(({ name, outcome, format, verified }) => [name, outcome, format, verified]);
+      return { set, streams, version: (await readManifest(set)).server.version };
+    };
+
+    it(`backs up with the features of ${newest} through ${hubVersion}, and restores only to the newer server`, async () => {
+      const { set, ...found } = await backUp(newestByHub);
+      const whole = ['backedUp', 'v2', true];
+      assert.deepEqual(found, {
+        streams: [
+          ['LEAF-file', ...whole],
+          ['LEAF-memory', ...whole],
+        ],
+        version: newest,
+      });
+
+      const refused = (await finishRun(planRestore(restoreRequest(hubByNewest, set), never))).result;
+      assert.equal(refused.streams.length, 2);
+      for (const { action, error } of refused.streams) {
+        assert.deepEqual([action, error?.code], ['refused', 'notSupported']);
+        assert.match(error?.message ?? '', new RegExp(`nats-server ${hubVersion} cannot read`));
+      }
+
+      await withClient(leaves[0]?.url ?? '', async (_, jsm) => {
+        for (const name of ['LEAF-file', 'LEAF-memory']) await jsm.streams.delete(name);
+      });
+      const { result } = await runRestore(restoreRequest(newestByHub, set));
+      assert.deepEqual(
+        result.streams.map(({ outcome, error }) => [outcome, error]),
+        [
+          ['restored', undefined],
+          ['restored', undefined],
+        ],
+      );
+    });
+
+    it(`backs up with the features of ${hubVersion} through ${newest}`, async () => {
+      const { streams, version } = await backUp(hubByNewest);
+      const memory = ['HUB-memory', 'configurationOnly', undefined, false];
+      assert.deepEqual(streams, [['HUB-file', 'backedUp', 'v1', true], memory]);
+      assert.equal(version, hubVersion);
+    });
+
+    it('creates the same backup for a user who may not read the account info', async () => {
+      const credentials = { user: 'little', password: 'little' };
+      const { streams, version } = await backUp({ ...newestByHub, credentials });
+      assert.deepEqual([streams[1], version], [['LEAF-memory', 'backedUp', 'v2', true], newest]);
+    });
+
+    it(`validates a configuration for the ${hubVersion} cluster or the standalone ${newest} server, not for the connected server`, async () => {
+      const source = temp('stream_NEW.json');
+      writeFileSync(source, JSON.stringify({ name: 'NEW', num_replicas: 3, compression: 's2' }));
+      const planFor = async (settings: ConnectionSettings) => {
+        const request = { settings, source, updateStreams: true, workerFile };
+        const { serverVersion, items } = (await finishRun(planConfiguration(request, never))).result;
+        const { action, error, changes } = items[0]?.change ?? {};
+        const rejectedFields = changes?.flatMap(({ field, reason }) => (reason === undefined ? [] : [field]));
+        return [serverVersion, action, error?.message, rejectedFields];
+      };
+      assert.deepEqual(await planFor(hubByOld), [hubVersion, 'create', undefined, []]);
+      assert.deepEqual(await planFor(newestByHub), [newest, 'refused', undefined, ['num_replicas']]);
+      assert.deepEqual(await planFor({ ...hubByNewest, apiPrefix: '$JS.API' }), [
+        newest,
+        'refused',
+        undefined,
+        ['num_replicas'],
+      ]);
+    });
+
+    it('does not apply a plan if a different server handles the API behind the same connected server', async () => {
+      const source = temp('stream_NEW.json');
+      writeFileSync(source, JSON.stringify({ name: 'NEW' }));
+      const request = { settings: newestByHub, source, updateStreams: true, workerFile };
+      const plan = (await finishRun(planConfiguration(request, never))).result;
+      await leaves[0]?.stop();
+      const other = await startLeaf(newest, 'newest');
+      await eventually(() => withClient(hub.url, (nc) => nc.request('$JS.newest.API.INFO')));
+      await withClient(other, (_, jsm) => jsm.streams.add({ name: 'LEAF-file' }));
+      const apply = { settings: newestByHub, confirmed: [], undoFolder: temp('undo') };
+      await assert.rejects(finishRun(applyConfiguration(apply, plan, never)), { code: 'changedMeanwhile' });
+    });
+  });
+}

@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
+import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
+import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
+import type { RecoveryReport } from '../../../src/engine/recoveryResults';
+import { finishRun } from '../../support/engine/engineRun';
+import { eventually } from '../../support/eventually';
+import { AccountCluster, placedMessages } from '../../support/servers/accountCluster';
+import { natsServerVersions } from '../../support/servers/tools';
+
+const never = new AbortController().signal;
+
+describe('peer removal in a five-server cluster @full', () => {
+  let cluster: AccountCluster;
+  before(async () => {
+    cluster = await AccountCluster.start(natsServerVersions[1] ?? '', 5);
+  });
+  after(() => cluster.stop());
+
+  const verdicts = ({ streams }: RecoveryReport) => streams.map(({ name, verdict }) => `${name} ${verdict}`).join(', ');
+  const awaitStatuses = (expected: string) =>
+    eventually(async () => {
+      const report = await cluster.assess();
+      assert.equal(verdicts(report), expected, JSON.stringify(report.streams, undefined, 1));
+      return report;
+    });
+
+  it('re-replicates a stream that has a spare server, and keeps one without a spare running on its quorum', async () => {
+    const { settings, systemSettings } = cluster;
+    const all = ['n1', 'n2', 'n3', 'n4', 'n5'];
+    await cluster.createStream('FIVE', all);
+    await cluster.createStream('THREE', all.slice(0, 3));
+    const healthy = await awaitStatuses('FIVE healthy, THREE healthy');
+    // Choose a server that has a replica of both streams and that the test is not connected to.
+    const peers = healthy.streams.find(({ name }) => name === 'THREE')?.peers ?? [];
+    const lost = peers.find(({ server }) => server !== 'n1')?.server ?? '';
+    cluster.server(lost).signal('SIGKILL');
+    rmSync(cluster.server(lost).storeDirectory, { recursive: true, force: true });
+
+    const report = await awaitStatuses('FIVE noFreeServer, THREE waitsForPeerRemoval');
+    const streams = planStreamRemoval(report, { streams: ['FIVE', 'THREE'], peer: lost });
+    assert.match(streams[0]?.error?.message ?? '', /no other server can take its place/);
+    const healed = (await finishRun(removePeer({ settings, peer: lost, streams: streams.slice(1) }, never))).result;
+    assert.deepEqual(healed.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
+
+    const plan = await cluster.planRemoval(lost);
+    assert.deepEqual([plan.atStake, plan.shrunk], [[], ['FIVE']]);
+    const removed = (await finishRun(removeServer({ settings, systemSettings, plan }, never))).result;
+    assert.deepEqual(
+      removed.streams.map(({ name, outcome, current }) => `${name} ${outcome} ${current}`),
+      ['FIVE waiting 4'],
+    );
+    for (const name of ['FIVE', 'THREE']) assert.equal(await cluster.messagesOf(name), placedMessages);
+  });
+});

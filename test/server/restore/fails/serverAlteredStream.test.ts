@@ -1,0 +1,120 @@
+import assert from 'node:assert/strict';
+import {
+  AckPolicy,
+  DeliverPolicy,
+  RetentionPolicy,
+  StorageType,
+  type JetStreamManager,
+  type NatsConnection,
+} from 'nats';
+import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { useTempDir } from '../../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../../support/engine/engineRun';
+import { waitTimeoutMs } from '../../../support/waitTimeout';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+const [oldest = '', newest = ''] = [natsServerVersions[0], natsServerVersions.at(-1)];
+
+/** Covers changes that the server itself makes to a stream during a backup and restore. */
+describe('a stream that the server does not restore identically', () => {
+  const folder = useTempDir();
+
+  type Use<T = void> = (nc: NatsConnection, jsm: JetStreamManager) => Promise<T>;
+
+  /**
+   * Creates stream ODD, backs it up, restores it to another server of the same version, and inspects it with `inspect`.
+   */
+  async function roundTrip(
+    version: string,
+    retention: RetentionPolicy,
+    use: Use,
+    inspect: Use = () => Promise.resolve(),
+  ) {
+    const backedUp = await withNatsServer({ version }, async ({ url }) => {
+      await withClient(url, async (nc, jsm) => {
+        await jsm.streams.add({ name: 'ODD', subjects: ['odd.*'], storage: StorageType.File, retention });
+        await use(nc, jsm);
+      });
+      return (await runBackup(backupRequest(plainSettings(url), folder()))).result;
+    });
+    assert.equal(backedUp.streams[0]?.outcome, 'backedUp', backedUp.streams[0]?.error?.message);
+    const source = backedUp.directory ?? '';
+    const verified = await finishRun(verifyBackup({ source, workerFile, parallel: 1 }, never));
+    assert.deepEqual([verified.result.whole, verified.result.archives.flatMap((each) => each.problems)], [true, []]);
+    return await withNatsServer({ version }, async ({ url }) => {
+      const { plan, result } = await runRestore(restoreRequest(plainSettings(url), source));
+      await withClient(url, inspect);
+      const [backup, planned, restored] = [backedUp.streams[0], plan.streams[0], result.streams[0]];
+      assert.deepEqual([restored?.outcome, restored?.compared, restored?.differences], ['restored', 'equal', []]);
+      return { backup, warnings: planned?.warnings, explained: restored?.explained };
+    });
+  }
+
+  async function publish(nc: NatsConnection, subject: string, count: number): Promise<void> {
+    for (let id = 0; id < count; id += 1) await nc.jetstream().publish(subject, 'body');
+  }
+
+  it(`is reported to lack messages that no consumer has interest in on nats-server ${newest}`, async () => {
+    const from = { deliver_policy: DeliverPolicy.StartSequence, opt_start_seq: 3 };
+    const { explained } = await roundTrip(newest, RetentionPolicy.Interest, async (nc, jsm) => {
+      await jsm.consumers.add('ODD', { durable_name: 'FROM3', ack_policy: AckPolicy.Explicit, ...from });
+      await publish(nc, 'odd.1', 5);
+      const first = await (await nc.jetstream().consumers.get('ODD', 'FROM3')).next({ expires: waitTimeoutMs });
+      await first?.ackAck();
+      assert.equal((await jsm.streams.info('ODD')).state.messages, 4);
+    });
+    const because = 'no consumer waits for them';
+    assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because });
+  });
+  it(`resumes at an earlier sequence on nats-server ${oldest} without consumers missing new messages`, async () => {
+    const { backup, warnings, explained } = await roundTrip(
+      oldest,
+      RetentionPolicy.Interest,
+      async (nc, jsm) => {
+        await publish(nc, 'odd.1', 30);
+        await jsm.consumers.add('ODD', { durable_name: 'LATE', ack_policy: AckPolicy.Explicit });
+      },
+      async (nc) => {
+        await publish(nc, 'odd.1', 1);
+        const consumer = await nc.jetstream().consumers.get('ODD', 'LATE');
+        assert.equal((await consumer.next({ expires: waitTimeoutMs }))?.seq, 2);
+      },
+    );
+    assert.equal(backup?.differsBecause, 'the server saved sequence 1 as its last, and was at 30');
+    assert.match(warnings?.join() ?? '', /^The stream was at sequence 30, and goes on after 1: /);
+    assert.deepEqual([explained?.[0]?.what, explained?.[0]?.expected, explained?.[0]?.actual], ['lastSeq', '30', '1']);
+  });
+
+  /** Cases in which the oldest server writes an index that lists fewer deletes than it counts, or is inconsistent. */
+  const miscounted = [
+    { deleted: [3, 9, 11, 2], purged: [3], held: 7, told: 7, back: 1 },
+    { deleted: [10, 8, 12, 2], purged: [6, 3], held: 4, told: 6, back: 2 },
+  ];
+  for (const { deleted, purged, held, told, back } of miscounted) {
+    it(`can be backed up if nats-server ${oldest} miscounts deletes before ${purged.join(' and ')}`, async () => {
+      const { backup, warnings } = await roundTrip(oldest, RetentionPolicy.Limits, async (nc, jsm) => {
+        await publish(nc, 'odd.1', 12);
+        for (const seq of deleted) await jsm.streams.deleteMessage('ODD', seq, seq === 8);
+        for (const seq of purged) await jsm.streams.purge('ODD', { seq });
+        assert.equal((await jsm.streams.info('ODD')).state.messages, held);
+      });
+      assert.deepEqual([backup?.announced, backup?.messages], [held, told]);
+      assert.equal(backup?.differsBecause, `${back} had been removed, and the server did not save which ones`);
+      assert.match(
+        warnings?.join() ?? '',
+        new RegExp(`^${back} messages? had been removed before the backup, and come`),
+      );
+    });
+  }
+});

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
+import { ServerLock } from '../../../../src/engine/jobs/run/serverLock';
+import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
+import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import type { RunEvent } from '../../../../src/engine/progress';
+import type { RestoreResult } from '../../../../src/engine/results';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { withNatsServer } from '../../../support/servers/natsServer';
+import { deleteStream, withClient } from '../../../support/streams/sampleStreams';
+import { natsServerVersions } from '../../../support/servers/tools';
+
+const never = new AbortController().signal;
+
+describe('a restore to a standalone server', () => {
+  const temp = useTempDir();
+
+  it('reports that it is waiting while another run creates or deletes streams on that server', async () => {
+    await withNatsServer({ version: natsServerVersions.at(-1) ?? '' }, async ({ url }) => {
+      const settings = plainSettings(url);
+      await withClient(url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders.>'] }));
+      const { directory = '' } = (await runBackup(backupRequest(settings, temp()))).result;
+      await deleteStream(url, 'ORDERS');
+      const request = restoreRequest(settings, directory);
+      const plan = (await finishRun(planRestore(request, never))).result;
+      assert.match(plan.caution ?? '', /nobody create or delete streams/);
+
+      const api = await JetStreamApi.open(await connectForRun(settings, never));
+      const events: RunEvent<RestoreResult>[] = [];
+      let run = Promise.resolve();
+      const another = () =>
+        new Promise<void>((resolve) => {
+          run = (async () => {
+            for await (const event of restore(request, plan, never)) {
+              events.push(event);
+              if (event.kind === 'progress' && event.progress.phase === 'wait') resolve();
+            }
+          })().finally(resolve);
+        });
+      const turns = new ServerLock(api, () => undefined, never);
+      await turns.runExclusive('Another run', () => undefined, another);
+      await run;
+      await api.connection.close();
+      const messageTexts = events.flatMap((event) => (event.kind === 'message' ? [event.text] : []));
+      assert.match(messageTexts[0] ?? '', /^The restore of stream ORDERS waits: another run of this computer/);
+      const last = events.at(-1);
+      assert.equal(last?.kind === 'finished' && last.result.streams[0]?.outcome, 'restored');
+    });
+  });
+});

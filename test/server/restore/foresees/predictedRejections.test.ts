@@ -1,0 +1,134 @@
+import assert from 'node:assert/strict';
+import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import { useTempDir } from '../../../support/disk/tempDir';
+import {
+  finishRun,
+  plainSettings,
+  forceRejectedRestore,
+  restoreRequest,
+  runRestore,
+} from '../../../support/engine/engineRun';
+import { eachServerTiered } from '../../../support/servers/eachServer';
+import { hasArchiveV2 } from '../../../support/servers/tools';
+import { writeStreamFolder } from '../../../support/streams/streamFolder';
+
+const day = 24 * 3600 * 1e9;
+const consumer = (name: string, more: object = {}) => ({
+  name,
+  config: { durable_name: name, ack_policy: 'explicit', deliver_policy: 'all', ...more },
+});
+
+/** Invalid streams, each with the server's error after the upload and the plan's error before it. */
+const refused = {
+  SHARED: {
+    config: { retention: 'workqueue' },
+    consumers: [consumer('A', { filter_subject: 'SHARED.>' }), consumer('B', { filter_subject: 'SHARED.1' })],
+    said: /10100|not unique/,
+    plan: /Consumer B of stream SHARED.*must not overlap.*consumer A/,
+  },
+  UNACKNOWLEDGED: {
+    config: { retention: 'workqueue' },
+    consumers: [consumer('A', { ack_policy: 'none' })],
+    said: /requires (explicit )?ack/,
+    plan: /Consumer A of stream UNACKNOWLEDGED.*acknowledge/,
+  },
+  REPLICATED: {
+    config: {},
+    consumers: [consumer('A', { num_replicas: 3 })],
+    said: /replica/,
+    plan: /Consumer A of stream REPLICATED.*replicas/,
+  },
+  WINDOW: {
+    config: { max_age: 3000 * day, duplicate_window: 4000 * day },
+    consumers: [],
+    said: /duplicates window/,
+    plan: /Stream WINDOW.*duplicates window.*"config"/,
+  },
+};
+
+/** Streams that can be restored, including a configuration that the server rejects when creating a stream. */
+const restored = {
+  SEALED: {
+    config: {
+      sealed: true,
+      discard: 'new',
+      deny_delete: true,
+      deny_purge: true,
+      metadata: { '_nats.req.level': '0', '_nats.ver': '2.14.9', '_nats.level': '4' },
+    },
+    consumers: [consumer('A')],
+  },
+  PARTED: {
+    config: { retention: 'workqueue' },
+    consumers: [consumer('A', { filter_subject: 'PARTED.1' }), consumer('B', { filter_subject: 'PARTED.2' })],
+  },
+};
+
+eachServerTiered('predicting server rejections', (server, version) => {
+  const folder = useTempDir();
+  const format = hasArchiveV2(version) ? 'v2' : 'v1';
+
+  async function write(
+    source: string,
+    streams: Record<string, { config: object; consumers: ReturnType<typeof consumer>[] }>,
+  ) {
+    for (const [name, { config, consumers }] of Object.entries(streams)) {
+      const common = { name, subjects: [`${name}.*`], storage: 'file', retention: 'limits', num_replicas: 1 };
+      const subjects = [`${name}.1`, `${name}.2`];
+      await writeStreamFolder(`${source}/${name}`, { format, config: { ...common, ...config }, subjects, consumers });
+    }
+    return restoreRequest(plainSettings(server().url), source);
+  }
+
+  it('reports each stream that the server would reject, with the cause', async () => {
+    const request = await write(folder('refused'), refused);
+    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const forced = await forceRejectedRestore(request, plan);
+    for (const [name, { said, plan: text }] of Object.entries(refused)) {
+      const result = forced.find((each) => each.name === name);
+      assert.match(result?.error?.message ?? `the server takes ${name}`, said);
+      const planned = plan.streams.find((each) => each.name === name);
+      assert.equal(planned?.action, 'refused', name);
+      assert.match(planned.error?.message ?? '', text);
+    }
+  });
+
+  it('rejects a consumer whose configuration has a different name', async () => {
+    const consumers = [{ ...consumer('OTHER'), name: 'OWN' }];
+    const request = await write(folder('renamed'), { RENAMED: { config: {}, consumers } });
+    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    assert.match(plan.streams[0]?.error?.message ?? '', /configuration of consumer OWN names it "OTHER"/);
+  });
+
+  it("raises max_consumers if the stream has more consumers than the server's default limit", async function () {
+    if (!hasArchiveV2(version)) this.skip();
+    const consumers = Array.from({ length: 1001 }, (_, index) => consumer(`C${index}`));
+    const request = {
+      ...(await write(folder('crowded'), { CROWDED: { config: {}, consumers } })),
+      cleanUp: ['CROWDED'],
+    };
+    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const [planned] = plan.streams;
+    assert.match(planned?.warnings.join() ?? '', /max_consumers 1,000,000.*takes 1,000 consumers.* has 1,001/);
+    assert.ok(planned?.upload);
+    const unlimited = {
+      ...planned,
+      upload: { ...planned.upload, config: { ...planned.upload.config, max_consumers: -1 } },
+    };
+    const [forced] = await forceRejectedRestore(request, { ...plan, streams: [unlimited] });
+    assert.match(forced?.error?.message ?? 'the server takes them', /maximum consumers limit reached/);
+    const [whole] = await forceRejectedRestore(request, plan);
+    assert.deepEqual([whole?.outcome, whole?.differences], ['restored', []], whole?.error?.message);
+  });
+
+  it('accepts configurations that the server rejects only when creating a stream', async () => {
+    const { plan, result } = await runRestore(await write(folder('restored'), restored));
+    for (const { outcome, differences, error } of result.streams) {
+      assert.deepEqual([outcome, differences], ['restored', []], error?.message);
+    }
+    assert.deepEqual(
+      plan.streams.flatMap(({ warnings }) => warnings),
+      [],
+    );
+  });
+});

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { headers } from 'nats';
+import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
+import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
+import { useTempDir } from '../../../support/disk/tempDir';
+import {
+  backupRequest,
+  finishRun,
+  plainSettings,
+  forceRejectedRestore,
+  restoreRequest,
+  runBackup,
+  runRestore,
+  workerFile,
+} from '../../../support/engine/engineRun';
+import { natsCliOk } from '../../../support/servers/natsCli';
+import { startNatsServer, withNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { withClient } from '../../../support/streams/sampleStreams';
+
+const version = natsServerVersions.at(-1) ?? '';
+
+/** A V2 archive is stored message by message, so a rejected message leaves the earlier ones in a live stream. */
+describe(`a single message that nats-server ${version} does not restore @full`, () => {
+  const folder = useTempDir();
+  let server: NatsServer;
+  before(async () => {
+    server = await startNatsServer({ version });
+  });
+  after(() => server.stop());
+
+  /** Creates a stream with three messages. The second has the given size and headers. */
+  async function fill(url: string, name: string, size: number, values: Record<string, string> = {}): Promise<void> {
+    await withClient(url, async (nc, jsm) => {
+      await jsm.streams.add({ name, subjects: [name] });
+      const given = headers();
+      for (const [key, value] of Object.entries(values)) given.set(key, value);
+      await nc.jetstream().publish(name, 'first');
+      await nc.jetstream().publish(name, 'x'.repeat(size), { headers: given });
+      await nc.jetstream().publish(name, 'last');
+    });
+  }
+
+  /** Backs up the stream and deletes it from the server. */
+  async function backUpAndDelete(url: string, name: string): Promise<string> {
+    const wanted = { streams: [name] };
+    const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups'), wanted));
+    await withClient(url, (_, jsm) => jsm.streams.delete(name));
+    return result.directory ?? '';
+  }
+
+  async function assertRejected(request: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
+    const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
+    const [forced] = await forceRejectedRestore({ ...request, cleanUp: plan.streams.map(({ name }) => name) }, plan);
+    assert.match(forced?.error?.message ?? 'the server takes it', serverError);
+    assert.equal(plan.streams[0]?.action, 'refused');
+    assert.match(plan.streams[0].error?.message ?? '', text);
+  }
+
+  async function assertRestored(request: RestoreRequest): Promise<void> {
+    const { result } = await runRestore(request);
+    const [restored] = result.streams;
+    assert.deepEqual([restored?.outcome, restored?.differences], ['restored', []], restored?.error?.message);
+  }
+
+  /** Asserts that a replace keeps a stream that could not be rolled back. */
+  async function assertNotReplaced(name: string): Promise<void> {
+    await fill(server.url, 'OTHER', 10);
+    const source = await backUpAndDelete(server.url, 'OTHER');
+    const wanted = { renameTo: name, existing: 'replace' as const, cleanUp: [name] };
+    const request = {
+      ...restoreRequest(plainSettings(server.url), source, wanted),
+      ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
+    };
+    const never = new AbortController().signal;
+    const plan = (await finishRun(planRestore(request, never))).result;
+    assert.equal(plan.streams[0]?.action, 'replace');
+    const [stream] = (await finishRun(replaceStreams(request, plan, never))).result.streams;
+    assert.equal(stream?.replaced?.now, 'asItWas');
+    assert.match(stream.error?.message ?? '', /is left as it is, because the backup .* could not be restored/);
+  }
+
+  it('is rejected by the plan if it exceeds the size limit of the stream or the server', async () => {
+    await fill(server.url, 'BIG', 40_000);
+    const set = await backUpAndDelete(server.url, 'BIG');
+    const limited = { overrides: { config: { max_msg_size: 30_000 } } };
+    const onOwn = restoreRequest(plainSettings(server.url), set);
+    await assertRejected({ ...onOwn, ...limited }, /message 2 has .*max_msg_size is 30000/, /exceeds maximum message size/);
+    await withNatsServer({ version, config: 'max_payload: 30000' }, async (small) => {
+      const onSmall = { ...onOwn, settings: plainSettings(small.url) };
+      await assertRejected(onSmall, /message 2 has .*takes 30000 bytes \(max_payload\)/, /exceeds maximum payload size/);
+    });
+    await assertRestored({ ...onOwn, overrides: { config: { max_msg_size: 40_100 } } });
+  });
+
+  it('is reported by backup, verify and plan if its TTL cannot be parsed', async () => {
+    // Servers before 2.11 accept any Nats-TTL value, and later servers accept a V1 archive that contains one.
+    await withNatsServer({ version: natsServerVersions[0] ?? '' }, async (old) => {
+      await fill(old.url, 'FLEETING', 10, { 'Nats-TTL': 'soon' });
+      await assertRestored(restoreRequest(plainSettings(server.url), await backUpAndDelete(old.url, 'FLEETING')));
+    });
+    const { result, messages } = await runBackup(
+      backupRequest(plainSettings(server.url), folder('told'), { streams: ['FLEETING'] }),
+    );
+    const expectedWarning =
+      /^Stream FLEETING is whole, but cannot be restored as it is: message 2 has .* --exclude-header Nats-TTL"/;
+    assert.match(result.streams[0]?.notRestorable ?? '', expectedWarning);
+    assert.ok(messages.some((text) => expectedWarning.test(text)));
+    await assertNotReplaced('FLEETING');
+    const set = await backUpAndDelete(server.url, 'FLEETING');
+    const verified = await finishRun(
+      verifyBackup({ source: set, parallel: 1, workerFile }, new AbortController().signal),
+    );
+    assert.equal(verified.result.whole, true);
+    assert.match(verified.result.archives[0]?.notRestorable ?? '', expectedWarning);
+    assert.ok(verified.messages.some((text) => expectedWarning.test(text)));
+    const request = restoreRequest(plainSettings(server.url), set);
+    await assertRejected(request, /message 2 has the header Nats-TTL "soon"/, /failed to parse message TTL/);
+    const copy = folder('copy');
+    await natsCliOk(['backup', 'edit', `${set}/data/FLEETING`, copy, '--exclude-header', 'Nats-TTL']);
+    await assertRestored({ ...request, source: copy });
+  });
+});

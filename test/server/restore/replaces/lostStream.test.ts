@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import type { ConnectionSettings, StreamInfo } from '../../../../src/engine/model';
+import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
+import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
+import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
+import { useTempDir } from '../../../support/disk/tempDir';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
+import { eventually } from '../../../support/eventually';
+import { startCluster } from '../../../support/servers/cluster';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { readStream, withClient } from '../../../support/streams/sampleStreams';
+
+const never = new AbortController().signal;
+
+describe('a stream whose only server is lost', () => {
+  const temp = useTempDir();
+  it('is replaced with only its name confirmed if the cluster reports that server offline', async () => {
+    await replaceOn(natsServerVersions.at(-1) ?? '', true);
+  });
+
+  // The versions run concurrently, because most of the time is spent waiting for elections.
+  it('is replaced on every version, after a crash only if it is assumed lost @full', async () => {
+    await Promise.all(natsServerVersions.map((version) => replaceOn(version, false)));
+    await Promise.all(natsServerVersions.slice(0, -1).map((version) => replaceOn(version, true)));
+  });
+
+  /**
+   * Replaces a lost stream in a cluster of the given version.
+   *
+   * @param isGraceful Whether the server shuts down gracefully, so that the others report it offline immediately.
+   */
+  const replaceOn = async (version: string, isGraceful: boolean) => {
+    const folder = (name: string) => temp(`${name}-${version}`);
+    const cluster = await startCluster({ version, small: ['n3'], config: (server) => `server_tags: [${server}]` });
+    try {
+      const settings = plainSettings(cluster.url);
+      await withClient(cluster.url, async (nc, jsm) => {
+        const placement = { cluster: cluster.name, tags: ['n3'] };
+        await jsm.streams.add({ name: 'LOST', subjects: ['lost'], placement });
+        await eventually(() => nc.jetstream().publish('lost', 'one'));
+      });
+      const before = await readStream(cluster.url, 'LOST');
+      const { result: saved } = await runBackup(backupRequest(settings, folder('sets'), { streams: ['LOST'] }));
+      await (isGraceful ? cluster.servers[2]?.end() : cluster.servers[2]?.stop());
+      // The stopped server may have been the meta leader, so wait for an election.
+      await eventually(() => withClient(cluster.url, (_, jsm) => jsm.getAccountInfo()));
+
+      assert.deepEqual(await listed(settings), { streams: [], offline: isGraceful ? ['LOST'] : [], missing: ['LOST'] });
+
+      const source = saved.directory ?? '';
+      const plan = async (more: Parameters<typeof restoreRequest>[2]) => {
+        const request = restoreRequest(settings, source, {
+          cleanUp: ['LOST'],
+          assumeLost: isGraceful ? [] : ['LOST'],
+          ...more,
+        });
+        return { request, plan: (await finishRun(planRestore(request, never))).result };
+      };
+      const overrides = { config: { placement: null } };
+      const [left, same, { request, plan: made }] = await Promise.all([
+        plan({}),
+        plan({ existing: 'replace' }),
+        plan({ existing: 'replace', overrides }),
+      ]);
+      assert.match(left.plan.streams[0]?.error?.message ?? '', /LOST exists, but none of its servers replied/);
+      assert.match(same.plan.streams[0]?.error?.message ?? '', /not be deleted for a restore that may fail.*tags n3/);
+      assert.match(made.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
+      const places = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
+      const { result } = await finishRun(replaceStreams({ ...request, ...places }, made, never));
+      const [stream] = result.streams;
+      assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], stream?.error?.message);
+      assert.deepEqual(stream?.replaced, { now: 'replaced', steps: [{ step: 'delete' }, { step: 'restore' }] });
+      assert.deepEqual(await readStream(cluster.url, 'LOST'), before);
+    } finally {
+      await cluster.stop();
+    }
+  };
+});
+
+async function listed(settings: ConnectionSettings) {
+  const api = await JetStreamApi.open(await connectForRun(settings, never));
+  const { streams, offline, missing } = await api.listStreams().finally(() => api.connection.close());
+  const names = (infos: readonly StreamInfo[]) => infos.map(({ config }) => config.name);
+  return { streams: names(streams), offline: names(offline), missing };
+}

@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
+import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
+import type { RestorePlan } from '../../../../src/engine/jobs/restore/restorePlan';
+import type { RunEvent } from '../../../../src/engine/progress';
+import type { RestoreResult, StreamRestoreResult } from '../../../../src/engine/results';
+import { useSuiteTempDir } from '../../../support/disk/tempDir';
+import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
+import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
+import { startRelay } from '../../../support/servers/relay';
+import { natsServerVersions } from '../../../support/servers/tools';
+import { readStream, withClient, type ReadStream } from '../../../support/streams/sampleStreams';
+
+const version = natsServerVersions.at(-1) ?? '';
+
+describe('a stream with concurrent events during a replace', () => {
+  const folder = useSuiteTempDir();
+  let server: NatsServer;
+  let source: string;
+  let original: ReadStream;
+  const current = () => readStream(server.url, 'ORDERS');
+
+  before(async () => {
+    server = await startNatsServer({ version, storeDirectory: folder('store') });
+    const publish = (body: string) =>
+      withClient(server.url, async (nc) => void (await nc.jetstream().publish('orders', body)));
+    await withClient(server.url, (_, jsm) => jsm.streams.add({ name: 'ORDERS', subjects: ['orders'] }));
+    await publish('one');
+    const { result } = await runBackup(backupRequest(plainSettings(server.url), folder('sets')));
+    source = result.directory ?? '';
+    await publish('two');
+    original = await current();
+  });
+  after(() => server.stop());
+
+  async function replace(
+    url: string,
+    signal: AbortSignal,
+    onEvent: (event: RunEvent<RestoreResult>) => Promise<void> = () => Promise.resolve(),
+  ): Promise<StreamRestoreResult | undefined> {
+    const request = {
+      ...restoreRequest(plainSettings(url), source, { existing: 'replace', cleanUp: ['ORDERS'] }),
+      ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
+    };
+    const plan = (await finishRun(planRestore(request, signal))).result;
+    for await (const event of replaceStreams(request, plan, signal)) {
+      if (event.kind === 'finished') return event.result.streams[0];
+      await onEvent(event);
+    }
+    return undefined;
+  }
+
+  it('is kept without a safety backup if a client publishes after every backup attempt', async () => {
+    await withClient(server.url, async (nc) => {
+      const result = await replace(server.url, new AbortController().signal, async (event) => {
+        const isSaved = event.kind === 'message' && event.text.startsWith('Received');
+        if (isSaved) await nc.jetstream().publish('orders', 'meanwhile');
+      });
+      const { now, savedIn, steps = [] } = result?.replaced ?? {};
+      assert.deepEqual(
+        [result?.error?.code, now, savedIn, steps.length],
+        ['changedMeanwhile', 'asItWas', undefined, 6],
+      );
+    });
+    assert.equal(existsSync(folder('safe', 'test')), false);
+    original = await current();
+  });
+
+  it('is rolled back after the server restarts', async () => {
+    let killed = false;
+    const result = await replace(server.url, new AbortController().signal, async (event) => {
+      if (event.kind === 'progress' && event.progress.phase === 'upload' && !killed) {
+        server.signal('SIGKILL');
+        killed = true;
+      }
+      if (event.kind === 'message' && event.text.startsWith('Stream ORDERS is put back as soon as')) {
+        server = await server.restart();
+      }
+    });
+    assert.equal(result?.replaced?.now, 'putBack', JSON.stringify(result));
+    assert.deepEqual(await current(), original);
+  });
+
+  it('is replaced together with streams from other plans, even after a server restart', async () => {
+    const { url } = server;
+    const names = ['A', 'B', 'C'];
+    const signal = new AbortController().signal;
+    await withClient(url, async (_, jsm) => {
+      for (const name of names) await jsm.streams.add({ name, subjects: [name] });
+    });
+    const { result } = await runBackup(backupRequest(plainSettings(url), folder('others'), { streams: names }));
+    const requests = names.map((name) => ({
+      ...restoreRequest(plainSettings(url), result.directory ?? '', { streams: [name], existing: 'replace' }),
+      ...{ cleanUp: names, toolVersion: '0.0.0', safetyFolder: folder('safe') },
+    }));
+    const plans: RestorePlan[] = [];
+    for (const request of requests) plans.push((await finishRun(planRestore(request, signal))).result);
+    await server.stop();
+    server = await server.restart();
+    const [request, plan] = [requests[0], plans[0]];
+    assert.ok(request && plan);
+    const together = { ...plan, streams: plans.flatMap(({ streams }) => streams) };
+    const { streams } = (await finishRun(replaceStreams(request, together, signal))).result;
+    assert.deepEqual(
+      streams.map(({ replaced, error }) => [replaced?.now, error?.message]),
+      names.map(() => ['replaced', undefined]),
+    );
+  });
+
+  it('is rolled back if the reply to its delete is lost and the run is then canceled', async () => {
+    const relay = await startRelay({ target: new URL(server.url).host });
+    const cancel = new AbortController();
+    void relay.dropRepliesAfter('STREAM.DELETE.ORDERS').then(() => cancel.abort());
+    try {
+      const result = await replace(relay.url, cancel.signal);
+      assert.deepEqual([result?.outcome, result?.replaced?.now], ['cancelled', 'putBack'], JSON.stringify(result));
+      assert.deepEqual(await current(), original);
+    } finally {
+      await relay.cut();
+    }
+  });
+});

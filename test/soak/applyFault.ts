@@ -1,0 +1,63 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { SlowDisk } from '../support/disk/slowDisk';
+import type { EngineProcess } from '../support/engine/engineProcess';
+import type { Relay } from '../support/servers/relay';
+import { streamNameOnServer } from './fill';
+import type { OtherClient } from './otherClient';
+import type { Deployment } from './deployment';
+import type { PlannedFault, Scenario } from './scenario';
+
+/** The components that a fault can affect. */
+export interface FaultTargets {
+  scenario: Scenario;
+  place: Deployment;
+  relay: Relay;
+  engine: EngineProcess;
+  others: OtherClient;
+  /** The backup destination disk, if it can be frozen. */
+  disk: SlowDisk | undefined;
+  /** Starts a second, concurrent run of the same operation. */
+  startSecond: () => void;
+}
+
+/** Injects a fault and resolves when the injection is complete. Killed and paused servers recover in the background. */
+export async function applyFault({ what, lastsMs, server, stream }: PlannedFault, targets: FaultTargets): Promise<void> {
+  const { scenario, place, relay, engine, others, disk } = targets;
+  const [name = ''] = scenario.streams.slice(Math.floor(stream * scenario.streams.length)).map(streamNameOnServer);
+  switch (what) {
+    case 'nothing':
+    case 'disk full':
+      return;
+    case 'cancel':
+      return engine.cancel();
+    case 'engine killed':
+      return await engine.end();
+    case 'second run':
+      return targets.startSecond();
+    case 'server killed':
+      return place.kill(server, lastsMs);
+    case 'server stopped':
+      return place.suspend(server, lastsMs);
+    case 'link dropped':
+      return relay.drop();
+    case 'link cut':
+      return await relay.cut();
+    case 'link frozen':
+      return relay.freeze();
+    case 'disk frozen':
+      await disk?.freeze();
+      await delay(lastsMs);
+      return await disk?.thaw();
+    case 'stream deleted':
+      return await others.delete(name);
+    case 'name taken':
+      return void (await others.tryCreateStream(name));
+    case 'other client':
+      return await others.generateLoad(lastsMs, `${name}.0`);
+    case 'leader killed':
+      // Between the delete and the restore the stream has no leader, so any server will do.
+      return place.kill((await others.findLeader(name)) ?? server, lastsMs);
+    case 'leader moved':
+      return await others.moveLeader(name);
+  }
+}

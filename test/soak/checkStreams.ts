@@ -1,0 +1,145 @@
+import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../src/engine/results';
+import { natsCli } from '../support/servers/natsCli';
+import { withNatsServer } from '../support/servers/natsServer';
+import { join } from 'node:path';
+import { readAccount, type Contents } from './contents';
+import type { Finding } from './finding';
+
+export type Account = ReadonlyMap<string, Contents | undefined>;
+
+/** The observed state of the account before and after a run. */
+export interface AccountObservation {
+  before: Account;
+  after: Account;
+  /** Whether a server was killed, which can lose the latest consumer state. */
+  serverKilled: boolean;
+  /** Name of the stream whose keys were rewritten during the run. */
+  busyBucket?: string | undefined;
+}
+
+/**
+ * Restores each stream that is reported as backed up onto a new server with the NATS CLI, and compares it with the
+ * original.
+ */
+export async function checkSoakBackup(version: string, result: BackupResult, observed: AccountObservation): Promise<Finding[]> {
+  const saved = result.streams.filter(({ outcome }) => outcome === 'backedUp');
+  const { directory } = result;
+  if (saved.length === 0) return [];
+  if (directory === undefined) {
+    // A canceled backup may keep nothing, even if some streams were complete.
+    const cancelled = result.streams.some(({ outcome }) => outcome === 'cancelled');
+    return cancelled ? [] : [{ broken: 'false success', text: 'streams are backed up, and there is no set' }];
+  }
+  return await withNatsServer({ version }, async ({ url }) => {
+    const findings: Finding[] = [];
+    for (const { name } of saved) {
+      const problem = await restoreWithNatsCli(url, join(directory, 'data', name));
+      if (problem !== undefined)
+        findings.push({ broken: 'false success', text: `${name} cannot be restored: ${problem}` });
+    }
+    const restored = await readAccount(url);
+    for (const { name, missingConsumers, error } of saved) {
+      // An incomplete backup may lack the consumers that its error names.
+      const named = [...(observed.before.get(name)?.consumers.keys() ?? [])].filter((each) =>
+        error?.message.includes(each),
+      );
+      const problem =
+        name === observed.busyBucket
+          ? compareKeys(restored.get(name), observed.before.get(name), error === undefined)
+          : compareStreamCopy(restored.get(name), observed, name, [...missingConsumers, ...named]);
+      if (problem !== undefined) findings.push({ broken: 'false success', text: `backup of ${name}: ${problem}` });
+    }
+    return findings;
+  });
+}
+
+/** Checks that a copy of a bucket has the original or a newer revision of each key. An incomplete copy may lack keys. */
+function compareKeys(
+  copy: Contents | undefined,
+  original: Contents | undefined,
+  isComplete: boolean,
+): string | undefined {
+  if (copy === undefined || original === undefined) return 'the bucket does not exist';
+  const lost = [...original.latest].filter(([key, seq]) => {
+    const copied = copy.latest.get(key);
+    if (copied === undefined) return isComplete;
+    return copied <= seq && copy.messages.get(seq) !== original.messages.get(seq);
+  });
+  return lost.length === 0 ? undefined : `${lost.length} of ${original.latest.size} keys are missing or changed`;
+}
+
+/** NATS CLI arguments for a restore with one replica, because the new server is standalone. */
+const standaloneRestoreArgs = ['backup', 'restore', 'stream', '--replicas', '1'];
+
+/**
+ * Restores a folder with the NATS CLI, and returns the output if that fails. Timeouts are retried, because a busy
+ * server does not indicate a bad backup.
+ */
+export async function restoreWithNatsCli(url: string, folder: string, attempts = 5): Promise<string | undefined> {
+  const { code, stdout, stderr } = await natsCli(['--server', url, ...standaloneRestoreArgs, folder]);
+  if (code === 0) return undefined;
+  const text = stdout + stderr;
+  if (!/timeout|deadline|no responders/i.test(text)) return text;
+  if (attempts === 1) throw new Error(`nats is too slow to restore ${folder}: ${text}`);
+  return await restoreWithNatsCli(url, folder, attempts - 1);
+}
+
+/**
+ * Compares a restore result with the server's state. `truth.before` is the state that was backed up.
+ *
+ * @param isForeign Returns whether a stream belongs to another client or another restore.
+ */
+export function checkSoakRestore(
+  result: RestoreResult,
+  observed: AccountObservation,
+  isForeign: (stream: StreamRestoreResult) => boolean,
+): Finding[] {
+  return result.streams.flatMap((stream) => {
+    const text = findRestoreProblem(stream, observed, isForeign(stream));
+    if (text === undefined) return [];
+    const broken = stream.outcome === 'restored' ? 'false success' : 'left-over';
+    return [{ broken, text: `restore of ${stream.name}: ${text}` }];
+  });
+}
+
+function findRestoreProblem(result: StreamRestoreResult, observed: AccountObservation, isForeign: boolean): string | undefined {
+  const { name, outcome, leftBehind, compared } = result;
+  if (outcome === 'restored') {
+    if (isForeign) return 'it is the stream of another client';
+    const problem = compareStreamCopy(observed.after.get(name), { ...observed, after: observed.before }, name, []);
+    return compared === 'differs' ? undefined : problem;
+  }
+  const exists = observed.after.has(name) && !isForeign;
+  return exists && leftBehind === 'nothing'
+    ? `${outcome}, nothing is said to be left, and the server has it`
+    : undefined;
+}
+
+/**
+ * Describes how a copy differs from its stream, or returns undefined if it matches. Messages that were added or removed
+ * during the run may be present or absent.
+ */
+export function compareStreamCopy(
+  copy: Contents | undefined,
+  { before, after, serverKilled }: AccountObservation,
+  name: string,
+  mayLack: readonly string[],
+): string | undefined {
+  const old = before.get(name);
+  if (old === undefined) return 'nobody made such a stream';
+  if (copy === undefined) return 'it is not there';
+  const now = after.get(name) ?? old;
+  const missing = [...old.messages].filter(([seq, hash]) => now.messages.has(seq) && copy.messages.get(seq) !== hash);
+  if (missing.length > 0) return `${missing.length} of ${old.messages.size} messages are missing or changed`;
+  const newest = Math.max(0, ...old.messages.keys());
+  const unexpected = [...copy.messages].filter(([seq, hash]) => seq <= newest && old.messages.get(seq) !== hash);
+  if (unexpected.length > 0) return `${unexpected.length} messages are there that were deleted`;
+  for (const [consumer, floor] of old.consumers) {
+    const copied = copy.consumers.get(consumer);
+    if (copied === undefined && !mayLack.includes(consumer)) return `consumer ${consumer} is missing`;
+    if (copied !== undefined && copied !== floor && !serverKilled) {
+      return `consumer ${consumer} is at ${copied} instead of ${floor}`;
+    }
+  }
+  return undefined;
+}

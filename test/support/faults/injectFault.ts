@@ -1,0 +1,53 @@
+import { constants } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import { BroadcastChannel, isMainThread } from 'node:worker_threads';
+import { matchFault } from './plan';
+
+/** Name of the broadcast channel on which a worker thread asks the test thread to run the hook. */
+export const hookChannel = 'jetstream-backup-fault-hook';
+
+let hook: () => Promise<void> = () => Promise.resolve();
+
+/** Sets the hook to run for calls that the test thread itself makes. */
+export function setHook(body: () => Promise<void>): void {
+  hook = body;
+}
+
+/**
+ * Applies the planned fault if this call is its target. Await it before each intercepted call.
+ *
+ * @throws The simulated system error.
+ */
+export async function injectFault(call: string, target: string | number): Promise<void> {
+  const hit = matchFault(call, target);
+  if (hit === undefined) return;
+  if (hit.effect === 'hook' && isMainThread) return await hook();
+  if (hit.effect !== 'hook' && 'lateMs' in hit.effect) return void (await delay(hit.effect.lateMs));
+  applyEffectSync(call, hit);
+}
+
+/** Applies the planned fault if this synchronous call is its target. */
+export function injectFaultSync(call: string, target: string | number): void {
+  const hit = matchFault(call, target);
+  if (hit !== undefined) applyEffectSync(call, hit);
+}
+
+function applyEffectSync(call: string, { effect, state }: NonNullable<ReturnType<typeof matchFault>>): void {
+  if (effect === 'hook') {
+    if (isMainThread) throw new Error(`${call} holds the thread of the test, which has no time for a hook then`);
+    const channel = new BroadcastChannel(hookChannel);
+    channel.postMessage(call);
+    state.waitForHook();
+    channel.close();
+  } else if ('lateMs' in effect) {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, effect.lateMs);
+  } else {
+    throw systemError(effect.fail, call);
+  }
+}
+
+/** Creates the error that Node would throw for a system error code such as `ENOSPC`. */
+export function systemError(code: string, call: string): NodeJS.ErrnoException {
+  const numbers: Record<string, number> = constants.errno;
+  return Object.assign(new Error(`${code}: by a test, ${call}`), { code, errno: -(numbers[code] ?? 0), syscall: call });
+}

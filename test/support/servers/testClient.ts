@@ -1,0 +1,52 @@
+import { connect, NatsError, type ConnectionOptions, type JetStreamManager, type NatsConnection } from 'nats';
+import { setTimeout as delay } from 'node:timers/promises';
+import { waitForStoreCleanup } from './natsServer';
+import { waitTimeoutMs } from '../waitTimeout';
+
+/** Request timeout in milliseconds. A cluster never replies to a request that arrives while it has no leader. */
+const requestTimeoutMs = 30_000;
+
+/**
+ * Error code for "error creating store". It occurs while the server is still removing the folder of a deleted stream
+ * with the same name, or the account folder.
+ */
+const storeCreateFailedCode = 10077;
+
+/**
+ * Connects a client for test setup and assertions. It uses long timeouts for busy servers instead of the library's 5 s.
+ * It also works around a race: a server confirms a stream deletion before the folder is removed, and rejects the name
+ * until then.
+ */
+export async function connectTestClient(options: ConnectionOptions): Promise<NatsConnection> {
+  const nc = await connect({ timeout: waitTimeoutMs, ...options });
+  const jetstream = nc.jetstream.bind(nc);
+  const manager = nc.jetstreamManager.bind(nc);
+  nc.jetstream = (more) => jetstream({ timeout: requestTimeoutMs, ...more });
+  nc.jetstreamManager = async (more) => {
+    const jsm = await manager({ timeout: requestTimeoutMs, ...more });
+    guardAgainstDeletionRace(jsm, Number(new URL(`nats://${nc.getServer()}`).port));
+    return jsm;
+  };
+  return nc;
+}
+
+function guardAgainstDeletionRace({ streams }: JetStreamManager, port: number): void {
+  const [add, remove] = [streams.add.bind(streams), streams.delete.bind(streams)];
+  streams.delete = async (name) => {
+    const deleted = await remove(name);
+    await waitForStoreCleanup(port, name);
+    return deleted;
+  };
+  streams.add = async (config) => {
+    const deadline = Date.now() + waitTimeoutMs;
+    for (;;) {
+      try {
+        return await add(config);
+      } catch (error) {
+        const isTransient = error instanceof NatsError && error.api_error?.err_code === storeCreateFailedCode;
+        if (!isTransient || Date.now() > deadline) throw error;
+        await delay(20);
+      }
+    }
+  };
+}

@@ -1,0 +1,68 @@
+import { checkContextFile } from '../../../src/engine/contexts/checkContextFile';
+import type { ContextFile } from '../../../src/engine/contexts/contextFile';
+import { contextPrograms } from '../../../src/engine/contexts/contextPrograms';
+import { resolveContext } from '../../../src/engine/contexts/resolveContext';
+import { publicUrl } from '../../../src/engine/contexts/serverAddresses';
+import { connectServer } from '../../../src/engine/nats/connection/connect';
+import {
+  assertNoSecret,
+  contextWith,
+  keys,
+  passwords,
+  secretFields,
+  textFields,
+  type Credential,
+} from '../../support/servers/leaks';
+
+/** An address on which no server listens. */
+const url = '127.0.0.1:1';
+
+/**
+ * Collects all texts and errors produced by validating a context and trying to connect with it. The connection always
+ * fails.
+ */
+async function collectOutputs(file: ContextFile): Promise<unknown[]> {
+  const output: unknown[] = [publicUrl(file.url ?? ''), contextPrograms(file)];
+  try {
+    checkContextFile(file, 'prod');
+  } catch (error) {
+    output.push(error);
+  }
+  try {
+    await (await connectServer(await resolveContext('prod', file, { env: {} }), { purpose: 'transfer' })).close();
+  } catch (error) {
+    output.push(error);
+  }
+  return output;
+}
+
+describe('secret redaction in context messages', () => {
+  const check = async (credential: Credential, where: string, file: ContextFile) => {
+    for (const output of await collectOutputs(file)) assertNoSecret(output, credential, where);
+  };
+
+  for (const credential of keys) {
+    it(`hides ${credential.kind} pasted into any field`, async () => {
+      for (const field of textFields) await check(credential, field, contextWith(field, credential.value, url));
+    });
+  }
+
+  for (const credential of passwords) {
+    it(`hides ${credential.kind} in fields that contain or refer to a secret`, async () => {
+      for (const field of secretFields) await check(credential, field, contextWith(field, credential.value, url));
+    });
+  }
+
+  for (const credential of [...keys, ...passwords]) {
+    it(`hides ${credential.kind} embedded in a server address`, async () => {
+      const { value } = credential;
+      for (const text of [value, encodeURIComponent(value)]) {
+        for (const address of [`nats://joe:${text}@${url}`, `nats://${text}@${url}`, `joe:${text}@${url}`]) {
+          await check(credential, address, { url: address });
+          await check(credential, `the first of two, ${address}`, { url: `${address},nats://joe:x@${url}` });
+          await check(credential, `an address without port, ${address}`, { url: `${address}x` });
+        }
+      }
+    });
+  }
+});

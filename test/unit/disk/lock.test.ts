@@ -1,0 +1,65 @@
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { hasLockWaiter, acquireLock } from '../../../src/engine/disk/lock';
+import { eventually } from '../../support/eventually';
+import { useTempDir } from '../../support/disk/tempDir';
+
+const never = new AbortController().signal;
+
+describe('interprocess lock', () => {
+  const temp = useTempDir();
+
+  it('admits one holder at a time under contention', async () => {
+    let [holders, maxHolders, done] = [0, 0, 0];
+    const work = async () => {
+      const release = await acquireLock(temp('turns', 'one'), never, () => undefined);
+      maxHolders = Math.max(maxHolders, (holders += 1));
+      await new Promise((resolve) => setImmediate(resolve));
+      holders -= 1;
+      done += 1;
+      await release();
+    };
+    await Promise.all(Array.from({ length: 6 }, work));
+    assert.deepEqual([maxHolders, done], [1, 6]);
+  });
+
+  it('takes over the lock of a process that has exited', async () => {
+    const own = await acquireLock(temp('own'), never, () => undefined);
+    const owner = JSON.parse(readFileSync(temp('own', 'owner.json'), 'utf8')) as { host: string };
+    await own();
+    const { pid } = spawnSync(process.execPath, ['--version']);
+    mkdirSync(temp('left'));
+    writeFileSync(temp('left', 'owner.json'), JSON.stringify({ ...owner, pid }));
+    const takers = [1, 2, 3].map(async () => (await acquireLock(temp('left'), never, () => undefined))());
+    await Promise.all(takers);
+  });
+
+  it('reports a waiter and serves it before the previous holder', async () => {
+    const order: string[] = [];
+    const release = await acquireLock(temp('busy'), never, () => undefined);
+    assert.equal(await hasLockWaiter(temp('busy')), false);
+    const other = acquireLock(temp('busy'), never, () => undefined).then(async (end) => {
+      order.push('other');
+      await end();
+    });
+    await eventually(async () => assert.equal(await hasLockWaiter(temp('busy')), true));
+    await release();
+    const end = await acquireLock(temp('busy'), never, () => undefined);
+    order.push('again');
+    await other;
+    assert.deepEqual(order, ['other', 'again']);
+    assert.equal(await hasLockWaiter(temp('busy')), false);
+    await end();
+  });
+
+  it('stops waiting when the signal is aborted', async () => {
+    const release = await acquireLock(temp('held'), never, () => undefined);
+    const cancel = new AbortController();
+    await assert.rejects(
+      acquireLock(temp('held'), cancel.signal, () => cancel.abort()),
+      { code: 'cancelled' },
+    );
+    await release();
+  });
+});

@@ -1,0 +1,18 @@
+import assert from 'node:assert/strict';
+import { SuspendDetector } from '../../../../src/engine/nats/stream/suspendDetector';
+
+describe('suspension detection', () => {
+  it('reports how long the computer slept and ignores other delays', () => {
+    let now = 0;
+    const detector = new SuspendDetector(() => now);
+    now += 500;
+    assert.deepEqual([detector.check(), detector.seconds], [false, 0]);
+    now += 30_000;
+    detector.skipElapsed();
+    assert.deepEqual([detector.check(), detector.seconds], [false, 0]);
+    now += 45_000;
+    assert.deepEqual([detector.check(), detector.seconds], [true, 45]);
+    now += 500;
+    assert.deepEqual([detector.check(), detector.seconds], [false, 45]);
+  });
+});

@@ -1,0 +1,16 @@
+import { inParallel } from '../../../src/engine/util/inParallel';
+import { EventLoopYielder } from '../../../src/engine/util/eventLoopYielder';
+import { assertNonBlocking } from '../../support/vscode/threadLoad';
+
+describe('EventLoopYielder', () => {
+  it('shares one time slice between concurrent callers', async () => {
+    const pieces = Array.from({ length: 5000 });
+    await assertNonBlocking('work side by side', async () => {
+      const yielder = new EventLoopYielder();
+      await inParallel(pieces, 64, async () => {
+        await yielder.yieldIfDue();
+        for (const end = performance.now() + 0.1; performance.now() < end;);
+      });
+    });
+  });
+});
