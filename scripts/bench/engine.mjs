@@ -62,7 +62,10 @@ async function carryOut(order) {
     cleanUp: [],
   };
   const plan = await resultOf(engine.planRestore(request, never));
-  return failureIn(await resultOf(engine.restore(request, plan, never)), 'restored');
+  return failureIn(
+    await resultOf(engine.restore({ ...request, safetyFolder: request.source, toolVersion: '0.0.0' }, plan, never)),
+    'restored',
+  );
 }
 
 /**

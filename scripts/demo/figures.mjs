@@ -1,9 +1,9 @@
 // Formats command results and stream state as one-line summaries.
 
 /**
- * @typedef {import('../../src/engine/results.js').StreamBackupResult} StreamBackupResult
- * @typedef {import('../../src/engine/results.js').VerifiedArchive} VerifiedArchive
- * @typedef {import('../../src/engine/results.js').StreamRestoreResult} StreamRestoreResult
+ * @typedef {import('../../src/engine/results/runResults.js').StreamBackupResult} StreamBackupResult
+ * @typedef {import('../../src/engine/results/runResults.js').VerifiedArchive} VerifiedArchive
+ * @typedef {import('../../src/engine/results/runResults.js').StreamRestoreResult} StreamRestoreResult
  */
 
 const figure = new Intl.NumberFormat('en');

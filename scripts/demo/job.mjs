@@ -4,9 +4,9 @@ import { archiveLine, backupLine, fingerprintLine, restoreLine } from './figures
 import { fingerprintOf } from './fingerprint.mjs';
 
 /**
- * @typedef {import('../../src/engine/results.js').BackupResult} BackupResult
- * @typedef {import('../../src/engine/results.js').VerifyResult} VerifyResult
- * @typedef {import('../../src/engine/results.js').RestoreResult} RestoreResult
+ * @typedef {import('../../src/engine/results/runResults.js').BackupResult} BackupResult
+ * @typedef {import('../../src/engine/results/runResults.js').VerifyResult} VerifyResult
+ * @typedef {import('../../src/engine/results/runResults.js').RestoreResult} RestoreResult
  */
 
 /**

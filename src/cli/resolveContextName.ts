@@ -17,7 +17,10 @@ export async function resolveContextName({ context }: Invocation): Promise<strin
  *
  * @throws BackupError if the context cannot be used.
  */
-export async function resolveReadOnlySettings(invocation: Invocation, signal: AbortSignal): Promise<ConnectionSettings> {
+export async function resolveReadOnlySettings(
+  invocation: Invocation,
+  signal: AbortSignal,
+): Promise<ConnectionSettings> {
   const name = await resolveContextName(invocation);
   const file = await new ContextStore().read(name);
   const { allowPrograms } = invocation;

@@ -1,12 +1,12 @@
 /** The engine's only entry point. */
-export * from './configurationResults';
+export * from './results/configurationResults';
 export * from './errors';
 export * from './model';
-export * from './peerResults';
+export * from './results/peerResults';
 export * from './progress';
 export { redact, redactName, rememberSecrets } from './redact';
-export * from './recoveryResults';
-export * from './results';
+export * from './results/recoveryResults';
+export * from './results/runResults';
 export { removeAbandoned } from './backupSet/read/abandonedSets';
 export { configurationFilesIn } from './backupSet/read/configurationFiles';
 export { configurationFolderOf } from './backupSet/configuration/configurationFolder';
@@ -73,12 +73,12 @@ export {
 export type { RestoreOverrides } from './jobs/configuration/plan/overrides';
 export { planConfiguration } from './jobs/configuration/plan/planSource';
 export { assertSameAsPlanned, describeKnownServer, type KnownServer } from './jobs/run/knownServer';
-export { describeLeftBehind } from './jobs/restore/cleanUpFailedRestore';
+export { describeLeftBehind } from './jobs/restore/upload/cleanUpFailedRestore';
 export { exportTgz } from './jobs/extract/exportTgz';
 export type { ExportTgzRequest, ExtractToStoreRequest } from './jobs/extract/extractRequest';
 export { extractToStore } from './jobs/extract/extractToStore';
 export { v2NotExtractableReason } from './jobs/extract/storedForm';
-export { planRestore } from './jobs/restore/planRestore';
+export { planRestore } from './jobs/restore/plan/planRestore';
 export { planStreamChange, type StreamChangeRequest } from './jobs/configuration/plan/planStreamChange';
 export { readConfigurationSource, type ConfigurationSourceRequest } from './jobs/configuration/read/readSource';
 export { assessRecovery } from './jobs/recovery/assessRecovery';
@@ -91,15 +91,15 @@ export { describeLeftByRestore } from './jobs/recovery/leftByRestores';
 export { failBackSteps, mirrorInReport, promotionSteps } from './jobs/recovery/promotionSteps';
 export { extentOf } from './jobs/recovery/seenStreams';
 export { withoutServers } from './jobs/recovery/withoutServers';
-export { inspectMirror, type MirrorOnServer, type MirrorRequest } from './jobs/replace/inspectMirror';
-export { promoteInPlace } from './jobs/replace/promoteInPlace';
+export { inspectMirror, type MirrorOnServer, type MirrorRequest } from './jobs/promote/inspectMirror';
+export { promoteInPlace } from './jobs/promote/promoteInPlace';
 export {
   assertStillLost,
   decidePromotion,
   promotedNameChoices,
   type Promotion,
   type MirrorPromotionOptions,
-} from './jobs/replace/promotion';
+} from './jobs/promote/promotion';
 export { awaitReplicas } from './jobs/peers/awaitReplicas';
 export { planServerRemoval } from './jobs/peers/planServerRemoval';
 export { planStreamRemoval, type StreamRemoval } from './jobs/peers/planStreamRemoval';
@@ -107,9 +107,9 @@ export { removePeer } from './jobs/peers/removePeer';
 export { removeServer } from './jobs/peers/removeServer';
 export { readServerAccounts } from './jobs/peers/readServerAccounts';
 export { stepDown, type StepDownRequest } from './jobs/peers/stepDown';
-export { replaceStreams, type ReplaceRequest } from './jobs/replace/replaceStreams';
+export type { ReplaceRequest } from './jobs/replace/replaceStream';
 export { restore } from './jobs/restore/restore';
-export type { PlannedStream, RestorePlan, RestoreRequest } from './jobs/restore/restorePlan';
+export type { PlannedStream, RestorePlan, RestoreRequest } from './jobs/restore/plan/restorePlan';
 export { copySet, type CopySetRequest } from './jobs/sets/copySet';
 export { deleteSet } from './jobs/sets/deleteSet';
 export { assertSetNotInUse, assessSetDeletion, type SetDeletionImpact } from './jobs/sets/assessSetDeletion';
@@ -150,18 +150,18 @@ export {
 export { subscribeToStreamAdvisories } from './nats/api/streamAdvisories';
 export { readOnlyContext } from './nats/connection/readOnly';
 export type { ConnectionStatus, ServerConnection, ServerFacts } from './nats/connection/serverConnection';
-export { mostShownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from './messageResults';
+export { mostShownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from './results/messageResults';
 export { BackupMessages, type BackedUpStream } from './jobs/messages/backupMessages';
 export { isServerTime } from './util/serverTime';
 export { isSubjectFilter } from './util/subjectFilter';
 export { readLiveMessages } from './jobs/messages/liveMessages';
-export { removeFromStreams, type Removal, type RemoveRequest } from './jobs/replace/removeFromStreams';
-export { dismissOperation } from './jobs/replace/dismissOperation';
-export { planRemoval, type RemovalPlan } from './jobs/replace/planRemoval';
-export { findOperations, type UnfinishedOperation } from './jobs/replace/record/findOperations';
-export { describeOperation } from './jobs/replace/record/operationWarnings';
-export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } from './jobs/replace/planResolution';
-export { resolveOperation, type ResolutionResult } from './jobs/replace/resolveOperation';
+export { removeFromStreams, type Removal, type RemoveRequest } from './jobs/delete/removeFromStreams';
+export { dismissOperation } from './jobs/operations/dismissOperation';
+export { planRemoval, type RemovalPlan } from './jobs/delete/planRemoval';
+export { findOperations, type UnfinishedOperation } from './jobs/operations/record/findOperations';
+export { describeOperation } from './jobs/operations/record/operationWarnings';
+export { planResolution, resolutionsOf, type Resolution, type ResolutionPlan } from './jobs/operations/planResolution';
+export { resolveOperation, type ResolutionResult } from './jobs/operations/resolveOperation';
 export { isInside } from './util/isInside';
 export { fileStamp } from './disk/fileStamp';
 export { createPrivateFolder } from './disk/privateFile';

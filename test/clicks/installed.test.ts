@@ -35,7 +35,8 @@ describe('a new installation @full', () => {
     const { page } = vscode;
     const steps = page.locator('.getting-started-step');
     const checkmarks = steps.locator('.codicon.complete:visible');
-    const expectCompletedSteps = (count: number) => eventually(async () => assert.equal(await checkmarks.count(), count));
+    const expectCompletedSteps = (count: number) =>
+      eventually(async () => assert.equal(await checkmarks.count(), count));
     // An editor that is still opening can come to the front again.
     const returnToWalkthrough = (count: number) =>
       retryInputUntil(

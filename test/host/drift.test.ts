@@ -151,7 +151,9 @@ describe('configuration drift in the Contexts tree', () => {
     edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.files(), '1 differs'));
     const changedNames: string[] = [];
-    tree.drift.onDidChange(({ names }) => changedNames.push(...names.map(({ stream, consumer }) => consumer ?? stream)));
+    tree.drift.onDidChange(({ names }) =>
+      changedNames.push(...names.map(({ stream, consumer }) => consumer ?? stream)),
+    );
     // A stream's info response contains more server metadata than its entry in a listing.
     await tree.marks('ORDERS');
     await eventually(() => assert.ok(changedNames.length > 0));

@@ -65,7 +65,9 @@ describe('the Backups view with many streams or sets', () => {
   it('marks a stream of a large set as damaged if its archive is truncated', async () => {
     const { path, findSet } = await showLargeSet();
     fs.truncateSync(join(path, 'data', 'S7', 'stream.tar.s2'), 5);
-    await eventually(async () => assert.match(accessibleLabelOf((await (await findSet()).children())[7]), /^S7, damaged/));
+    await eventually(async () =>
+      assert.match(accessibleLabelOf((await (await findSet()).children())[7]), /^S7, damaged/),
+    );
   });
 
   it('reports an altered backup.json in a large set when its stream is expanded', async () => {

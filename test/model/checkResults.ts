@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { StreamBackupResult, StreamRestoreResult } from '../../src/engine/results';
+import type { StreamBackupResult, StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { ObservedConsumer, ObservedMessage, ObservedStream } from './observedStream';
 
 /** A backed-up stream with its state before and after the backup. The backup reflects some moment in between. */
@@ -25,12 +25,18 @@ export function checkModelBackup(backedUp: BackupObservation): string[] {
   if (!isQuiet(backedUp)) return [];
   const reported = { compared, messages };
   const expectedResult = { compared: 'equal', messages: before.messages.size };
-  return isDeepStrictEqual(reported, expectedResult) ? [] : [`backup is ${JSON.stringify(reported)}, and was ${JSON.stringify(expectedResult)}`];
+  return isDeepStrictEqual(reported, expectedResult)
+    ? []
+    : [`backup is ${JSON.stringify(reported)}, and was ${JSON.stringify(expectedResult)}`];
 }
 
 /** Returns the ways in which a restored stream differs from the backed-up one: extra, missing or changed data. */
 export function differencesOf(backedUp: BackupObservation, restored: ObservedStream): string[] {
-  return [...compareSequences(backedUp, restored), ...compareMessages(backedUp, restored), ...compareConsumers(backedUp, restored)];
+  return [
+    ...compareSequences(backedUp, restored),
+    ...compareMessages(backedUp, restored),
+    ...compareConsumers(backedUp, restored),
+  ];
 }
 
 function compareSequences({ before, after }: BackupObservation, restored: ObservedStream): string[] {
@@ -108,7 +114,11 @@ function normalizePositions(consumer: ObservedConsumer, { messages, lastSeq }: O
  * Returns whether the server reset the consumer. On startup, a server moves a consumer whose ack floor precedes the
  * first message up to that message, and restarts its delivery count.
  */
-function isMovedToFirst(was: ObservedConsumer, { delivered, ack_floor }: ObservedConsumer, { firstSeq }: ObservedStream): boolean {
+function isMovedToFirst(
+  was: ObservedConsumer,
+  { delivered, ack_floor }: ObservedConsumer,
+  { firstSeq }: ObservedStream,
+): boolean {
   const first = { consumer_seq: 0, stream_seq: firstSeq - 1 };
   return was.ack_floor.stream_seq < firstSeq && isDeepStrictEqual([delivered, ack_floor], [first, first]);
 }

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { planRestore } from '../../src/engine/jobs/restore/planRestore';
-import { replaceStreams } from '../../src/engine/jobs/replace/replaceStreams';
+import { planRestore } from '../../src/engine/jobs/restore/plan/planRestore';
+import { restore } from '../../src/engine/jobs/restore/restore';
 import { minorOf } from '../../src/engine/util/serverVersion';
 import { addSoloConsumer, findLeader, killStreamLeader, soloConsumer } from '../soak/outages';
 import { Deployment } from '../soak/deployment';
@@ -77,7 +77,7 @@ export async function runElection(run: ClusterRun): Promise<ModelReport> {
     };
     const { signal } = new AbortController();
     const result = await finishRun(planRestore(request, signal))
-      .then(async ({ result: plan }) => (await finishRun(replaceStreams(request, plan, signal))).result.streams[0])
+      .then(async ({ result: plan }) => (await finishRun(restore(request, plan, signal))).result.streams[0])
       // A replace may fail during an election, provided that it loses nothing.
       .catch((error: unknown) => void history.push(String(error)));
     history.push(`${result?.outcome}: ${result?.error?.message ?? 'no error'}`);
@@ -127,7 +127,11 @@ async function change(subject: ClusterStream): Promise<void> {
 }
 
 /** Restores a set as R1, reads the stream, and deletes it again. Returns undefined if there is no set or no stream. */
-async function restoreAndRead(target: NatsServer, set: string | undefined, stream: string): Promise<ObservedStream | undefined> {
+async function restoreAndRead(
+  target: NatsServer,
+  set: string | undefined,
+  stream: string,
+): Promise<ObservedStream | undefined> {
   if (set === undefined) return undefined;
   await runRestore(restoreRequest(plainSettings(target.url), set, { overrides: { replicas: 1 } }));
   const client = await PlainClient.connect(target.url);

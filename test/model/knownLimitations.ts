@@ -1,5 +1,5 @@
-import type { PlannedStream } from '../../src/engine/jobs/restore/restorePlan';
-import type { StreamRestoreResult } from '../../src/engine/results';
+import type { PlannedStream } from '../../src/engine/jobs/restore/plan/restorePlan';
+import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { NatsServer } from '../support/servers/natsServer';
 import { hasArchiveV2 } from '../support/servers/tools';
 import { mayHaveExpired, type BackupObservation } from './checkResults';
@@ -79,7 +79,9 @@ const limitations: readonly Limitation[] = [
     matches: (what, { backedUp: { before }, told }) => {
       const message = before.messages.get(parseMissingSequence(what));
       const isReported = told?.explained.some(({ because }) => because.includes('no consumer waits for them')) === true;
-      return message !== undefined && isReported && [...before.consumers.values()].every((each) => isDone(each, message));
+      return (
+        message !== undefined && isReported && [...before.consumers.values()].every((each) => isDone(each, message))
+      );
     },
   },
   {
@@ -90,7 +92,11 @@ const limitations: readonly Limitation[] = [
       const isReported = ({ what: named, because }: { what: string; because: string }) =>
         named === `consumer ${name}: ack pending` && because === 'what it waited for is acknowledged or gone';
       const allowedFields = ['ack_floor', 'num_ack_pending', 'num_redelivered'];
-      return name !== '' && fields.every((field) => allowedFields.includes(field ?? '')) && told?.explained.some(isReported) === true;
+      return (
+        name !== '' &&
+        fields.every((field) => allowedFields.includes(field ?? '')) &&
+        told?.explained.some(isReported) === true
+      );
     },
   },
 ];

@@ -15,7 +15,13 @@ const { values } = parseArgs({
 
 async function main(): Promise<void> {
   const { server, target, quiet } = values;
-  const runOptions = { firstSeed: Number(values.seed), runs: Number(values.runs), servers: server, targets: target, quiet };
+  const runOptions = {
+    firstSeed: Number(values.seed),
+    runs: Number(values.runs),
+    servers: server,
+    targets: target,
+    quiet,
+  };
   const faults = await runModels({ ...runOptions, hazard: parseHazard(values.hazard) }, (line) => console.log(line));
   process.exitCode = faults === 0 ? 0 : 1;
 }

@@ -65,7 +65,12 @@ export async function runModel({ seed, origin, targets, quiet }: ModelRun): Prom
   }
 }
 
-async function createStreams(client: PlainClient, random: Random, prefix: string, minor: number): Promise<ModelStream[]> {
+async function createStreams(
+  client: PlainClient,
+  random: Random,
+  prefix: string,
+  minor: number,
+): Promise<ModelStream[]> {
   const streams: ModelStream[] = [];
   for (let number = random.between(1, 4); number > 0; number -= 1) {
     const stream = `${prefix}_${number}`;
@@ -121,7 +126,10 @@ async function backUp(
     report.backups += 1;
     if (!isQuiet(observation)) report.live += 1;
     const faults = checkModelBackup(observation);
-    recordFaults(report, `${stream.stream} on ${origin.version}`, faults, stream.history, { origin, backedUp: observation });
+    recordFaults(report, `${stream.stream} on ${origin.version}`, faults, stream.history, {
+      origin,
+      backedUp: observation,
+    });
     if (reported.outcome === 'backedUp') backedUp.set(stream.stream, observation);
   }
   return { backedUp, directory: result.directory };
@@ -147,7 +155,14 @@ async function restoreTo(
       const where = `${reported.name} from ${origin.version} to ${target.version}`;
       if (planned === undefined || observation === undefined) throw new Error(`${where}: not in the plan`);
       const restored: ObservedStream | undefined = await readObservedStream(client, reported.name);
-      const context = { origin, target, backedUp: observation, planned, told: reported, ...(restored === undefined ? {} : { restored }) };
+      const context = {
+        origin,
+        target,
+        backedUp: observation,
+        planned,
+        told: reported,
+        ...(restored === undefined ? {} : { restored }),
+      };
       if (planned.action === 'refused') {
         report.refused += 1;
         recordFaults(report, where, [`refused: ${planned.error?.message}`], history, context);

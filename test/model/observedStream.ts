@@ -59,7 +59,12 @@ export async function readObservedStream(client: PlainClient, stream: string): P
   };
 }
 
-async function readMessages(client: PlainClient, stream: string, first: number, last: number): Promise<ObservedMessage[]> {
+async function readMessages(
+  client: PlainClient,
+  stream: string,
+  first: number,
+  last: number,
+): Promise<ObservedMessage[]> {
   const sequences = Array.from({ length: last - first + 1 }, (_, index) => first + index);
   const read = await inParallel(sequences, 64, async (seq) => {
     const { message } = await client.sendRequest<{ message?: ObservedMessage }>(`STREAM.MSG.GET.${stream}`, { seq });

@@ -35,7 +35,8 @@ async function toRunning<T extends { url: string; stop(): Promise<void> }>(start
   return { settings: plainSettings(server.url), stop: () => server.stop() };
 }
 
-for (const version of natsServersBetween) describeSetup(`nats-server ${version}`, () => toRunning(startNatsServer({ version })));
+for (const version of natsServersBetween)
+  describeSetup(`nats-server ${version}`, () => toRunning(startNatsServer({ version })));
 describeSetup(`a hub ${archiveV1} behind a leaf node ${archiveV2}`, () => startHubAndLeaf(archiveV1, archiveV2));
 describeSetup(`a hub ${archiveV2} behind a leaf node ${archiveV1}`, () => startHubAndLeaf(archiveV2, archiveV1));
 for (const version of [archiveV1, archiveV2])

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { BackupConfigurationResult, GoneFile } from '../../src/engine/configurationResults';
+import type { BackupConfigurationResult, GoneFile } from '../../src/engine/results/configurationResults';
 import { finishRun } from '../support/engine/engineRun';
 import { deleteStream, withClient } from '../support/streams/sampleStreams';
 import type { FixtureRun, WrittenItem } from './fixtureRun';

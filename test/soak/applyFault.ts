@@ -21,7 +21,10 @@ export interface FaultTargets {
 }
 
 /** Injects a fault and resolves when the injection is complete. Killed and paused servers recover in the background. */
-export async function applyFault({ what, lastsMs, server, stream }: PlannedFault, targets: FaultTargets): Promise<void> {
+export async function applyFault(
+  { what, lastsMs, server, stream }: PlannedFault,
+  targets: FaultTargets,
+): Promise<void> {
   const { scenario, place, relay, engine, others, disk } = targets;
   const [name = ''] = scenario.streams.slice(Math.floor(stream * scenario.streams.length)).map(streamNameOnServer);
   switch (what) {

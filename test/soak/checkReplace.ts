@@ -1,6 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { RestoreResult } from '../../src/engine/results';
+import type { RestoreResult } from '../../src/engine/results/runResults';
 import { withNatsServer } from '../support/servers/natsServer';
 import { readAccount, type Contents } from './contents';
 import type { Finding } from './finding';

@@ -1,4 +1,4 @@
-import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../src/engine/results';
+import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../src/engine/results/runResults';
 import { natsCli } from '../support/servers/natsCli';
 import { withNatsServer } from '../support/servers/natsServer';
 import { join } from 'node:path';
@@ -21,7 +21,11 @@ export interface AccountObservation {
  * Restores each stream that is reported as backed up onto a new server with the NATS CLI, and compares it with the
  * original.
  */
-export async function checkSoakBackup(version: string, result: BackupResult, observed: AccountObservation): Promise<Finding[]> {
+export async function checkSoakBackup(
+  version: string,
+  result: BackupResult,
+  observed: AccountObservation,
+): Promise<Finding[]> {
   const saved = result.streams.filter(({ outcome }) => outcome === 'backedUp');
   const { directory } = result;
   if (saved.length === 0) return [];
@@ -102,7 +106,11 @@ export function checkSoakRestore(
   });
 }
 
-function findRestoreProblem(result: StreamRestoreResult, observed: AccountObservation, isForeign: boolean): string | undefined {
+function findRestoreProblem(
+  result: StreamRestoreResult,
+  observed: AccountObservation,
+  isForeign: boolean,
+): string | undefined {
   const { name, outcome, leftBehind, compared } = result;
   if (outcome === 'restored') {
     if (isForeign) return 'it is the stream of another client';

@@ -41,12 +41,16 @@ export class OtherClient {
   }
 
   async moveLeader(name: string): Promise<void> {
-    await this.tryWithConnection((nc) => nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${name}`, undefined, { timeout: 5000 }));
+    await this.tryWithConnection((nc) =>
+      nc.request(`$JS.API.STREAM.LEADER.STEPDOWN.${name}`, undefined, { timeout: 5000 }),
+    );
   }
 
   /** Returns the index of the server that leads a stream, or undefined if none does. */
   async findLeader(name: string): Promise<number | undefined> {
-    const info = await this.tryWithConnection(async (nc) => (await nc.jetstreamManager({ timeout: 1000 })).streams.info(name));
+    const info = await this.tryWithConnection(async (nc) =>
+      (await nc.jetstreamManager({ timeout: 1000 })).streams.info(name),
+    );
     return info?.cluster?.leader ? indexOfServer(info.cluster.leader) : undefined;
   }
 

@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { BackupResult, RestoreResult } from '../../src/engine/results';
+import type { BackupResult, RestoreResult } from '../../src/engine/results/runResults';
 import { EngineError, EngineProcess } from '../support/engine/engineProcess';
 import { backupRequest, plainSettings, restoreRequest } from '../support/engine/engineRun';
 import type { Finding } from './finding';

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { StreamRestoreResult } from '../../src/engine/results';
+import type { StreamRestoreResult } from '../../src/engine/results/runResults';
 import type { SlowDisk } from '../support/disk/slowDisk';
 import { EngineProcess } from '../support/engine/engineProcess';
 import { backupRequest, plainSettings } from '../support/engine/engineRun';
@@ -21,7 +21,13 @@ import { OtherClient } from './otherClient';
 import { Deployment } from './deployment';
 import { context, Run } from './run';
 import { sizeOf, type PlannedFault, type Scenario } from './scenario';
-import { hashFiles, checkNoTemporaryFolders, checkEarlierSets, checkFinishedSets, checkAbandonedSetsOffered } from './sets';
+import {
+  hashFiles,
+  checkNoTemporaryFolders,
+  checkEarlierSets,
+  checkFinishedSets,
+  checkAbandonedSetsOffered,
+} from './sets';
 
 /** The result of a scenario. */
 export interface Outcome {
@@ -147,7 +153,9 @@ class ScenarioRunner {
 
   private async collectFindings(before: Account, backedUp: Account): Promise<Finding[]> {
     const { place, others, scenario } = this;
-    const findings = this.runs.flatMap((run, index) => run.checkCompletion(index === 0 && this.wasInjected('engine killed')));
+    const findings = this.runs.flatMap((run, index) =>
+      run.checkCompletion(index === 0 && this.wasInjected('engine killed')),
+    );
     if (!this.wasInjected('engine killed')) findings.push(...(await checkNoTemporaryFolders(this.contextFolder)));
     for (const { engine } of this.runs) await engine.end();
     findings.push(...(await checkAbandonedSetsOffered(this.backupFolder, this.contextFolder)));

@@ -163,7 +163,11 @@ function withOutage(scenario: Scenario, kind: HazardKind, random: Random): Scena
 function generatePlainScenario(seed: number, random: Random): Scenario {
   const clustered = random.chance(0.25);
   const verb = random.pick(['backup', 'restore'] as const);
-  const faultKinds = [...commonFaults, ...(verb === 'backup' ? backupFaults : restoreFaults), ...(clustered ? clusterFaults : [])];
+  const faultKinds = [
+    ...commonFaults,
+    ...(verb === 'backup' ? backupFaults : restoreFaults),
+    ...(clustered ? clusterFaults : []),
+  ];
   const fault = (): PlannedFault => ({
     what: random.pick(faultKinds),
     at: random.fraction() * 1.1,

@@ -25,7 +25,9 @@ export function reportOnFailure(name: string, reportState: StateReporter): () =>
 export function gatherEvidence(): Promise<string> {
   const texts = [...resources].map(async ([reportState, name]) => {
     const timeout = delay(reportTimeoutMs, 'it did not tell its state in time', { ref: false });
-    const text = await Promise.race([Promise.resolve().then(reportState), timeout]).catch((error: Error) => error.message);
+    const text = await Promise.race([Promise.resolve().then(reportState), timeout]).catch(
+      (error: Error) => error.message,
+    );
     return text.trim() === '' ? [] : [`--- ${name}`, ...text.trimEnd().split('\n').slice(-maxLines)];
   });
   const all = Promise.all(texts).then((each) => each.flat().join('\n'));

@@ -53,7 +53,10 @@ async function* rewriteFiles(
   chunks: AsyncIterable<Uint8Array>,
   files: readonly ChangedFile[],
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const first = files.reduce((earliest, { place }) => (place.begin < earliest.begin ? place : earliest), files[0]!.place);
+  const first = files.reduce(
+    (earliest, { place }) => (place.begin < earliest.begin ? place : earliest),
+    files[0]!.place,
+  );
   const last = files.reduce((maxEnd, { place }) => Math.max(maxEnd, place.end), 0);
   const stored: Uint8Array[] = [];
   let plainBytes = first.from;

@@ -31,7 +31,11 @@ export async function* renameArchive(chunks: AsyncIterable<Uint8Array>, name: st
  *
  * @throws as {@link renameArchive}
  */
-export async function* redirectArchiveConsumers(chunks: AsyncIterable<Uint8Array>, name: string, format: ArchiveFormat): Chunks {
+export async function* redirectArchiveConsumers(
+  chunks: AsyncIterable<Uint8Array>,
+  name: string,
+  format: ArchiveFormat,
+): Chunks {
   const redirect = (config: ConsumerConfig) => inactiveSubject(name, config);
   const create = (write: Write) =>
     format === 'v1' ? new RenamedTar(name, write, undefined, redirect) : new RedirectedConsumers(redirect, write);

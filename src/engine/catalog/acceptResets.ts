@@ -1,5 +1,5 @@
 import { dirname } from 'node:path';
-import type { MessageRange } from '../recoveryResults';
+import type { MessageRange } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import type { Catalog } from './catalog';
 import { appendToHistory } from './historyLog';

@@ -1,4 +1,4 @@
-import type { StreamReset, VerifiedBackup } from '../recoveryResults';
+import type { StreamReset, VerifiedBackup } from '../results/recoveryResults';
 import { groupBy } from '../util/groupBy';
 import { mapYielding, EventLoopYielder } from '../util/eventLoopYielder';
 import type { HistoryLog } from './historyLog';

@@ -1,5 +1,5 @@
 import { numberOf, textOf } from '../nats/api/replies';
-import type { MessageRange } from '../recoveryResults';
+import type { MessageRange } from '../results/recoveryResults';
 import { countOf } from '../util/countOf';
 import { isKnownTime, type StreamSample } from './streamSample';
 

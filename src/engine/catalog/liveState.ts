@@ -1,4 +1,4 @@
-import type { MessageRange, RecoveryReport, SavedStream, VerifiedBackup } from '../recoveryResults';
+import type { MessageRange, RecoveryReport, SavedStream, VerifiedBackup } from '../results/recoveryResults';
 import { findRewind, isRestored } from './findReset';
 
 /**

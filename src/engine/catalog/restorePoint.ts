@@ -1,4 +1,4 @@
-import type { MessageRange, SafetyReason, VerifiedBackup } from '../recoveryResults';
+import type { MessageRange, SafetyReason, VerifiedBackup } from '../results/recoveryResults';
 import { numberOf } from '../nats/api/replies';
 import type { StreamSample } from './streamSample';
 

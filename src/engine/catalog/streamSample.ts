@@ -1,6 +1,6 @@
 import type { ArchiveSummary, JsonObject, JsonValue, StreamInfo } from '../model';
 import { numberOf, textOf } from '../nats/api/replies';
-import type { HeldMessages, MessageRange } from '../recoveryResults';
+import type { HeldMessages, MessageRange } from '../results/recoveryResults';
 
 /** The state of a stream at one moment, reduced to what is needed to detect a reset. */
 export interface StreamSample extends MessageRange {

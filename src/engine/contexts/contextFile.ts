@@ -91,7 +91,9 @@ export function parseContextFile(text: string, context: string): ContextFile {
   try {
     value = parseJson(text);
   } catch (error) {
-    throw damaged(error instanceof RepeatedNameError ? describeDuplicate(error) : `is not valid JSON${positionOf(error)}`);
+    throw damaged(
+      error instanceof RepeatedNameError ? describeDuplicate(error) : `is not valid JSON${positionOf(error)}`,
+    );
   }
   if (value === null || typeof value !== 'object' || Array.isArray(value))
     throw damaged('does not contain a JSON object');

@@ -6,7 +6,10 @@ import { classifyFieldValue, parseNscUser, type FieldValue, type ExpansionEnviro
  * Returns the commands that connecting with this context would run, for display in the consent prompt. They contain no
  * secrets.
  */
-export function contextPrograms(file: ContextFile, surroundings: ExpansionEnvironment = { env: process.env }): string[] {
+export function contextPrograms(
+  file: ContextFile,
+  surroundings: ExpansionEnvironment = { env: process.env },
+): string[] {
   const values = credentialFields(file).map((field) => classifyFieldValue(field, file[field] ?? '', surroundings));
   if (file.nsc) values.push(parseNscUser(file.nsc));
   return [...new Set(values.map((value) => commandLine(value)).filter((line) => line !== undefined))];

@@ -92,5 +92,7 @@ function failed(fieldRef: ContextFieldRef, program: string, why: string, command
   const message = `"${fieldRef.field}" in context "${fieldRef.context}" requires the program ${program}, but ${why}.`;
   // Suggest running the command only if it is safe to paste. A shell would execute `$(…)` or `;` in a reference.
   const suggestion = /^[\w ./:?=@-]+$/.test(commandLine) ? `Run "${commandLine}"` : `Run ${program}`;
-  return new BackupError('invalidContext', `${message} ${suggestion} in a terminal for details.`, { context: fieldRef.context });
+  return new BackupError('invalidContext', `${message} ${suggestion} in a terminal for details.`, {
+    context: fieldRef.context,
+  });
 }

@@ -1,7 +1,13 @@
 import { readFile, stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
 import { BackupError } from '../errors';
-import { expandPath, classifyFieldValue, type FieldValue, type ExpansionEnvironment, type ContextFieldRef } from './fieldValue';
+import {
+  expandPath,
+  classifyFieldValue,
+  type FieldValue,
+  type ExpansionEnvironment,
+  type ContextFieldRef,
+} from './fieldValue';
 import { runNsc, runOp, type ProgramOptions } from './secretProgram';
 
 /** Options for resolving secrets, including whether programs may be run. */

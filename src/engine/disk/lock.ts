@@ -29,7 +29,11 @@ const removalTimeoutMs = 30_000;
  * @returns A function that releases the lock and never throws.
  * @throws BackupError `cancelled`, `fileAccess`
  */
-export async function acquireLock(folder: string, signal: AbortSignal, onWait: () => void): Promise<() => Promise<void>> {
+export async function acquireLock(
+  folder: string,
+  signal: AbortSignal,
+  onWait: () => void,
+): Promise<() => Promise<void>> {
   await createPrivateFolder(dirname(folder));
   // Let a process that is already waiting go first.
   if (await hasLockWaiter(folder)) await delay(2 * pollIntervalMs);
@@ -63,7 +67,8 @@ export async function hasLockWaiter(folder: string): Promise<boolean> {
 
 async function markWaiting(folder: string): Promise<void> {
   const now = new Date();
-  if (!(await tryCreateFolder(waiterMarkerOf(folder)))) await utimes(waiterMarkerOf(folder), now, now).catch(() => undefined);
+  if (!(await tryCreateFolder(waiterMarkerOf(folder))))
+    await utimes(waiterMarkerOf(folder), now, now).catch(() => undefined);
 }
 
 function waiterMarkerOf(folder: string): string {
@@ -90,7 +95,8 @@ async function removeAbandoned(folder: string): Promise<void> {
   const removal = `${folder}.removal`;
   if (!(await tryCreateFolder(removal))) {
     const since = await ifExists(stat(removal));
-    if (since !== undefined && Date.now() - since.mtimeMs > removalTimeoutMs) await rmdir(removal).catch(() => undefined);
+    if (since !== undefined && Date.now() - since.mtimeMs > removalTimeoutMs)
+      await rmdir(removal).catch(() => undefined);
     else await delay(pollIntervalMs);
     return;
   }

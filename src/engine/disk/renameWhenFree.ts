@@ -20,12 +20,17 @@ export async function renameWhenFree(from: string, to: string, maxAttempts?: num
  *
  * @throws The error of the last attempt.
  */
-export async function retryWhileFileBusy<T>(body: () => Promise<T>, maxAttempts = 6, platform = process.platform): Promise<T> {
+export async function retryWhileFileBusy<T>(
+  body: () => Promise<T>,
+  maxAttempts = 6,
+  platform = process.platform,
+): Promise<T> {
   for (let attempt = 1; ; attempt++) {
     try {
       return await body();
     } catch (error) {
-      if (platform !== 'win32' || attempt >= maxAttempts || !fileBusyCodes.includes(errorNumber(error) ?? '')) throw error;
+      if (platform !== 'win32' || attempt >= maxAttempts || !fileBusyCodes.includes(errorNumber(error) ?? ''))
+        throw error;
       await delay(50 * attempt);
     }
   }

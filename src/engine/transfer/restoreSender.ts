@@ -178,7 +178,8 @@ class HashedSource implements UploadSource {
    */
   async fill(): Promise<void> {
     await this.ahead.fill();
-    if (this.task.format === 'v2') this.streamCreatedAfterBytes = endOfFirstBlock(this.ahead.beginning(firstBlockHeaderEnd));
+    if (this.task.format === 'v2')
+      this.streamCreatedAfterBytes = endOfFirstBlock(this.ahead.beginning(firstBlockHeaderEnd));
   }
 
   next(): Promise<Uint8Array | undefined> {

@@ -6,7 +6,7 @@ import { fileIdentity, type FileIdentity } from '../disk/archiveFile';
 import { findMisspelling } from '../config/fields/fieldSpelling';
 import { findUnreadableValue } from '../config/fields/unreadableValue';
 import { withoutNull } from '../config/fields/withoutNull';
-import type { ConfigurationKind } from '../configurationResults';
+import type { ConfigurationKind } from '../results/configurationResults';
 import { BackupError } from '../errors';
 import type { ArchiveSummary, JsonObject } from '../model';
 import type { TransferProgress } from '../progress';
@@ -39,7 +39,8 @@ export async function transferVerify(
   { observer, workerFile }: VerifyOptions = {},
 ): Promise<VerifyTaskResult> {
   const identity = await fileIdentity(task.archivePath);
-  const shouldUseThread = workerFile !== undefined && identity.size >= minThreadedHashBytes && availableParallelism() > 1;
+  const shouldUseThread =
+    workerFile !== undefined && identity.size >= minThreadedHashBytes && availableParallelism() > 1;
   // Fall back to inline hashing, because a thread that fails to start must not fail the verification.
   const hash = shouldUseThread ? await createThreadedHash(workerFile).catch(createInlineHash) : createInlineHash();
   try {
@@ -108,7 +109,12 @@ function checkConfigurations({ format, config, consumers }: ArchiveSummary): voi
   }
 }
 
-function checkConfiguration(kind: ConfigurationKind, config: JsonObject, subject: string, allowUnknownEnumValues: boolean): void {
+function checkConfiguration(
+  kind: ConfigurationKind,
+  config: JsonObject,
+  subject: string,
+  allowUnknownEnumValues: boolean,
+): void {
   const misspelt = findMisspelling(kind, config);
   if (misspelt !== undefined) throw new BackupError('archiveDamaged', `The archive's ${subject} ${misspelt.what}`);
   const field = findUnreadableValue(kind, config, allowUnknownEnumValues);

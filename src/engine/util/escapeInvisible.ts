@@ -11,5 +11,8 @@ const invisibleCharacters =
  * come from untrusted servers and files, and must not be able to inject a line or imitate another name.
  */
 export function escapeInvisible(text: string): string {
-  return text.replace(invisibleCharacters, (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`);
+  return text.replace(
+    invisibleCharacters,
+    (character) => `\\u${(character.codePointAt(0) ?? 0).toString(16).padStart(4, '0')}`,
+  );
 }

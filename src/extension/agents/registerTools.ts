@@ -19,7 +19,9 @@ export function registerTools(verbs: JetStreamVerbs, services: ToolServices): Di
           if (!workspace.isTrusted) {
             throw new BackupError('notSupported', t('Agents can use the JetStream tools only in a trusted workspace.'));
           }
-          return new LanguageModelToolResult([new LanguageModelTextPart(formatToolResult(await tool.answer(input, token)))]);
+          return new LanguageModelToolResult([
+            new LanguageModelTextPart(formatToolResult(await tool.answer(input, token))),
+          ]);
         },
       }),
     );

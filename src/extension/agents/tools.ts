@@ -2,7 +2,13 @@ import type { CancellationToken } from 'vscode';
 import { groupBy, latestOf, type VerifiedBackup } from '../../engine';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
-import { flag, optionalText, optionalTexts, rejectUnknownOptions, type RawOptions } from '../commands/options/readOptions';
+import {
+  flag,
+  optionalText,
+  optionalTexts,
+  rejectUnknownOptions,
+  type RawOptions,
+} from '../commands/options/readOptions';
 import type { BackupSets, ListedBackup } from '../services/backups/backupSets';
 import type { Connections } from '../services/contexts/connections';
 import type { Contexts } from '../services/contexts/contexts';
@@ -82,7 +88,10 @@ function verifyTool(verbs: JetStreamVerbs, limits: AgentLimits): Tool {
     title: ({ source }) => t('Verifying {0}', String(source)),
     answer: async (input, token) => {
       const result = await verbs.verifyBackup({ source: await limits.path(input, 'source'), token });
-      const archives = sortProblemsFirst(result.archives, (each) => each.problems.length > 0 || 'notRestorable' in each);
+      const archives = sortProblemsFirst(
+        result.archives,
+        (each) => each.problems.length > 0 || 'notRestorable' in each,
+      );
       return { ...result, archives };
     },
   };

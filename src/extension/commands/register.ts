@@ -48,7 +48,11 @@ export function registerCommands(
     const handler = () => runInteractively(verb, ui.notifier, () => table[verb].prompt(nothingSelected));
     registered.add(commands.registerCommand(titleCommandId(verb), handler));
   }
-  const commandsWithoutRow: readonly (RowVerb | OperationVerb)[] = [...recoveryRowVerbs, ...messagesVerbs, 'resolveOperation'];
+  const commandsWithoutRow: readonly (RowVerb | OperationVerb)[] = [
+    ...recoveryRowVerbs,
+    ...messagesVerbs,
+    'resolveOperation',
+  ];
   for (const [verb, run] of Object.entries(rows) as [RowVerb, RowCommand][]) {
     const handler = (...args: unknown[]) =>
       runInteractively(verb, ui.notifier, async () => {
@@ -78,7 +82,11 @@ async function withOptions(verb: Verb, command: AnyCommand, options: object, log
   }
 }
 
-async function runInteractively(verb: Verb | RowVerb, notifier: Notifier, run: () => Promise<unknown>): Promise<unknown> {
+async function runInteractively(
+  verb: Verb | RowVerb,
+  notifier: Notifier,
+  run: () => Promise<unknown>,
+): Promise<unknown> {
   try {
     return await withBackNavigation(run);
   } catch (error) {

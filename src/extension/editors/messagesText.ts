@@ -49,7 +49,8 @@ function escapeAsOneWord(text: string): string {
 function bodyLines(body: Uint8Array, size: number, form: BodyForm): string[] {
   const text = form === 'bytes' ? undefined : decodeText(body, size > body.length);
   const shown = text === undefined ? Math.min(body.length, maxHexBytes) : body.length;
-  const lines = text === undefined ? hexDumpLines(body.subarray(0, shown)).join('\n') : prettyPrintJson(visibleInLines(text));
+  const lines =
+    text === undefined ? hexDumpLines(body.subarray(0, shown)).join('\n') : prettyPrintJson(visibleInLines(text));
   const more = size > shown ? [t('… and {0} more', formatBytes(size - shown))] : [];
   return [`    ${lines.replaceAll('\n', '\n    ')}`, ...more];
 }

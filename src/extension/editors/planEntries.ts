@@ -94,7 +94,8 @@ function fieldLines(kind: PlannedChange['kind'], changes: readonly FieldChange[]
   const width = Math.min(24, Math.max(0, ...changes.map(({ field }) => field.length)));
   return changes.flatMap((change) => {
     const { field, verdict, reason } = change;
-    const why = verdict === 'applies' ? reason : `${validationLabels[verdict]}${reason === undefined ? '' : `: ${reason}`}`;
+    const why =
+      verdict === 'applies' ? reason : `${validationLabels[verdict]}${reason === undefined ? '' : `: ${reason}`}`;
     const lines = changeLines(field.padEnd(width), kind, change);
     return why === undefined ? lines : [...lines, `          ${why}`];
   });

@@ -16,7 +16,9 @@ export async function resultPageText(page: ResultPage): Promise<string> {
     describeTime(page.at.getTime()),
     page.from,
   );
-  return [escapeInvisible(restored), ...(await overview(page)), ...(await mapYielding(page.streams, streamText))].join('\n\n');
+  return [escapeInvisible(restored), ...(await overview(page)), ...(await mapYielding(page.streams, streamText))].join(
+    '\n\n',
+  );
 }
 
 /**
@@ -30,14 +32,18 @@ async function overview({ streams, lacking }: ResultPage): Promise<string[]> {
   const namesOf = (some: readonly StreamRestoreResult[]) => some.map(({ restoredAs }) => restoredAs).join(', ');
   const others = restored.filter(({ outcome, compared }) => outcome !== 'restored' || compared !== 'equal');
   const notRestoredLines = await mapYielding(lacking, ({ restoredAs, outcome, error }) =>
-    escapeInvisible(`  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`),
+    escapeInvisible(
+      `  ${restoredAs}: ${outcome === 'cancelled' ? t('canceled') : withLocalTimes(error?.message ?? '')}`,
+    ),
   );
   const equal = streamsOf(restored.length - others.length, all);
   return [
     others.length + lacking.length === 0
       ? t('Matches the backup: {0}.', equal)
       : t('Only {0} restored and verified against the backup.', equal),
-    ...(others.length === 0 ? [] : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
+    ...(others.length === 0
+      ? []
+      : [escapeInvisible(t('Restored, but different or not compared: {0}.', namesOf(others)))]),
     ...(lacking.length === 0 ? [] : [[t('Not restored:'), '', ...notRestoredLines].join('\n')]),
   ];
 }
@@ -84,7 +90,10 @@ function compared({ compared: outcome, notComparedBecause, differences, explaine
     t('Compared with the backup: {0}.', countOf(differences.length, 'difference')),
     '',
     ...alignLabels(
-      differences.map(({ what, expected: expectedValue, actual }) => [what, t('backup {0}, server {1}', expectedValue, actual)]),
+      differences.map(({ what, expected: expectedValue, actual }) => [
+        what,
+        t('backup {0}, server {1}', expectedValue, actual),
+      ]),
     ),
   ];
 }

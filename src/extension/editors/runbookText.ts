@@ -25,8 +25,15 @@ const maxNamesInStep = 3;
 const maxListedNames = 40;
 const phases: readonly RunbookPhase[] = ['first', 'ifGone', 'afterwards'];
 /** Recovery statuses of streams that are missing or incomplete. */
-const lostStatuses: readonly RecoveryVerdict[] = ['noWayBack', 'behindBackup', 'restoreFromBackup', 'restoreFromMirror'];
-const availableStatuses = (Object.keys(verdictText) as RecoveryVerdict[]).filter((verdict) => !lostStatuses.includes(verdict));
+const lostStatuses: readonly RecoveryVerdict[] = [
+  'noWayBack',
+  'behindBackup',
+  'restoreFromBackup',
+  'restoreFromMirror',
+];
+const availableStatuses = (Object.keys(verdictText) as RecoveryVerdict[]).filter(
+  (verdict) => !lostStatuses.includes(verdict),
+);
 
 /** Renders a runbook: the lost streams, the streams that are still available, and the recovery steps in order. */
 export function runbookText(page: RunbookPage): RunbookText {

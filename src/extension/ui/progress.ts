@@ -53,7 +53,10 @@ type RenderProgress = (run: RunProgress, idleSeconds: number) => void;
  * Runs `body` and calls `render` with the latest report. While no new report arrives, the last one is rendered again
  * every second.
  */
-async function withPeriodicRender<T>(render: RenderProgress, body: (report: (progress: RunProgress) => void) => Promise<T>): Promise<T> {
+async function withPeriodicRender<T>(
+  render: RenderProgress,
+  body: (report: (progress: RunProgress) => void) => Promise<T>,
+): Promise<T> {
   let last: { run: RunProgress; at: number } | undefined;
   const limiter = new RateLimiter((run: RunProgress) => render(run, 0), renderIntervalMs);
   const timer = setInterval(() => {

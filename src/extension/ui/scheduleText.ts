@@ -65,7 +65,8 @@ export function describeRetention({ keepLast, daily, weekly, monthly }: Retentio
 export function scheduleNote(state: ScheduleState | undefined): { text: string } | undefined {
   if (state === undefined || !hasWarning(state)) return undefined;
   const { problem, overdueSince } = state;
-  if (problem !== undefined) return { text: t('The last scheduled backup did not succeed. {0}', sanitizeLine(problem)) };
+  if (problem !== undefined)
+    return { text: t('The last scheduled backup did not succeed. {0}', sanitizeLine(problem)) };
   if (overdueSince === undefined)
     return { text: t('The first scheduled backup is waiting for your permission to connect.') };
   return { text: t('The scheduled backup has been overdue since {0}.', describeTime(overdueSince)) };

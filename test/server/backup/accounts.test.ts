@@ -20,7 +20,10 @@ describe('a backup of several accounts', () => {
     withNatsServer({ version, config }, async ({ url }) => {
       const credentials = { user: 'orders', pass: 'p' };
       await withClient(url, (_, jsm) => jsm.streams.add({ name: 'NEW', subjects: ['new'] }), credentials);
-      const settingsFor = (user: string) => ({ ...plainSettings(url, `the-${user}`), credentials: { user, password: 'p' } });
+      const settingsFor = (user: string) => ({
+        ...plainSettings(url, `the-${user}`),
+        credentials: { user, password: 'p' },
+      });
       const requests = ['plain', 'orders'].map((user) => backupRequest(settingsFor(user), folder('sets')));
       const { result, messages } = await finishRun(backupAccounts(requests, new AbortController().signal));
       const [plain, orders] = result.accounts ?? [];

@@ -17,7 +17,7 @@ import { wereExpiredOrConsumed } from '../../../src/engine/jobs/backup/omittedSu
 import { reportBackup } from '../../../src/engine/jobs/report/reportBackup';
 import { readBackups } from '../../support/engine/catalogRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import type { BackupResult } from '../../../src/engine/results';
+import type { BackupResult } from '../../../src/engine/results/runResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backUpWithPauses } from '../../support/engine/backUpWithPauses';
 import { backupRequest, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';

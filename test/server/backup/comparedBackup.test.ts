@@ -6,7 +6,7 @@ import { emptyResult } from '../../../src/engine/jobs/backup/backupStreams';
 import { compareWithServer } from '../../../src/engine/jobs/backup/compareWithServer';
 import { ServerWatch } from '../../../src/engine/jobs/run/serverWatch';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
-import type { StreamBackupResult } from '../../../src/engine/results';
+import type { StreamBackupResult } from '../../../src/engine/results/runResults';
 import { transferVerify } from '../../../src/engine/transfer/transferVerify';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { withNatsServer } from '../../support/servers/natsServer';
@@ -30,7 +30,10 @@ describe('comparison of a backup with the server state', () => {
   const folder = useTempDir();
 
   /** Asserts that the manifest records the same comparison fields as the result. */
-  async function assertManifestMatches(directory: string | undefined, stream: StreamBackupResult | undefined): Promise<void> {
+  async function assertManifestMatches(
+    directory: string | undefined,
+    stream: StreamBackupResult | undefined,
+  ): Promise<void> {
     const [entry] = (await readManifest(directory ?? '')).streams;
     for (const field of ['announced', 'compared', 'notComparedBecause', 'differsBecause', 'takenAt'] as const) {
       assert.equal(entry?.[field], stream?.[field], field);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { ErrorCode } from '../../../src/engine/errors';
 import { backup } from '../../../src/engine/jobs/backup/backup';
-import type { BackupResult } from '../../../src/engine/results';
+import type { BackupResult } from '../../../src/engine/results/runResults';
 import { createBigStream } from '../../support/streams/bigStream';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { isBackupError, toPlainError, type PlainError } from '../../../src/engine/errors';
-import type { BackupResult } from '../../../src/engine/results';
+import type { BackupResult } from '../../../src/engine/results/runResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, runBackup, workerFile } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

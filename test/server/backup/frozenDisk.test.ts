@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
-import type { BackupResult } from '../../../src/engine/results';
+import type { BackupResult } from '../../../src/engine/results/runResults';
 import { whyNoSlowDisk, withSlowDisk, type SlowDisk } from '../../support/disk/slowDisk';
 import { backupRequest, plainSettings, runBackup } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, DeliverPolicy, RetentionPolicy, StorageType, type ConsumerConfig, type StreamConfig } from 'nats';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import {
@@ -111,7 +111,7 @@ eachServerTiered('a consumer that the snapshot omits', (server, version) => {
     const position = { delivered: place, ackFloor: place, ackPending: 0, redelivered: 0 };
     planned.expected.consumers = 1;
     planned.upload.source.missingConsumers = [{ name: 'LATER', config, position }];
-    const [stream] = (await finishRun(restore(request, plan, neverAborted))).result.streams;
+    const [stream] = (await finishRun(uploadStreams(request, plan, neverAborted))).result.streams;
     assert.deepEqual([stream?.compared, stream?.differences], ['equal', []]);
     return await withClient(server().url, async (nc) => {
       await nc.jetstream().publish(`${name}.41`, 'published after the restore');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
-import type { VerifyResult } from '../../../src/engine/results';
+import type { VerifyResult } from '../../../src/engine/results/runResults';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,
@@ -293,7 +293,15 @@ eachServerTiered('verification', (server, version) => {
     if (hasArchiveV2(version)) {
       it('verifies a backup from which the NATS CLI removed messages', async () => {
         await natsCliOk(['backup', 'edit', fixtureDir('orders'), temp('edited'), '--first-seq', '100']);
-        await natsCliOk(['backup', 'edit', fixtureDir('orders'), temp('renumbered'), '--last-seq', '100', '--renumber']);
+        await natsCliOk([
+          'backup',
+          'edit',
+          fixtureDir('orders'),
+          temp('renumbered'),
+          '--last-seq',
+          '100',
+          '--renumber',
+        ]);
         for (const [folder, count] of [
           ['edited', 401],
           ['renumbered', 100],

@@ -3,7 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { JetStreamManager } from 'nats';
 import { AckPolicy } from 'nats';
 import { createPausedSubject } from '../../../src/engine/config/names/pausedSubject';
-import type { RestoreConfigurationResult } from '../../../src/engine/configurationResults';
+import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import { withUpdates, type ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';

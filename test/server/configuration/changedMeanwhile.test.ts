@@ -5,9 +5,9 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
-import { restore } from '../../../src/engine/jobs/restore/restore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,
@@ -52,7 +52,7 @@ eachServerTiered('changes between planning and applying', (server, version) => {
     const data = (await finishRun(planRestore(restoreRequest(settings(), sets), never))).result;
     const elsewhere = plainSettings(other.url);
     await assert.rejects(apply(plan, elsewhere), { code: 'changedMeanwhile' });
-    await assert.rejects(finishRun(restore(restoreRequest(elsewhere, sets), data, never)), {
+    await assert.rejects(finishRun(uploadStreams(restoreRequest(elsewhere, sets), data, never)), {
       code: 'changedMeanwhile',
     });
     await withClient(other.url, async (_, jsm) => {

@@ -3,7 +3,7 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy } from 'nats';
 import { formatToMatch } from '../../../src/engine/config/verdict/formatToMatch';
-import type { ComparedConfiguration } from '../../../src/engine/configurationResults';
+import type { ComparedConfiguration } from '../../../src/engine/results/configurationResults';
 import { backupConfiguration } from '../../../src/engine/jobs/configuration/backupConfiguration';
 import {
   compareBackups,

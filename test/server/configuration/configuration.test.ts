@@ -5,7 +5,10 @@ import { dirname, join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { configurationFolderOf } from '../../../src/engine/backupSet/configuration/configurationFolder';
 import { undoFolderOf } from '../../../src/engine/backupSet/configuration/saveConfigurations';
-import type { BackupConfigurationResult, RestoreConfigurationResult } from '../../../src/engine/configurationResults';
+import type {
+  BackupConfigurationResult,
+  RestoreConfigurationResult,
+} from '../../../src/engine/results/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import {
   backupConfiguration,

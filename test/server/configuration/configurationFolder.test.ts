@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, type JetStreamManager } from 'nats';
 import { readConfigurations } from '../../../src/engine/backupSet/sources/readConfigurations';
-import type { BackupConfigurationResult } from '../../../src/engine/configurationResults';
+import type { BackupConfigurationResult } from '../../../src/engine/results/configurationResults';
 import {
   backupConfiguration,
   type BackupConfigurationRequest,

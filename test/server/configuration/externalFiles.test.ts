@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
 import { formatToMatch } from '../../../src/engine/config/verdict/formatToMatch';
-import type { RestoreConfigurationResult } from '../../../src/engine/configurationResults';
+import type { RestoreConfigurationResult } from '../../../src/engine/results/configurationResults';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { compareConfiguration } from '../../../src/engine/jobs/configuration/compare/compareLive';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';

@@ -58,7 +58,9 @@ eachServer(`the configuration of ${streams} streams @full`, (server) => {
       [],
     );
     const changes = { ...request, updateStreams: true, overrides: { config: { description: 'reviewed' } } };
-    const all = await assertNonBlocking('planning a change of each', () => finishRun(planConfiguration(changes, never)));
+    const all = await assertNonBlocking('planning a change of each', () =>
+      finishRun(planConfiguration(changes, never)),
+    );
     assert.equal(all.result.items.filter(({ change }) => change.action === 'update').length, streams);
     assert.ok(all.result.asked.questions >= streams);
   });

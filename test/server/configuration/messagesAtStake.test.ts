@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { countMessagesAtRisk } from '../../../src/engine/jobs/configuration/plan/messagesAtRisk';
-import type { MessagesAtStake } from '../../../src/engine/configurationResults';
+import type { MessagesAtStake } from '../../../src/engine/results/configurationResults';
 import type { StreamConfig } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { isAtLeast } from '../../../src/engine/util/serverVersion';
@@ -85,13 +85,18 @@ eachServerTiered('messagesAtStake', (server, version) => {
   const storedCount = 100 - deleted.length;
   for (const storage of ['file', 'memory'] as const) {
     describe(`with ${storage} storage`, () => {
-      it('counts the messages above max_msgs', () => assertExactPrediction({ storage }, { max_msgs: 10 }, storedCount - 10));
+      it('counts the messages above max_msgs', () =>
+        assertExactPrediction({ storage }, { max_msgs: 10 }, storedCount - 10));
 
       it('counts no messages if the new limit is above the current count', () =>
         assertExactPrediction({ storage, max_msgs: 5000 }, { max_msgs: 500 }, 0));
 
       it('counts the messages above max_msgs with discard "new" only on 2.9', () =>
-        assertExactPrediction({ storage, discard: 'new' }, { max_msgs: 10 }, isAtLeast(version, 10) ? 0 : storedCount - 10));
+        assertExactPrediction(
+          { storage, discard: 'new' },
+          { max_msgs: 10 },
+          isAtLeast(version, 10) ? 0 : storedCount - 10,
+        ));
 
       it('counts the messages that discard "new" kept if discard changes to "old"', async () => {
         await fill({ storage, discard: 'new' });
@@ -105,7 +110,8 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assertExactPrediction({ storage, max_msgs_per_subject: 50 }, { max_msgs_per_subject: 2 }, storedCount - 14));
 
       it('counts the messages above a newly set max_msgs_per_subject, which servers before 2.12 delete on later publishes', async () => {
-        if (isAtLeast(version, 12)) return await assertExactPrediction({ storage }, { max_msgs_per_subject: 2 }, storedCount - 14);
+        if (isAtLeast(version, 12))
+          return await assertExactPrediction({ storage }, { max_msgs_per_subject: 2 }, storedCount - 14);
         await fill({ storage });
         const { foreseen, gone } = await applyChange({ max_msgs_per_subject: 2 });
         assert.equal(gone, 0);
@@ -123,7 +129,8 @@ eachServerTiered('messagesAtStake', (server, version) => {
         const info = await api.streamInfo('S');
         const closed = await JetStreamApi.open(await connectForRun(plainSettings(server().url), never));
         await closed.connection.close();
-        const predict = (change: Partial<StreamConfig>) => countMessagesAtRisk(closed, info, { ...info.config, ...change });
+        const predict = (change: Partial<StreamConfig>) =>
+          countMessagesAtRisk(closed, info, { ...info.config, ...change });
         assert.equal((await predict({ max_msgs: 10 }))?.exact, true);
         assert.equal((await predict({ max_bytes: 10 }))?.exact, false);
         const none = { max_age: 3600e9, max_msgs_per_subject: storedCount };
@@ -142,14 +149,22 @@ eachServerTiered('messagesAtStake', (server, version) => {
 
       it('counts all messages from 2.14 on if a stream without consumers changes to interest retention, which 2.9 rejects', async () => {
         if (isAtLeast(version, 10))
-          return await assertExactPrediction({ storage }, { retention: 'interest' }, isAtLeast(version, 14) ? storedCount : 0);
+          return await assertExactPrediction(
+            { storage },
+            { retention: 'interest' },
+            isAtLeast(version, 14) ? storedCount : 0,
+          );
         await fill({ storage });
         await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
         assert.equal(await awaitStableCount(storedCount), storedCount);
       });
 
       it('counts no messages if unrelated fields change', () =>
-        assertExactPrediction({ storage }, { description: 'x', deny_delete: true, max_msg_size: 10, duplicate_window: 1e9 }, 0));
+        assertExactPrediction(
+          { storage },
+          { description: 'x', deny_delete: true, max_msg_size: 10, duplicate_window: 1e9 },
+          0,
+        ));
 
       it('counts no messages if the stream is sealed', () =>
         assertExactPrediction({ storage, max_age: 3600e9 }, { sealed: true, max_age: 0 }, 0));
@@ -222,7 +237,8 @@ eachServerTiered('messagesAtStake', (server, version) => {
         if (message.info.streamSequence >= 32) await message.ackAck();
       }
     });
-    if (!isAtLeast(version, 10)) return await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
+    if (!isAtLeast(version, 10))
+      return await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
     const { foreseen, gone } = await applyChange({ retention: 'interest' });
     assert.equal(foreseen?.exact, false);
     assert.equal(foreseen?.messages, gone);

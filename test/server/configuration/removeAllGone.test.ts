@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { AckPolicy, type Msg, type NatsConnection } from 'nats';
-import type { BackupConfigurationResult } from '../../../src/engine/configurationResults';
+import type { BackupConfigurationResult } from '../../../src/engine/results/configurationResults';
 import {
   backupConfiguration,
   type BackupConfigurationRequest,

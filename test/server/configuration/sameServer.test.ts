@@ -4,8 +4,8 @@ import type { ConnectionSettings } from '../../../src/engine/model';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import {
   backupRequest,
   finishRun,
@@ -57,12 +57,12 @@ for (const version of natsServerVersions) {
         await addStreams('ORDERS');
         const because = { code: 'changedMeanwhile', message: /ORDERS/ };
         await assert.rejects(apply(settings, plan), because);
-        await assert.rejects(finishRun(restore(restoreRequest(settings, sets), data, never)), because);
+        await assert.rejects(finishRun(uploadStreams(restoreRequest(settings, sets), data, never)), because);
         assert.deepEqual(await withClient(url, (_, jsm) => jsm.streams.names().next()), ['ORDERS']);
       });
       await withNatsServer({ version, port, storeDirectory }, async () => {
         assert.equal((await apply(settings, plan)).applied.length, 1);
-        const { streams } = (await finishRun(restore(restoreRequest(settings, sets), data, never))).result;
+        const { streams } = (await finishRun(uploadStreams(restoreRequest(settings, sets), data, never))).result;
         assert.deepEqual(
           streams.map(({ name, outcome }) => [name, outcome]),
           [['LOST', 'restored']],

@@ -51,7 +51,10 @@ eachServer('configurations that crash old servers', (server, version) => {
   });
 
   it('rejects a stream that republishes to 0 partitions on affected versions', async () => {
-    await assertRestoreOutcome(await writeStreamFolder(folder('S'), { format: 'v1', config: mapped }), /Stream S: .* 0 partitions/);
+    await assertRestoreOutcome(
+      await writeStreamFolder(folder('S'), { format: 'v1', config: mapped }),
+      /Stream S: .* 0 partitions/,
+    );
   });
 
   it('rejects a huge max_waiting of a consumer that is only in the manifest on affected versions', async () => {

@@ -77,7 +77,8 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
   });
 
   it('shifts subjects along a chain of streams', async () => {
-    const shiftedStreams = (by: number) => chain.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + by}`] }));
+    const shiftedStreams = (by: number) =>
+      chain.map((number) => ({ name: `ROW${number}`, subjects: [`row.${number + by}`] }));
     await withClient(server().url, async (_, jsm) => {
       for (const config of shiftedStreams(0)) await jsm.streams.add(config);
     });

@@ -4,7 +4,7 @@ import { StorageType } from 'nats';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import {

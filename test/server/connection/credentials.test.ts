@@ -174,7 +174,9 @@ const tlsFirst: Kind = {
 
 for (const version of natsServerVersions) {
   const all = version.startsWith('2.9.') ? kinds : [...kinds, tlsFirst];
-  for (const kind of all) describe(`${kind.title}, required by nats-server ${version}${fullTierUnlessNewest(version)}`, () => testCredential(kind, version));
+  for (const kind of all)
+    describe(`${kind.title}, required by nats-server ${version}${fullTierUnlessNewest(version)}`, () =>
+      testCredential(kind, version));
 }
 
 function testCredential(kind: Kind, version: string): void {

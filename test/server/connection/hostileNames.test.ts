@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
-import type { RestorePlan } from '../../../src/engine/jobs/restore/restorePlan';
+import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { eachServerTiered } from '../../support/servers/eachServer';
 import {
   backupRequest,

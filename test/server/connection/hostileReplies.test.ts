@@ -29,7 +29,10 @@ eachServerTiered('a reply that names an API command as the data subject', (serve
       await nc.flush();
       const connection = await connectServer(settings(), { purpose: 'transfer' });
       try {
-        await assert.rejects(operation(connection), { code: 'serverError', message: /names "\$JS\.API.* for the data/ });
+        await assert.rejects(operation(connection), {
+          code: 'serverError',
+          message: /names "\$JS\.API.* for the data/,
+        });
         await connection.flush();
       } finally {
         await connection.close();

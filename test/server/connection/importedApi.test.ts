@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { StorageType } from 'nats';
 import { connectServer } from '../../../src/engine/nats/connection/connect';
 import { isImported } from '../../../src/engine/nats/api/importedApi';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { useTempDir } from '../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../support/engine/engineRun';

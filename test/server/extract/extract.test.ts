@@ -142,7 +142,10 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       const clustered = { source, storeDirectory: temp('cluster') };
       await assert.rejects(intoStore(clustered), matchesError('notSupported', /is of a server in a cluster/));
       const other = { source, storeDirectory: temp('first'), account: 'APP' };
-      await assert.rejects(intoStore(other), matchesError('invalidOption', /holds streams of \$G, and none of account APP/));
+      await assert.rejects(
+        intoStore(other),
+        matchesError('invalidOption', /holds streams of \$G, and none of account APP/),
+      );
       const none = { source, storeDirectory: temp('sets') };
       await assert.rejects(intoStore(none), matchesError('invalidOption', /is no data directory of a nats-server/));
       assert.equal(existsSync(temp('cluster', 'jetstream', '$G', 'streams', 'ORDERS')), false);

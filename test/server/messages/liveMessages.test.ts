@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { headers } from 'nats';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import { readLiveMessages } from '../../../src/engine/jobs/messages/liveMessages';
-import { mostShownOfBody, type MessagePage, type MessageQuery } from '../../../src/engine/messageResults';
+import { mostShownOfBody, type MessagePage, type MessageQuery } from '../../../src/engine/results/messageResults';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainSettings } from '../../support/engine/engineRun';
 import { eachServerTiered } from '../../support/servers/eachServer';
@@ -41,7 +41,8 @@ eachServerTiered('a page of live messages', (server) => {
 
   const read = (query: Partial<MessageQuery>) => readLiveMessages(api, 'LOG', { limit: 7, ...query });
   const sequences = ({ messages }: MessagePage) => messages.map(({ seq }) => Number(seq));
-  const matching = (subject?: string) => [...remaining].flatMap(([seq, each]) => (each === (subject ?? each) ? [seq] : []));
+  const matching = (subject?: string) =>
+    [...remaining].flatMap(([seq, each]) => (each === (subject ?? each) ? [seq] : []));
 
   for (const subject of [undefined, 'log.rare', 'log.1']) {
     it(`supports paging back to the first message and forward to the last, for ${subject ?? 'every subject'}`, async () => {

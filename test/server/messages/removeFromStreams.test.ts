@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy } from 'nats';
-import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/replace/removeFromStreams';
-import type { RemovedFrom } from '../../../src/engine/results';
+import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
+import type { RemovedFrom } from '../../../src/engine/results/runResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import { finishRun, plainSettings, restoreRequest, runRestore } from '../../support/engine/engineRun';
 import { withFault } from '../../support/faults/withFault';
@@ -58,7 +58,9 @@ eachServerTiered('removeFromStreams', (server, version) => {
   });
 
   it('deletes nothing from a stream that was recreated after the backup', async () => {
-    const { error } = await removeAfter((...client) => recreateStream().then(() => publish(...client)), { kind: 'messages' });
+    const { error } = await removeAfter((...client) => recreateStream().then(() => publish(...client)), {
+      kind: 'messages',
+    });
     assert.deepEqual([error?.code, await messages()], ['changedMeanwhile', 1]);
   });
 

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs';
 import { planStreamRemoval } from '../../../src/engine/jobs/peers/planStreamRemoval';
 import { removePeer } from '../../../src/engine/jobs/peers/removePeer';
 import { removeServer } from '../../../src/engine/jobs/peers/removeServer';
-import type { RecoveryReport } from '../../../src/engine/recoveryResults';
+import type { RecoveryReport } from '../../../src/engine/results/recoveryResults';
 import { finishRun } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { AccountCluster, placedMessages } from '../../support/servers/accountCluster';

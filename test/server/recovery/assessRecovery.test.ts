@@ -5,7 +5,7 @@ import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery
 import { readBackups } from '../../support/engine/catalogRun';
 import { withoutServers } from '../../../src/engine/jobs/recovery/withoutServers';
 import { serverRules } from '../../../src/engine/nats/api/serverRules';
-import type { RecoveryReport, StreamRecovery } from '../../../src/engine/recoveryResults';
+import type { RecoveryReport, StreamRecovery } from '../../../src/engine/results/recoveryResults';
 import { useTempDir } from '../../support/disk/tempDir';
 import {
   backupRequest,
@@ -125,7 +125,10 @@ for (const version of natsServerVersions.slice(1)) {
         const { created } = find(await waitForStatuses({ LEFT: 'healthy -', OTHER: unsaved, THREE: unsaved }), 'LEFT');
         for (const name of ['n2', 'n3']) server(name).signal('SIGKILL');
         // OTHER is not listed, because it has no responding replica and no backup.
-        const report = await waitForStatuses({ LEFT: 'restoreFromBackup restoreStream', THREE: 'waitsForPeerRemoval -' });
+        const report = await waitForStatuses({
+          LEFT: 'restoreFromBackup restoreStream',
+          THREE: 'waitsForPeerRemoval -',
+        });
         assert.equal(report.quorumOfMeta?.held, false);
         assert.match(report.notKnown.join(), /nobody lists the streams/);
         assert.equal(find(report, 'THREE').conditions.quorum.state, 'notMet');

@@ -39,7 +39,10 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     await part('USED', 3);
     const uploadSubject = await part('GOING', 1, 1000);
     let at = 1000;
-    uploadTimer = setInterval(() => void nc.request(uploadSubject, archive.bytes.subarray(at, (at += 1))).catch(() => undefined), 500);
+    uploadTimer = setInterval(
+      () => void nc.request(uploadSubject, archive.bytes.subarray(at, (at += 1))).catch(() => undefined),
+      500,
+    );
     await withClient(cluster().url, async (_, jsm) => {
       for (const [name, num_replicas] of Object.entries({ KNOWN: 1, NEW1: 1, NEW3: 3 })) {
         await jsm.streams.add({ name, subjects: [name], num_replicas });
@@ -53,7 +56,8 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
 
   it('are distinguished from new streams and restores in progress, and are deleted only if unused', async () => {
     const one = hasArchiveV2(version) ? 'partial' : 'name';
-    for (const name of ['THREE', 'USED']) await withClient(cluster().url, (nc) => waitForLeaderWithMissingPeer(nc, name));
+    for (const name of ['THREE', 'USED'])
+      await withClient(cluster().url, (nc) => waitForLeaderWithMissingPeer(nc, name));
     await withClient(cluster().url, (nc) => eventually(() => nc.jetstream().publish('USED', 'one')));
     const long = { began: '2026-01-01T00:00:00Z', ended: '2026-01-01T00:01:00Z' };
     const failures = new Map([

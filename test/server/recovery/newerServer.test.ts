@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { assessRecovery } from '../../../src/engine/jobs/recovery/assessRecovery';
-import { inspectMirror } from '../../../src/engine/jobs/replace/inspectMirror';
+import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
 import { finishRun, plainSettings } from '../../support/engine/engineRun';
 import { eventually } from '../../support/eventually';
 import { startNatsServer } from '../../support/servers/natsServer';

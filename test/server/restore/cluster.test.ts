@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType, type JetStreamManager, type NatsConnection } from 'nats';
 import { readManifest } from '../../../src/engine/backupSet/manifest/manifestFile';
-import { replaceStreams } from '../../../src/engine/jobs/replace/replaceStreams';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
+import { restore } from '../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
 import { eachCluster } from '../../support/servers/cluster';
 import {
   backupRequest,
@@ -149,7 +149,7 @@ eachCluster('backup and restore', (cluster, version) => {
     const places = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
     const request = restoreRequest(settings(), set, { existing: 'replace', cleanUp: ['SPREAD'] });
     const { result: plan } = await finishRun(planRestore(request, newSignal()));
-    const { result } = await finishRun(replaceStreams({ ...request, ...places }, plan, newSignal()));
+    const { result } = await finishRun(restore({ ...request, ...places }, plan, newSignal()));
     const [replaced] = result.streams;
     assert.deepEqual([replaced?.replaced?.now, replaced?.compared], ['replaced', 'equal'], replaced?.error?.message);
     await eventually(async () => assert.deepEqual(await readStream(cluster().url, 'SPREAD'), saved));
@@ -200,7 +200,8 @@ async function createSingleReplicaConsumers(nc: NatsConnection, jsm: JetStreamMa
     const name = `LONELY-${String(id).padStart(2, '0')}`;
     await jsm.consumers.add('SHARED', { durable_name: name, ack_policy: AckPolicy.Explicit, num_replicas: 1 });
     const consumer = await nc.jetstream().consumers.get('SHARED', name);
-    for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs })) await message.ackAck();
+    for await (const message of await consumer.fetch({ max_messages: 10, expires: waitTimeoutMs }))
+      await message.ackAck();
     const home = (await consumer.info()).cluster?.leader;
     homes.set(name, home === leader ? 'here' : 'elsewhere');
   }

@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../src/engine/jobs/restore/restore';
-import type { RestoreRequest } from '../../../src/engine/jobs/restore/restorePlan';
-import type { RestoreResult } from '../../../src/engine/results';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { RestoreResult } from '../../../src/engine/results/runResults';
 import {
   backupRequest,
   finishRun,
@@ -68,7 +68,7 @@ eachServer(
       const { result: plan } = await finishRun(planRestore(request(), never));
       const cancel = new AbortController();
       let result: RestoreResult | undefined;
-      for await (const event of restore(request(), plan, cancel.signal)) {
+      for await (const event of uploadStreams(request(), plan, cancel.signal)) {
         if (event.kind === 'progress' && event.progress.phase === 'recover') cancel.abort();
         if (event.kind === 'finished') ({ result } = event);
       }

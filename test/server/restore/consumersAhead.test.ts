@@ -90,7 +90,8 @@ describe('consumers that were saved after the messages', () => {
           const { num_ack_pending: waiting } = await jsm.consumers.info('BUSY', 'SLOW');
           assert.equal(waiting, 1, 'message 5 alone waits for its answer');
           await publish(nc, 5);
-          for (const name of ['QUICK', 'SLOW']) assert.deepEqual(await fetchMessages(nc, name, 5), [21, 22, 23, 24, 25]);
+          for (const name of ['QUICK', 'SLOW'])
+            assert.deepEqual(await fetchMessages(nc, name, 5), [21, 22, 23, 24, 25]);
         });
         const again = await runBackup(backupRequest(plainSettings(url), folder('again')));
         assert.equal(again.result.streams[0]?.compared, 'equal');

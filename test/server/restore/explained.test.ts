@@ -8,8 +8,8 @@ import {
   type JetStreamClient,
   type StreamConfig,
 } from 'nats';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import type { RestoreOverrides } from '../../../src/engine/jobs/configuration/plan/overrides';
 import {
   backupRequest,
@@ -77,12 +77,17 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
 
   if (isAtLeast(version, 11)) {
     it('counts the messages that may expire because of a per-message TTL', async () => {
-      const set = await backUpAndDelete('TTL', { allow_msg_ttl: true } as Partial<StreamConfig>, undefined, async (js) => {
-        const ttl = headers();
-        ttl.set('Nats-TTL', '1h');
-        for (let id = 0; id < 7; id += 1) await js.publish('TTL.x', `${id}`, { headers: ttl });
-        await js.publish('TTL.x', 'Nats-TTL: 1h', { headers: headers() });
-      });
+      const set = await backUpAndDelete(
+        'TTL',
+        { allow_msg_ttl: true } as Partial<StreamConfig>,
+        undefined,
+        async (js) => {
+          const ttl = headers();
+          ttl.set('Nats-TTL', '1h');
+          for (let id = 0; id < 7; id += 1) await js.publish('TTL.x', `${id}`, { headers: ttl });
+          await js.publish('TTL.x', 'Nats-TTL: 1h', { headers: headers() });
+        },
+      );
       const never = new AbortController().signal;
       const { result: plan } = await finishRun(planRestore(restoreRequest(settings(), set), never));
       assert.equal(plan.streams[0]?.upload?.summary.expiring, 7);
@@ -100,7 +105,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
       assert.ok(planned?.upload);
       const config = { ...planned.upload.config, storage: 'memory' as const, max_msgs: count / 2 };
       const streams = [{ ...planned, trimmed: true, upload: { ...planned.upload, config } }];
-      const { result } = await finishRun(restore(restoreRequest(settings(), set), { ...plan, streams }, never));
+      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), set), { ...plan, streams }, never));
       assert.equal(result.streams[0]?.error?.code, 'restoredDiffers');
       assert.equal(result.streams[0].actual?.messages, 0);
     });

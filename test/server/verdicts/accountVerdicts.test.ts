@@ -7,7 +7,7 @@ import {
   evaluateStreamUpdate,
   type RuleContext,
 } from '../../../src/engine/config/verdict/evaluateConfiguration';
-import type { FieldChange } from '../../../src/engine/configurationResults';
+import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
@@ -88,10 +88,16 @@ eachServerTiered(
     }
 
     const tryCreate = async (config: StreamConfig) =>
-      checkPrediction(evaluateCreate('stream', config, await readValidationContext(config.name)), api.createStream(config));
+      checkPrediction(
+        evaluateCreate('stream', config, await readValidationContext(config.name)),
+        api.createStream(config),
+      );
     const tryUpdate = async (config: StreamConfig) => {
       const live = (await api.streamInfo(config.name)).config;
-      return checkPrediction(evaluateStreamUpdate(live, config, await readValidationContext(config.name)), api.updateStream(config));
+      return checkPrediction(
+        evaluateStreamUpdate(live, config, await readValidationContext(config.name)),
+        api.updateStream(config),
+      );
     };
 
     it('rejects a stream above max_streams but allows updates to existing streams', async () => {
@@ -201,7 +207,10 @@ eachServerTiered(
         const make = async (consumer: ConsumerConfig) => {
           const consumers = (await api.listConsumers(name)).map((each) => each.config);
           const validationContext = await readValidationContext('', { stream: config, consumers });
-          return checkPrediction(evaluateCreate('consumer', consumer, validationContext), api.createConsumer(name, consumer));
+          return checkPrediction(
+            evaluateCreate('consumer', consumer, validationContext),
+            api.createConsumer(name, consumer),
+          );
         };
         assert.equal(await make(one('A', { max_ack_pending: 101 })), 10121);
         if (api.rules.consumerActions) {
@@ -218,7 +227,13 @@ eachServerTiered(
           [101, 10121],
         ] as const) {
           const to = one('A', { max_ack_pending: pending });
-          assert.equal(await checkPrediction(evaluateConsumerUpdate(live.config, to, validationContext), api.updateConsumer(name, to)), code);
+          assert.equal(
+            await checkPrediction(
+              evaluateConsumerUpdate(live.config, to, validationContext),
+              api.updateConsumer(name, to),
+            ),
+            code,
+          );
         }
         if (limit !== 1) assert.equal(await make(one('B')), undefined);
         assert.equal(await make(one('C')), 10026);

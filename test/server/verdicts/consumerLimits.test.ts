@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy } from 'nats';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
-import type { PlannedChange } from '../../../src/engine/configurationResults';
+import type { PlannedChange } from '../../../src/engine/results/configurationResults';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { JsonObject } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -75,7 +75,10 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
           assert.equal(above.refused.length, 1);
           assert.match(above.refused[0] ?? '', new RegExp(`of consumers .*${name}`));
           assert.match(above.refused[0] ?? '', /\bD\b/);
-          assert.match((await planAndSend({ max_ack_pending: 600 })).refused[0] ?? '', new RegExp(`of consumer ${name} is`));
+          assert.match(
+            (await planAndSend({ max_ack_pending: 600 })).refused[0] ?? '',
+            new RegExp(`of consumer ${name} is`),
+          );
           assert.equal((await planAndSend({ max_ack_pending: 700 })).failed, false);
         } finally {
           await nc.close();

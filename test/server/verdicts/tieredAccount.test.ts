@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
-import { evaluateCreate, evaluateStreamUpdate, type RuleContext } from '../../../src/engine/config/verdict/evaluateConfiguration';
+import {
+  evaluateCreate,
+  evaluateStreamUpdate,
+  type RuleContext,
+} from '../../../src/engine/config/verdict/evaluateConfiguration';
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
-import type { FieldChange } from '../../../src/engine/configurationResults';
+import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { StreamConfig } from '../../../src/engine/model';
@@ -70,14 +74,23 @@ for (const version of natsServerVersions) {
         ] as const) {
           const wanted = stream('B', bytes);
           assert.equal(
-            await checkPrediction(evaluateStreamUpdate(config, wanted, await readValidationContext(api)), api.updateStream(wanted)),
+            await checkPrediction(
+              evaluateStreamUpdate(config, wanted, await readValidationContext(api)),
+              api.updateStream(wanted),
+            ),
             code,
           );
         }
         assert.equal(await tryCreate({ ...stream('C', 5001), storage: 'memory' }), 10028);
         const consumer = { durable_name: 'c', ack_policy: 'explicit', max_ack_pending: 101 };
         const validationContext = await readValidationContext(api, { stream: config, consumers: [] });
-        assert.equal(await checkPrediction(evaluateCreate('consumer', consumer, validationContext), api.createConsumer('B', consumer)), 10121);
+        assert.equal(
+          await checkPrediction(
+            evaluateCreate('consumer', consumer, validationContext),
+            api.createConsumer('B', consumer),
+          ),
+          10121,
+        );
       });
     });
 

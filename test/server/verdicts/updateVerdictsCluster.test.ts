@@ -7,7 +7,7 @@ import {
   evaluateStreamUpdate,
   type RuleContext,
 } from '../../../src/engine/config/verdict/evaluateConfiguration';
-import type { FieldChange } from '../../../src/engine/configurationResults';
+import type { FieldChange } from '../../../src/engine/results/configurationResults';
 import { ServerValidator } from '../../../src/engine/jobs/configuration/plan/validateOnServer';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
@@ -66,7 +66,11 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       return predicted;
     }
 
-    async function assertApplies(from: Partial<StreamConfig>, to: Partial<StreamConfig>, expected: string[]): Promise<void> {
+    async function assertApplies(
+      from: Partial<StreamConfig>,
+      to: Partial<StreamConfig>,
+      expected: string[],
+    ): Promise<void> {
       const predicted = await changes(from, to, expected);
       // Retry, because the server rejects another replica change while a replica is being added or removed.
       const { config } = await eventually(() => api.updateStream(stream(to)));
@@ -126,7 +130,11 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
       const queue = (await api.createStream(stream({ retention: 'workqueue' }))).config;
       const other = (await eventually(() => api.createConsumer('S', filtered('A', 'S.a')))).config;
       const live = (await api.createConsumer('S', filtered('B', 'S.b'))).config;
-      const predicted = evaluateConsumerUpdate(live, filtered('B', 'S.a'), server({ stream: queue, consumers: [other] }));
+      const predicted = evaluateConsumerUpdate(
+        live,
+        filtered('B', 'S.a'),
+        server({ stream: queue, consumers: [other] }),
+      );
       assert.deepEqual(verdicts(predicted), ['filter_subject applies']);
       assert.equal((await api.updateConsumer('S', filtered('B', 'S.a'))).config['filter_subject'], 'S.a');
     });

@@ -1,5 +1,5 @@
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
-import type { BackupResult } from '../../../src/engine/results';
+import type { BackupResult } from '../../../src/engine/results/runResults';
 import { startRelay } from '../servers/relay';
 import { runBackup, type CompletedRun } from './engineRun';
 
@@ -22,7 +22,9 @@ export async function backUpWithPauses(
   actions: Partial<Record<keyof typeof pausePoints, () => Promise<unknown>>>,
   signal?: AbortSignal,
 ): Promise<CompletedRun<BackupResult>> {
-  const waiting = new Map(Object.entries(actions).map(([name, act]) => [pausePoints[name as keyof typeof pausePoints], act]));
+  const waiting = new Map(
+    Object.entries(actions).map(([name, act]) => [pausePoints[name as keyof typeof pausePoints], act]),
+  );
   const started: Promise<unknown>[] = [];
   const hold = (bytes: Buffer) => {
     const found = [...waiting].find(([text]) => bytes.includes(text));

@@ -1,8 +1,8 @@
 import { CatalogReader } from '../../../src/engine/catalog/catalogReader';
 import type { RetentionRule } from '../../../src/engine/catalog/retentionSlots';
 import { pruneSets, type PruneSetsRequest } from '../../../src/engine/jobs/sets/pruneSets';
-import type { VerifiedBackup } from '../../../src/engine/recoveryResults';
-import type { PrunedSet } from '../../../src/engine/results';
+import type { VerifiedBackup } from '../../../src/engine/results/recoveryResults';
+import type { PrunedSet } from '../../../src/engine/results/runResults';
 import { finishRun, workerFile } from './engineRun';
 
 /** Returns the restore point of each stream in and below a folder, as a process that has just started sees it. */

@@ -3,9 +3,9 @@
  * use.
  */
 import { backup } from '../../../src/engine/jobs/backup/backup';
-import { replaceStreams } from '../../../src/engine/jobs/replace/replaceStreams';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
 import { restore } from '../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
 import { verifyBackup } from '../../../src/engine/jobs/verify/verify';
 import { toBackupError } from '../../../src/engine/errors';
 import type { RunEvent } from '../../../src/engine/progress';
@@ -34,11 +34,11 @@ async function perform(command: EngineCommand, signal: AbortSignal): Promise<unk
       return await awaitResult(verifyBackup(command.request, signal));
     case 'restore': {
       const plan = await awaitResult(planRestore(command.request, signal), () => undefined);
-      return await awaitResult(restore(command.request, plan, signal));
+      return await awaitResult(uploadStreams(command.request, plan, signal));
     }
     case 'replace': {
       const plan = await awaitResult(planRestore(command.request, signal), () => undefined);
-      return await awaitResult(replaceStreams(command.request, plan, signal));
+      return await awaitResult(restore(command.request, plan, signal));
     }
   }
 }

@@ -2,9 +2,9 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { ErrorCode } from '../../../src/engine/errors';
-import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStreams';
-import type { RestoreRequest } from '../../../src/engine/jobs/restore/restorePlan';
-import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results';
+import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
+import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { BackupResult, RestoreResult, VerifyResult } from '../../../src/engine/results/runResults';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 import type { VerifyRequest } from '../../../src/engine/jobs/verify/verifyRequest';
 

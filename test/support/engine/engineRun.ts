@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { backup } from '../../../src/engine/jobs/backup/backup';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../src/engine/jobs/restore/restore';
-import type { RestorePlan, RestoreRequest } from '../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RestorePlan, RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import type { RunEvent } from '../../../src/engine/progress';
-import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../src/engine/results';
+import type { BackupResult, RestoreResult, StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { repositoryRoot } from '../servers/tools';
 import type { BackupRequest } from '../../../src/engine/jobs/backup/backupRequest';
 
@@ -66,7 +66,10 @@ export function restoreRequest(
 }
 
 /** Runs a backup to completion. */
-export async function runBackup(request: BackupRequest, signal: AbortSignal = neverAborted): Promise<CompletedRun<BackupResult>> {
+export async function runBackup(
+  request: BackupRequest,
+  signal: AbortSignal = neverAborted,
+): Promise<CompletedRun<BackupResult>> {
   return await finishRun(backup(request, signal));
 }
 
@@ -76,7 +79,7 @@ export async function runRestore(
   signal: AbortSignal = neverAborted,
 ): Promise<CompletedRun<RestoreResult> & { plan: RestorePlan }> {
   const plan = (await finishRun(planRestore(request, signal))).result;
-  return { plan, ...(await finishRun(restore(request, plan, signal))) };
+  return { plan, ...(await finishRun(uploadStreams(request, plan, signal))) };
 }
 
 /**
@@ -87,5 +90,5 @@ export async function forceRejectedRestore(request: RestoreRequest, plan: Restor
   const streams = plan.streams.map((planned) =>
     planned.action === 'refused' ? { ...planned, action: 'restore' as const } : planned,
   );
-  return (await finishRun(restore(request, { ...plan, streams }, neverAborted))).result.streams;
+  return (await finishRun(uploadStreams(request, { ...plan, streams }, neverAborted))).result.streams;
 }

@@ -1,5 +1,5 @@
 /** The child process of `killDuring`. It runs one replace or delete and exits. */
-import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/replace/removeFromStreams';
+import { removeFromStreams, type RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
 import { finishRun } from './engineRun';
 import { runReplace, type PlannedReplace } from './replaceRun';
 

@@ -2,11 +2,12 @@ import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import { replaceStreams, type ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStreams';
-import type { RemoveRequest } from '../../../src/engine/jobs/replace/removeFromStreams';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import type { RestorePlan } from '../../../src/engine/jobs/restore/restorePlan';
-import type { StreamRestoreResult } from '../../../src/engine/results';
+import type { ReplaceRequest } from '../../../src/engine/jobs/replace/replaceStream';
+import { restore } from '../../../src/engine/jobs/restore/restore';
+import type { RemoveRequest } from '../../../src/engine/jobs/delete/removeFromStreams';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestorePlan } from '../../../src/engine/jobs/restore/plan/restorePlan';
+import type { StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { withClient } from '../streams/sampleStreams';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup, runRestore } from './engineRun';
 
@@ -43,7 +44,7 @@ export async function runReplace(
   { request, plan }: PlannedReplace,
   signal: AbortSignal = neverAborted,
 ): Promise<StreamRestoreResult> {
-  const [result] = (await finishRun(replaceStreams(request, plan, signal))).result.streams;
+  const [result] = (await finishRun(restore(request, plan, signal))).result.streams;
   assert.ok(result);
   return result;
 }

@@ -3,15 +3,15 @@ import { applyConfiguration } from '../../../src/engine/jobs/configuration/apply
 import type { ConfigurationPlan } from '../../../src/engine/jobs/configuration/plan/plan';
 import { planConfiguration } from '../../../src/engine/jobs/configuration/plan/planSource';
 import { planStreamChange } from '../../../src/engine/jobs/configuration/plan/planStreamChange';
-import { inspectMirror } from '../../../src/engine/jobs/replace/inspectMirror';
-import { promoteInPlace } from '../../../src/engine/jobs/replace/promoteInPlace';
-import { decidePromotion } from '../../../src/engine/jobs/replace/promotion';
-import { replaceStreams } from '../../../src/engine/jobs/replace/replaceStreams';
-import { planRestore } from '../../../src/engine/jobs/restore/planRestore';
-import type { RestoreRequest } from '../../../src/engine/jobs/restore/restorePlan';
+import { inspectMirror } from '../../../src/engine/jobs/promote/inspectMirror';
+import { promoteInPlace } from '../../../src/engine/jobs/promote/promoteInPlace';
+import { decidePromotion } from '../../../src/engine/jobs/promote/promotion';
+import { restore } from '../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestoreRequest } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import type { ConnectionSettings } from '../../../src/engine/model';
-import type { GuidedStep, RecoveryCommand } from '../../../src/engine/recoveryResults';
-import type { StreamRestoreResult } from '../../../src/engine/results';
+import type { GuidedStep, RecoveryCommand } from '../../../src/engine/results/recoveryResults';
+import type { StreamRestoreResult } from '../../../src/engine/results/runResults';
 import { withClient } from '../streams/sampleStreams';
 import { backupRequest, finishRun, restoreRequest, runBackup, workerFile } from './engineRun';
 
@@ -60,7 +60,12 @@ async function run(
     }
     case 'copyStream': {
       const { streams, renameTo, existing = 'fail', config = {} } = command.options;
-      const restoreOptions: Partial<RestoreRequest> = { renameTo, existing, overrides: { config }, cleanUp: [renameTo] };
+      const restoreOptions: Partial<RestoreRequest> = {
+        renameTo,
+        existing,
+        overrides: { config },
+        cleanUp: [renameTo],
+      };
       const endpoints = between === undefined ? {} : between === 'toOrigin' ? { to: home } : { from: home };
       return await copy(streams, restoreOptions, { ...targets, ...endpoints });
     }
@@ -75,7 +80,8 @@ async function run(
         const lateCancel = new AbortController();
         nc.subscribe(`$JS.API.STREAM.DELETE.${mirrorState.origin}`, { callback: () => lateCancel.abort() });
         await nc.flush();
-        return (await finishRun(promoteInPlace({ settings, stream, ...promotionOptions }, lateCancel.signal))).result.streams[0];
+        return (await finishRun(promoteInPlace({ settings, stream, ...promotionOptions }, lateCancel.signal))).result
+          .streams[0];
       });
     }
     default:
@@ -99,5 +105,5 @@ async function copy(
   const request = restoreRequest(to, saved.directory ?? '', { streams, ...restoreOptions });
   const plan = (await finishRun(planRestore(request, neverAborted))).result;
   const targets = { safetyFolder: folder, toolVersion: '0.0.0' };
-  return (await finishRun(replaceStreams({ ...request, ...targets }, plan, neverAborted))).result.streams[0];
+  return (await finishRun(restore({ ...request, ...targets }, plan, neverAborted))).result.streams[0];
 }

@@ -27,7 +27,8 @@ import { sampleArchives } from './sampleArchives';
  * Matches rejections that archive verification cannot predict: the server rejects the configuration with an error code,
  * does not recognize one of its values, or lacks storage or memory.
  */
-const unpredictableRejection = /\(10\d{3}\)$|can not unmarshal "\\"[a-z][a-z0-9_]*\\""|^insufficient (storage|memory) resources/;
+const unpredictableRejection =
+  /\(10\d{3}\)$|can not unmarshal "\\"[a-z][a-z0-9_]*\\""|^insufficient (storage|memory) resources/;
 
 /** Timeout in milliseconds for verifying a few kilobytes, generous enough for a heavily loaded machine. */
 const verifyTimeoutMs = 60_000;
@@ -141,7 +142,8 @@ class MutationChecker {
    */
   private wouldBeSent(config: RawArchive['config'], summary: ArchiveSummary): boolean {
     const { version } = this.server;
-    if (summary.consumers.some((consumer) => checkMaxWaitingCrash(consumer.config, version) !== undefined)) return false;
+    if (summary.consumers.some((consumer) => checkMaxWaitingCrash(consumer.config, version) !== undefined))
+      return false;
     try {
       checkArchive(config as StreamConfig, summary, serverRules(version));
       return true;
@@ -186,7 +188,8 @@ class MutationChecker {
     try {
       jsm = await this.nc.jetstreamManager();
       const rejection = await restoreRaw(this.nc, { ...archive, bytes: await this.prepareForServer(archive, summary) });
-      if (rejection !== undefined) return unpredictableRejection.test(rejection) ? undefined : `whole, but refused: ${rejection}`;
+      if (rejection !== undefined)
+        return unpredictableRejection.test(rejection) ? undefined : `whole, but refused: ${rejection}`;
       return await compareRestored(jsm, archive.config.name, summary);
     } catch (error) {
       this.isResponding = false;

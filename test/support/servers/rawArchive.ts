@@ -32,7 +32,9 @@ export async function takeSnapshot(nc: NatsConnection, stream: string): Promise<
     });
   });
   await nc.flush();
-  const { config, state, error } = await requestApi(nc, `$JS.API.STREAM.SNAPSHOT.${stream}`, { deliver_subject: inbox });
+  const { config, state, error } = await requestApi(nc, `$JS.API.STREAM.SNAPSHOT.${stream}`, {
+    deliver_subject: inbox,
+  });
   if (config === undefined || state === undefined)
     throw new Error(`no snapshot of ${stream}: ${JSON.stringify(error)}`);
   await ended;
@@ -52,8 +54,13 @@ export async function startPartialRestore(
   upTo: number,
 ): Promise<string> {
   const request = { config: { ...config, ...configOverrides }, state };
-  const { deliver_subject: subject, error } = await requestApi(nc, `$JS.API.STREAM.RESTORE.${configOverrides.name}`, request);
-  if (subject === undefined || subject === '') throw new Error(`no restore of ${configOverrides.name}: ${error?.description}`);
+  const { deliver_subject: subject, error } = await requestApi(
+    nc,
+    `$JS.API.STREAM.RESTORE.${configOverrides.name}`,
+    request,
+  );
+  if (subject === undefined || subject === '')
+    throw new Error(`no restore of ${configOverrides.name}: ${error?.description}`);
   for (let at = 0; at < upTo; at += chunkSize) {
     const chunk = bytes.subarray(at, Math.min(upTo, at + chunkSize));
     const send = () => nc.request(subject, chunk, { timeout: waitTimeoutMs });

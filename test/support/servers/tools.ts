@@ -44,7 +44,8 @@ export function oldNatsCliPath(): string {
 
 function toolPath(variable: string, name: string, version: string): string {
   const configuredPath = process.env[variable];
-  if (configuredPath && !isAbsolute(configuredPath)) throw new Error(`${variable} is ${configuredPath}: give the program's absolute path.`);
+  if (configuredPath && !isAbsolute(configuredPath))
+    throw new Error(`${variable} is ${configuredPath}: give the program's absolute path.`);
   if (configuredPath) return configuredPath;
   const file = process.platform === 'win32' ? `${name}.exe` : name;
   const path = join(cacheFolder(), name, version, file);
@@ -54,5 +55,7 @@ function toolPath(variable: string, name: string, version: string): string {
 
 function cacheFolder(): string {
   const configuredFolder = process.env['JETSTREAM_BACKUP_CACHE'];
-  return resolve(configuredFolder || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'));
+  return resolve(
+    configuredFolder || join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'jetstream-backup-dev'),
+  );
 }

@@ -87,7 +87,11 @@ export async function createRichStreams(nc: NatsConnection, minor: number): Prom
       num_replicas: 1,
       mem_storage: true,
       ...fieldsSince(10, { metadata: { owner: 'tests' } }),
-      ...fieldsSince(11, { priority_groups: ['jobs'], priority_policy: 'pinned_client', priority_timeout: 60 * second }),
+      ...fieldsSince(11, {
+        priority_groups: ['jobs'],
+        priority_policy: 'pinned_client',
+        priority_timeout: 60 * second,
+      }),
     },
     {
       durable_name: 'PUSH',

@@ -54,7 +54,13 @@ export async function buildSyntheticArchive({
       name: `consumers/${each.name}`,
       body: JSON.stringify({ config: each.config, state: { delivered: none, ack_floor: none } }),
     }));
-    return s2(natsArchive([stateEntry(state), ...consumerEntries, ...messages.map((each) => ({ ...each, name: each.subject }))]));
+    return s2(
+      natsArchive([
+        stateEntry(state),
+        ...consumerEntries,
+        ...messages.map((each) => ({ ...each, name: each.subject })),
+      ]),
+    );
   }
   const files: TestFile[] = await streamMeta(name, config);
   if (messages.length > 0) files.push(blockFile(1, await block(name, 1, messages)));

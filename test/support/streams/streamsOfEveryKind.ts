@@ -5,7 +5,10 @@ import { waitTimeoutMs } from '../waitTimeout';
 import { withClient } from './sampleStreams';
 
 /** Creates one stream of each kind that the tree view distinguishes, with one consumer of each kind on ORDERS. */
-export async function createStreamsOfEveryKind(url: string, credentials: { user: string; pass: string }): Promise<void> {
+export async function createStreamsOfEveryKind(
+  url: string,
+  credentials: { user: string; pass: string },
+): Promise<void> {
   await withClient(url, createStreams, credentials);
 }
 

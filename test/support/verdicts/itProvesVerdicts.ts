@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Test } from 'mocha';
 import { fieldsOf } from '../../../src/engine/config/fields/knownFields';
 import { isFieldSupported } from '../../../src/engine/config/fields/serverFields';
-import type { ConfigurationKind } from '../../../src/engine/configurationResults';
+import type { ConfigurationKind } from '../../../src/engine/results/configurationResults';
 import { connectForRun } from '../../../src/engine/jobs/run/connectForRun';
 import type { ConnectionSettings } from '../../../src/engine/model';
 import { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
@@ -24,7 +24,10 @@ export const verdictCases = [...streamCases, ...consumerCases];
  * @param settings Called when each test starts.
  * @param onChecked Called after all cases have run, even if there were mismatches.
  */
-export function itProvesVerdicts(settings: () => ConnectionSettings, onChecked?: (proof: PredictionChecker) => void): void {
+export function itProvesVerdicts(
+  settings: () => ConnectionSettings,
+  onChecked?: (proof: PredictionChecker) => void,
+): void {
   for (const kind of ['stream', 'consumer'] as const) {
     it(`cover exactly the ${kind} fields that the server supports`, async () => {
       await withApi(settings(), async ({ connection, rules: { version } }) => {

@@ -8,12 +8,16 @@ import {
   evaluateStreamUpdate,
   type RuleContext,
 } from '../../../src/engine/config/verdict/evaluateConfiguration';
-import type { ConfigurationKind, FieldChange, PlainValue } from '../../../src/engine/configurationResults';
+import type { ConfigurationKind, FieldChange, PlainValue } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../src/engine/model';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import { objectOf, textOf } from '../../../src/engine/nats/api/replies';
-import { ServerValidator, canValidateOnServer, type ValidationRequest } from '../../../src/engine/jobs/configuration/plan/validateOnServer';
+import {
+  ServerValidator,
+  canValidateOnServer,
+  type ValidationRequest,
+} from '../../../src/engine/jobs/configuration/plan/validateOnServer';
 import type { JetStreamApi } from '../../../src/engine/nats/api/jetstreamApi';
 import { plainValue } from '../../../src/engine/config/fields/plainValue';
 import { parseJson, stringifyJson } from '../../../src/engine/util/json/losslessJson';
@@ -107,7 +111,9 @@ export class PredictionChecker {
     if (live !== undefined) {
       createdStreams.push(name);
       const prepared =
-        testCase.prepare === undefined ? live : (await this.put('stream', 'UPDATE', name, withName(testCase.prepare))).config;
+        testCase.prepare === undefined
+          ? live
+          : (await this.put('stream', 'UPDATE', name, withName(testCase.prepare))).config;
       this.recordStoredConfig(number, 'stream', prepared, undefined, testCase.field, server);
       await this.checkUpdate('stream', testCase.field, prepared, to, server, name);
       await this.request(`STREAM.DELETE.${name}`);
@@ -129,7 +135,8 @@ export class PredictionChecker {
     const { config: stream } = await this.put('stream', 'CREATE', name, config);
     createdStreams.push(name);
     const consumers: ConsumerConfig[] = [];
-    for (const other of testCase.consumers ?? []) consumers.push((await this.put('consumer', 'CREATE', name, other)).config);
+    for (const other of testCase.consumers ?? [])
+      consumers.push((await this.put('consumer', 'CREATE', name, other)).config);
     const server: RuleContext = { ...this.server, streams, stream: stream as StreamConfig, consumers };
     const withName = (config: JsonObject): ConsumerConfig => ({ durable_name: 'C', ack_policy: 'explicit', ...config });
     const [from, to] = [withName(testCase.from), withName(testCase.to)];
@@ -169,7 +176,9 @@ export class PredictionChecker {
   ): Promise<JsonObject | undefined> {
     const answer = await this.validateOnServer({ kind, stream: name, wanted: config, changed: [] });
     const predicted = evaluateCreate(kind, config, { ...server, ...answer });
-    const done = await this.put(kind, 'CREATE', name, configurationToSend(kind, config, server.version)).catch(toRejection);
+    const done = await this.put(kind, 'CREATE', name, configurationToSend(kind, config, server.version)).catch(
+      toRejection,
+    );
     this.checkLocalRules(field, stringifyJson(config), evaluateCreate(kind, config, server), done);
     const refused = this.isRefused(predicted, answer);
     const change = `create ${stringifyJson(config)}`;
@@ -203,7 +212,8 @@ export class PredictionChecker {
   ): Promise<void> {
     const draft = predictUpdate(kind, live, to, server);
     const changed = [...new Set(draft.map((each) => each.field.split('.')[0] ?? ''))];
-    const answer = draft.length === 0 ? {} : await this.validateOnServer({ kind, stream: name, wanted: to, live, changed });
+    const answer =
+      draft.length === 0 ? {} : await this.validateOnServer({ kind, stream: name, wanted: to, live, changed });
     const predicted = predictUpdate(kind, live, to, { ...server, ...answer });
     const done = await this.put(kind, 'UPDATE', name, configurationToSend(kind, to, server.version)).catch(toRejection);
     this.checkLocalRules(field, `${stringifyJson(live)} -> ${stringifyJson(to)}`, draft, done);
@@ -245,7 +255,12 @@ export class PredictionChecker {
   }
 
   /** Checks that the local rules alone never reject a change that the server accepts. They may miss some rejections. */
-  private checkLocalRules(field: string, change: string, predicted: FieldChange[], done: ServerRejection | object): void {
+  private checkLocalRules(
+    field: string,
+    change: string,
+    predicted: FieldChange[],
+    done: ServerRejection | object,
+  ): void {
     if (!(done instanceof ServerRejection) && predicted.some(({ verdict }) => verdict === 'refused'))
       this.mismatch(field, change, `unasked: ${describeChanges(predicted)}`, 'taken');
   }
@@ -326,7 +341,8 @@ function predictUpdate(kind: ConfigurationKind, live: JsonObject, to: JsonObject
 
 /** Converts a server rejection to a {@link ServerRejection}. Rethrows any other error, which fails the test. */
 function toRejection(error: unknown): ServerRejection {
-  if (isBackupError(error) && error.serverCode !== undefined) return new ServerRejection(error.serverCode, error.message);
+  if (isBackupError(error) && error.serverCode !== undefined)
+    return new ServerRejection(error.serverCode, error.message);
   throw error;
 }
 

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import type { ConfigurationKind } from '../../../src/engine/configurationResults';
+import type { ConfigurationKind } from '../../../src/engine/results/configurationResults';
 import { isBackupError } from '../../../src/engine/errors';
 import { apiRequest } from '../../../src/engine/nats/api/apiRequest';
 import type { ServerConnection } from '../../../src/engine/nats/connection/serverConnection';

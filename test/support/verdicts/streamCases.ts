@@ -126,9 +126,14 @@ export const streamCases: VerdictCase[] = [
     mirror({ filter_subject: 'NAME_O.a', subject_transforms: [{ src: 'NAME_O.>', dest: 'x.>' }] }),
     { also },
   ),
-  change('mirror', mirror({ external: externalApi }), mirror({ external: { ...externalApi, deliver: 'deliver.there' } }), {
-    also,
-  }),
+  change(
+    'mirror',
+    mirror({ external: externalApi }),
+    mirror({ external: { ...externalApi, deliver: 'deliver.there' } }),
+    {
+      also,
+    },
+  ),
   change('mirror', mirror(), mirror({ external: { ...externalApi, api: '$JS.API' } }), { also }),
   change('mirror', mirror(), mirror({ external: { api: 'a.*', deliver: 'b' } }), { also }),
   change('mirror', mirror(), mirror({ consumer: { name: 'M', deliver_subject: 'to.M' } }), { also }),
@@ -278,7 +283,10 @@ export const streamCases: VerdictCase[] = [
   ...flag('mirror_direct'),
   ...flag('mirror_direct', mirror()).map((each) => ({ ...each, also })),
   ...flag('mirror_direct', withoutSubjects({ mirror: { name: 'NAME_D' } })).map((each) => ({ ...each, also })),
-  ...flag('mirror_direct', withoutSubjects({ mirror: { name: 'NAME_D', external: externalApi } })).map((each) => ({ ...each, also })),
+  ...flag('mirror_direct', withoutSubjects({ mirror: { name: 'NAME_D', external: externalApi } })).map((each) => ({
+    ...each,
+    also,
+  })),
   ...flag('discard_new_per_subject'),
   ...flag('discard_new_per_subject', { discard: 'new' }),
   ...flag('discard_new_per_subject', { discard: 'new', max_msgs_per_subject: 1 }),

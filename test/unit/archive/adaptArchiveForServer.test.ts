@@ -29,7 +29,12 @@ async function buildLimitedArchive(chunkSize: number): Promise<Buffer> {
   return s2(tar(files), chunkSize);
 }
 
-async function rewriteArchive(archive: Buffer, summary: ArchiveSummary, version: number, slice: number): Promise<Buffer> {
+async function rewriteArchive(
+  archive: Buffer,
+  summary: ArchiveSummary,
+  version: number,
+  slice: number,
+): Promise<Buffer> {
   assert.ok(summary.index);
   const out: Uint8Array[] = [];
   const slices = (async function* () {

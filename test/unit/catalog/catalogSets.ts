@@ -3,7 +3,7 @@ import { openArchiveFile } from '../../../src/engine/backupSet/write/openArchive
 import { createSet } from '../../../src/engine/backupSet/write/writeSet';
 import { encodeSample } from '../../../src/engine/catalog/streamSample';
 import type { JsonObject } from '../../../src/engine/model';
-import type { SafetyReason } from '../../../src/engine/recoveryResults';
+import type { SafetyReason } from '../../../src/engine/results/recoveryResults';
 import { archiveBytes, content } from '../backupSet/sampleSet';
 
 export const dayMs = 24 * 60 * 60 * 1000;

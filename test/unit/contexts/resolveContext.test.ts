@@ -132,7 +132,12 @@ describe('resolveContext', () => {
     ['a certificate without key', 'invalidContext', /"cert" needs a "key"/, () => ({ cert: '/c' })],
     ['a key without certificate', 'invalidContext', /"key" needs a "cert"/, () => ({ key: '/c' })],
     ['a certificate at op://', 'invalidContext', /"ca" must be the path/, () => ({ ca: 'op://v/i/f' })],
-    ['a CA that is no PEM', 'invalidContext', /"ca" does not lead to a PEM/, () => ({ ca: writeTempFile('ca', 'geheim') })],
+    [
+      'a CA that is no PEM',
+      'invalidContext',
+      /"ca" does not lead to a PEM/,
+      () => ({ ca: writeTempFile('ca', 'geheim') }),
+    ],
     [
       'a locked key',
       'invalidContext',

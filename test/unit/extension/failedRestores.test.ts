@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { LeftBehind, RestoreOutcome, RestoreResult } from '../../../src/engine/results';
+import type { LeftBehind, RestoreOutcome, RestoreResult } from '../../../src/engine/results/runResults';
 import { FailedRestores } from '../../../src/extension/services/runs/failedRestores';
 
 type Memento = ConstructorParameters<typeof FailedRestores>[0];

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mostShownOfBody, type StoredMessage } from '../../../src/engine/messageResults';
+import { mostShownOfBody, type StoredMessage } from '../../../src/engine/results/messageResults';
 import { messagesText } from '../../../src/extension/editors/messagesText';
 import type { BodyForm, ShownMessages } from '../../../src/extension/services/documents/messagePages';
 

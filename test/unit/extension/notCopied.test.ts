@@ -9,7 +9,9 @@ describe('the streams that a copy skips after its backup', () => {
     { name: 'IN_MEMORY', outcome: 'configurationOnly', ...counts, missingConsumers: [] },
   ];
   const describeSkipped = (directory: string | undefined) =>
-    notCopiedResults('prod', { directory, streams }).map(({ name, outcome, error }) => `${name} ${outcome} ${error?.code}`);
+    notCopiedResults('prod', { directory, streams }).map(
+      ({ name, outcome, error }) => `${name} ${outcome} ${error?.code}`,
+    );
 
   it('are those whose data was not backed up', () => {
     assert.deepEqual(describeSkipped('/sets/1'), ['IN_MEMORY failed notSupported']);

@@ -26,7 +26,10 @@ describe('reading an options object', () => {
   it('names the option that contains an invalid stream name', () => {
     assert.deepEqual(readStreamNamesOption({ stream: 'A' }, 'stream'), ['A']);
     assert.throws(() => readStreamNamesOption({ stream: 'A B' }, 'stream'), isOptionError('invalidOption', 'stream'));
-    assert.throws(() => readStreamNamesOption({ streams: ['A', 'B.C'] }, 'streams'), isOptionError('invalidOption', 'streams'));
+    assert.throws(
+      () => readStreamNamesOption({ streams: ['A', 'B.C'] }, 'streams'),
+      isOptionError('invalidOption', 'streams'),
+    );
   });
 
   it('accepts a single string as a list with one item', () => {

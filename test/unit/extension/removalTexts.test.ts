@@ -4,7 +4,10 @@ import { describePendingRemoval, summarizeRemoval } from '../../../src/extension
 
 describe('the messages for a deletion', () => {
   it('name the streams even if the user confirms by typing only their count', () => {
-    assert.match(describePendingRemoval({ kind: 'stream' }, ['A', 'B', 'C', 'D'], 'prod'), /streams A, B, C and D in prod/);
+    assert.match(
+      describePendingRemoval({ kind: 'stream' }, ['A', 'B', 'C', 'D'], 'prod'),
+      /streams A, B, C and D in prod/,
+    );
   });
 
   it('count the deleted messages and name the backup of a stream whose outcome is unknown', () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { JsonObject, RestoreOverrides, StreamConfig } from '../../../src/engine';
 import { AccountStreams } from '../../../src/engine/config/verdict/server/accountStreams';
 import { withOverrides } from '../../../src/engine/jobs/configuration/plan/overrides';
-import { planOutputs } from '../../../src/engine/jobs/restore/outputs';
-import type { PlannedUpload } from '../../../src/engine/jobs/restore/restorePlan';
+import { planOutputs } from '../../../src/engine/jobs/restore/plan/outputs';
+import type { PlannedUpload } from '../../../src/engine/jobs/restore/plan/restorePlan';
 import { changeOf, withOutputs } from '../../../src/extension/commands/restore/restoreDraft';
 
 describe('the edited configuration of an inactive copy', () => {

@@ -8,7 +8,8 @@ describe('displayed text', () => {
   it('does not let a name inject a command link', () => {
     const name = '[details](command:jetstream.removeContext?%7B%22name%22:%22prod%22%7D)';
     assert.match(name, link);
-    for (const show of [sanitizeLine, sanitizeLines]) assert.doesNotMatch(show(`The backup of ${name} is whole.`), link);
+    for (const show of [sanitizeLine, sanitizeLines])
+      assert.doesNotMatch(show(`The backup of ${name} is whole.`), link);
   });
 
   it('escapes icon syntax in a name', () => {

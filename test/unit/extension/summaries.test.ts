@@ -11,12 +11,20 @@ const cancelError = (name: string) => ({ code: 'cancelled', message: `The run of
 const connectionError = (name: string) => ({ code: 'connectionLost', message: `${name} lost its server.` }) as const;
 
 describe('the notification after a backup', () => {
-  const backedUpStream = (name: string): StreamBackupResult => ({ ...emptyResult(name), outcome: 'backedUp', messages: 1 });
+  const backedUpStream = (name: string): StreamBackupResult => ({
+    ...emptyResult(name),
+    outcome: 'backedUp',
+    messages: 1,
+  });
   const resultOf = (streams: StreamBackupResult[]): BackupResult => ({ directory: 'set', seconds: 2, streams });
-  const notificationFor = (streams: StreamBackupResult[]) => shortenNotification(summarizeBackup(resultOf(streams), displayPath));
+  const notificationFor = (streams: StreamBackupResult[]) =>
+    shortenNotification(summarizeBackup(resultOf(streams), displayPath));
 
   it('shows the statistics of a complete backup', () => {
-    assert.equal(notificationFor(many(3, backedUpStream)), 'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.');
+    assert.equal(
+      notificationFor(many(3, backedUpStream)),
+      'Backed up and verified 3 streams: 3 messages, 0 B, in 2.0 s. Written to set.',
+    );
     assert.ok(isFlawless(resultOf(many(3, backedUpStream))));
   });
 
@@ -34,7 +42,11 @@ describe('the notification after a backup', () => {
   });
 
   it('reports an incomplete backup first and leaves most causes to the log', () => {
-    const failed = many(200, (name) => ({ ...emptyResult(name), outcome: 'failed' as const, error: connectionError(name) }));
+    const failed = many(200, (name) => ({
+      ...emptyResult(name),
+      outcome: 'failed' as const,
+      error: connectionError(name),
+    }));
     const text = notificationFor([...many(100, backedUpStream), ...failed]);
     assert.match(text, /^The backup is incomplete\. Backed up and verified 100 of 300 streams.* S0 lost its server\./);
     assert.match(text, /its server\. The rest is in the log\.$/);
@@ -43,7 +55,10 @@ describe('the notification after a backup', () => {
 
   it('shows a stream that cannot be restored, regardless of how many other notes there are', () => {
     const noted = many(200, (name) => ({ ...backedUpStream(name), missingConsumers: ['A'] }));
-    assert.match(notificationFor([...noted, { ...backedUpStream('ODD'), notRestorable: 'ODD cannot be restored.' }]), /ODD cannot be/);
+    assert.match(
+      notificationFor([...noted, { ...backedUpStream('ODD'), notRestorable: 'ODD cannot be restored.' }]),
+      /ODD cannot be/,
+    );
   });
 
   it('warns if the listing may have missed a stream', () => {
@@ -57,11 +72,15 @@ describe('the notification after a restore', () => {
   const stream = (name: string, more: Partial<StreamRestoreResult>) =>
     ({ name, restoredAs: name, differences: [], explained: [], leftBehind: 'nothing', ...more }) as StreamRestoreResult;
   const restored = many(71, (name) => stream(name, { outcome: 'restored', compared: 'equal' }));
-  const notificationFor = (streams: StreamRestoreResult[]) => shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));
+  const notificationFor = (streams: StreamRestoreResult[]) =>
+    shortenNotification(summarizeRestore('prod', { streams, seconds: 2 }, displayPath));
 
   it('reports a cancellation first and counts the streams that were not restored', () => {
     assert.equal(
-      notificationFor([...restored, ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) }))]),
+      notificationFor([
+        ...restored,
+        ...many(229, (name) => stream(name, { outcome: 'cancelled', error: cancelError(name) })),
+      ]),
       'The restore was cancelled. Restored 71 of 300 streams into prod: 0 messages in 2.0 s. ' +
         'Read back and equal to the backup. 229 streams were cancelled.',
     );

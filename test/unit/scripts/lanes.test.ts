@@ -47,7 +47,9 @@ describe('test scheduler', () => {
 
   it('has duration estimates only for test files that exist', () => {
     const seconds = JSON.parse(readFileSync(join(repositoryRoot, 'scripts/testRun/seconds.json'), 'utf8')) as object;
-    const missingFiles = Object.keys(seconds).filter((name) => !existsSync(join(repositoryRoot, 'test', `${name}.test.ts`)));
+    const missingFiles = Object.keys(seconds).filter(
+      (name) => !existsSync(join(repositoryRoot, 'test', `${name}.test.ts`)),
+    );
     assert.deepEqual(missingFiles, []);
   });
 });

@@ -44,7 +44,8 @@ export class SequenceSet {
     const added = chunk.bits === undefined ? addToList(chunk, member) : addToBits(chunk.bits, member);
     if (!added) return false;
     // Only list growth is counted, because the bitmap is the same size as the longest list, which it replaces.
-    if (chunk.list.length > previousCapacity) this.reserveMemory((chunk.list.length - previousCapacity) * chunk.list.BYTES_PER_ELEMENT);
+    if (chunk.list.length > previousCapacity)
+      this.reserveMemory((chunk.list.length - previousCapacity) * chunk.list.BYTES_PER_ELEMENT);
     chunk.size++;
     this.size++;
     return true;

@@ -4,7 +4,7 @@ import {
   type MessagePage,
   type MessageQuery,
   type StoredMessage,
-} from '../../messageResults';
+} from '../../results/messageResults';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { nanosecondsOf, timeOfNanoseconds } from '../../util/serverTime';
 import { subjectMatcher } from '../../util/subjectFilter';

@@ -1,4 +1,4 @@
-import { mostShownOfBody } from '../../messageResults';
+import { mostShownOfBody } from '../../results/messageResults';
 import type { ArchiveFormat } from '../../model';
 import { damaged } from '../bytes/failure';
 import { ItemReader } from '../bytes/itemReader';

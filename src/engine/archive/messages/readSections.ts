@@ -51,7 +51,11 @@ export async function readSections(
   }
 }
 
-function createSectionReader({ format, kept }: MessageIndex, { firstSeq, lastSeq }: Section, onRecord: RecordCallback): ItemReader {
+function createSectionReader(
+  { format, kept }: MessageIndex,
+  { firstSeq, lastSeq }: Section,
+  onRecord: RecordCallback,
+): ItemReader {
   // If a sequence was written twice, the server keeps the first record.
   let next = firstSeq;
   return createRecordReader(format, (record) => {
@@ -62,7 +66,11 @@ function createSectionReader({ format, kept }: MessageIndex, { firstSeq, lastSeq
   });
 }
 
-function groupIntoReadRanges(points: readonly SeekPoint[], sections: readonly Section[], canSeek: boolean): ReadRange[] {
+function groupIntoReadRanges(
+  points: readonly SeekPoint[],
+  sections: readonly Section[],
+  canSeek: boolean,
+): ReadRange[] {
   const ranges: ReadRange[] = [];
   let at = 0;
   for (const section of sections) {

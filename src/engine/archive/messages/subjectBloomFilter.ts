@@ -45,7 +45,9 @@ export class SubjectBloomFilter {
 export function hashTokens(filter: string): number[] {
   return filter
     .split('.')
-    .flatMap((token, tokenIndex) => (token === '*' || token === '>' ? [] : Buffer.from(token).reduce(mix, seed(tokenIndex))));
+    .flatMap((token, tokenIndex) =>
+      token === '*' || token === '>' ? [] : Buffer.from(token).reduce(mix, seed(tokenIndex)),
+    );
 }
 
 function seed(tokenIndex: number): number {

@@ -29,7 +29,11 @@ export interface TruncatedConsumerState {
  *
  * @param bytes The `o.dat` that `position` was parsed from.
  */
-export function consumerStateUpTo(bytes: Uint8Array, position: ConsumerPosition, lastSeq: bigint): TruncatedConsumerState {
+export function consumerStateUpTo(
+  bytes: Uint8Array,
+  position: ConsumerPosition,
+  lastSeq: bigint,
+): TruncatedConsumerState {
   const { ackFloor, delivered, ackPending } = position;
   const reader = new VarintReader().at(bytes, headSize, bytes.length);
   for (let i = 0; i < 5; i++) reader.read();

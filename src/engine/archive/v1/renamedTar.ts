@@ -228,7 +228,8 @@ export class RenamedTar {
 
   /** Updates the block checksum in an index if it matched before the rewrite. An index that was stale remains stale. */
   private updateBlockChecksum(index: Uint8Array, at: number): void {
-    if (this.lastBlockChecksum?.oldChecksum.every((byte, i) => byte === index[at + i]) === true) index.set(this.lastBlockChecksum.newChecksum, at);
+    if (this.lastBlockChecksum?.oldChecksum.every((byte, i) => byte === index[at + i]) === true)
+      index.set(this.lastBlockChecksum.newChecksum, at);
   }
 
   private writeFile({ headers, bytes }: BufferedFile): void {

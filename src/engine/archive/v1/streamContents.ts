@@ -140,7 +140,8 @@ export class StreamContents {
       );
     if (kept.reduce((sum, block) => sum + messagesOf(block), 0n) !== index.messages) return false;
     if (kept.reduce((sum, block) => sum + block.bytes, 0n) !== index.bytes) return false;
-    if (kept.reduce((highest, { lastSeq }) => (lastSeq > highest ? lastSeq : highest), 0n) !== index.lastSeq) return false;
+    if (kept.reduce((highest, { lastSeq }) => (lastSeq > highest ? lastSeq : highest), 0n) !== index.lastSeq)
+      return false;
     const first = kept[0]?.firstSeq ?? 0n;
     if (first > 1n && first !== index.firstSeq) return false;
     this.checkClaimed(index, kept);

@@ -229,7 +229,11 @@ export class NatsArchiveReader {
     if (shouldInspectHeaders) sources?.add(this.messages, bytes, start + headersAt, start + headersAt + headersSize);
     // The timestamp is zigzag-encoded and assumed to be after 1970, so halving decodes it.
     const time = (r[5]! * word + r[4]!) / 2;
-    if (shouldInspectHeaders && spread !== undefined && hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)) {
+    if (
+      shouldInspectHeaders &&
+      spread !== undefined &&
+      hasMessageId(bytes, start + headersAt, start + headersAt + headersSize)
+    ) {
       this.lastMessageIdTime = Math.max(this.lastMessageIdTime, time);
     }
     observer?.message(this.position, headersAt + headersSize + payloadSize, high, low, time);

@@ -70,7 +70,9 @@ export class RedirectedConsumers {
     this.missingBytes = end - buffered.length;
     if (this.missingBytes > 0) return 0;
     const data = this.convert(buffered.subarray(dataAt, end));
-    [buffered.subarray(0, sizeAt), encodeVarint(data.length), buffered.subarray(nameAt, dataAt), data].forEach(this.write);
+    [buffered.subarray(0, sizeAt), encodeVarint(data.length), buffered.subarray(nameAt, dataAt), data].forEach(
+      this.write,
+    );
     return end;
   }
 

@@ -12,7 +12,9 @@ export interface CollectedConfigurations {
   sets?: string[];
 }
 
-export function mergeCollectedConfigurations(parts: readonly Partial<CollectedConfigurations>[]): CollectedConfigurations {
+export function mergeCollectedConfigurations(
+  parts: readonly Partial<CollectedConfigurations>[],
+): CollectedConfigurations {
   return {
     found: parts.flatMap(({ found = [] }) => found),
     problems: parts.flatMap(({ problems = [] }) => problems),

@@ -56,7 +56,11 @@ function isSame(a: FoundConfiguration, b: FoundConfiguration): boolean {
   return apart && differencesOf(a.config, b.config).length === 0;
 }
 
-function duplicateProblem(first: FoundConfiguration, { file, line }: FoundConfiguration, more: number): ConfigurationProblem {
+function duplicateProblem(
+  first: FoundConfiguration,
+  { file, line }: FoundConfiguration,
+  more: number,
+): ConfigurationProblem {
   const what =
     first.kind === 'stream' ? `stream ${first.stream}` : `consumer ${first.consumer} of stream ${first.stream}`;
   const rest = more === 0 ? '' : ` (and ${more} more)`;

@@ -47,8 +47,11 @@ export async function findUndoFolder(
 function findUndoFolderNear(source: string, context: string): string | undefined {
   const parent = dirname(source);
   if (parent === source) return undefined;
-  const isInContextFolder = basename(parent) === contextFolderName(context) && contextSubfolderPattern.test(basename(source));
+  const isInContextFolder =
+    basename(parent) === contextFolderName(context) && contextSubfolderPattern.test(basename(source));
   return isInContextFolder ? join(parent, undoFolderName) : findUndoFolderNear(parent, context);
 }
 
-const contextSubfolderPattern = new RegExp(`^(${configFolder}|${undoFolderName}|\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ)$`);
+const contextSubfolderPattern = new RegExp(
+  `^(${configFolder}|${undoFolderName}|\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ)$`,
+);

@@ -2,7 +2,7 @@ import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { canonicalConsumerConfig, canonicalStreamConfig, isSameText } from '../../config/text/canonicalJson';
 import { parseConfiguration } from '../../config/text/parseConfiguration';
-import type { GoneFile } from '../../configurationResults';
+import type { GoneFile } from '../../results/configurationResults';
 import { inParallel } from '../../util/inParallel';
 import { withFileErrors } from '../../disk/fileError';
 import { sha256Of } from '../../disk/privateFile';

@@ -56,7 +56,12 @@ export async function renameFiles(
 }
 
 /** Returns the consumer's current file name component. A deleted consumer keeps its existing one. */
-async function findCurrentPart(folder: string, file: string, part: string, assigned: Map<string, string>): Promise<string> {
+async function findCurrentPart(
+  folder: string,
+  file: string,
+  part: string,
+  assigned: Map<string, string>,
+): Promise<string> {
   const consumer = await readEntityName(folder, file, 'consumer');
   return consumer !== undefined && isConsumerPart(part, consumer) ? (assigned.get(consumer) ?? part) : part;
 }

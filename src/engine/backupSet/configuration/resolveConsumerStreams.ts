@@ -57,9 +57,17 @@ function resolveStream(
   const { name: consumer, config } = parsed;
   const prefix = parsed.stream === undefined ? prefixOf(file, consumer, streams) : undefined;
   const stream = parsed.stream ?? (prefix === undefined ? streamOfUndoFile(file, consumer) : streams.get(prefix));
-  if (stream === undefined) return { problem: { file, ...at, error: missingStreamError(file, consumer, prefix, line) } };
+  if (stream === undefined)
+    return { problem: { file, ...at, error: missingStreamError(file, consumer, prefix, line) } };
   const isMisnamed = prefix !== undefined && !isConsumerPart(partAfter(prefix, file), consumer);
-  return { ...base, ...toWarnings(isMisnamed ? nameMismatchWarning(read) : undefined), kind: 'consumer', stream, consumer, config };
+  return {
+    ...base,
+    ...toWarnings(isMisnamed ? nameMismatchWarning(read) : undefined),
+    kind: 'consumer',
+    stream,
+    consumer,
+    config,
+  };
 }
 
 /**
@@ -91,7 +99,12 @@ function partAfter(prefix: string, file: string): string {
   return stem(file).slice(prefix.length + separator.length);
 }
 
-function missingStreamError(file: string, consumer: string, prefix: string | undefined, line?: number): ConfigurationError {
+function missingStreamError(
+  file: string,
+  consumer: string,
+  prefix: string | undefined,
+  line?: number,
+): ConfigurationError {
   const why =
     prefix === undefined
       ? `its folder has no stream file such as ${stem(file).split(separator)[0] ?? ''}.json`

@@ -177,7 +177,9 @@ function escapeName(name: string): string {
   return characters
     .map((character, index) => {
       const atEdge = (index === 0 && /[. ]/.test(character)) || (index === last && /[. ]/.test(character));
-      return unsafeCharacter.test(character) || atEdge || (reserved && index === 0) ? percentEncoded(character) : character;
+      return unsafeCharacter.test(character) || atEdge || (reserved && index === 0)
+        ? percentEncoded(character)
+        : character;
     })
     .join('');
 }

@@ -100,7 +100,10 @@ async function filesIn(set: string, visit?: (folder: string) => void): Promise<M
     const own = files.map((name) => `${folder}${name}`);
     if (depth === 0) return own;
     const names = [...folders, ...linkedFolders];
-    return [...own, ...(await inParallel(names, maxConcurrentFiles, (name) => list(`${folder}${name}/`, depth - 1))).flat()];
+    return [
+      ...own,
+      ...(await inParallel(names, maxConcurrentFiles, (name) => list(`${folder}${name}/`, depth - 1))).flat(),
+    ];
   };
   const paths = await list('', 2);
   const states = await inParallel(paths, maxConcurrentFiles, async (path) => {

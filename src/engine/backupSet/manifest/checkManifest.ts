@@ -1,7 +1,7 @@
 import { BackupError, type ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerPosition, ConsumerSnapshot, JsonObject } from '../../model';
 import { manifestKind, manifestVersion, type Manifest, type ManifestFile, type ManifestStream } from './manifest';
-import type { Compared } from '../../results';
+import type { Compared } from '../../results/runResults';
 import { JsonMember } from './jsonMember';
 
 /**

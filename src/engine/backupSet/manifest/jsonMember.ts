@@ -1,7 +1,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { findMisspelling } from '../../config/fields/fieldSpelling';
 import { withoutNull } from '../../config/fields/withoutNull';
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import { BackupError } from '../../errors';
 import type { JsonObject, JsonValue } from '../../model';
 import { describeInvalidName } from '../../util/existingName';

@@ -1,7 +1,7 @@
 import type { ErrorCode } from '../../errors';
 import type { ArchiveFormat, ConsumerSnapshot, JsonObject } from '../../model';
-import type { SafetyReason } from '../../recoveryResults';
-import type { ComparedArchive } from '../../results';
+import type { SafetyReason } from '../../results/recoveryResults';
+import type { ComparedArchive } from '../../results/runResults';
 
 /** Marker that distinguishes our manifest from any other `manifest.json`. */
 export const manifestKind = 'jetstream-backup-set';

@@ -28,9 +28,16 @@ export interface BackupJson {
  *
  * @throws BackupError `archiveDamaged` if the response has no config or state; `diskFull` or `fileAccess`.
  */
-export function writeBackupJson(folder: string, response: string | JsonObject | BackupJson, shouldFlush = true): WrittenFile {
+export function writeBackupJson(
+  folder: string,
+  response: string | JsonObject | BackupJson,
+  shouldFlush = true,
+): WrittenFile {
   const path = join(folder, backupJsonName);
-  const { config, state } = checked(typeof response === 'string' ? parseReplyJson(response) : response, "The server's reply");
+  const { config, state } = checked(
+    typeof response === 'string' ? parseReplyJson(response) : response,
+    "The server's reply",
+  );
   try {
     const text = `${stringifyJson({ config, state }, 2)}\n`;
     return { name: backupJsonName, ...writePrivateFileSync(path, text, shouldFlush) };

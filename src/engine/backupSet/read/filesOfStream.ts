@@ -1,7 +1,13 @@
 import { stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { inParallel } from '../../util/inParallel';
-import { archiveNames, backupJsonName, configFolder, isConfigurationName, streamNameOfStandaloneArchive } from '../layout/layout';
+import {
+  archiveNames,
+  backupJsonName,
+  configFolder,
+  isConfigurationName,
+  streamNameOfStandaloneArchive,
+} from '../layout/layout';
 import { listFolder } from '../layout/listFolder';
 import type { Manifest } from '../manifest/manifest';
 import { assignStreamNames, consumerFileName, streamFileName } from '../layout/names';

@@ -13,7 +13,14 @@ import {
   manifestName,
   undoFolderName,
 } from '../layout/layout';
-import { isEmptyFolder, isStreamFolder, listSubfolders, listFolderIfExists, type FolderListingResult, type FolderListing } from '../layout/listFolder';
+import {
+  isEmptyFolder,
+  isStreamFolder,
+  listSubfolders,
+  listFolderIfExists,
+  type FolderListingResult,
+  type FolderListing,
+} from '../layout/listFolder';
 import { realPathOf, resolveLinks, type FolderLink } from '../layout/resolveLinks';
 import { isAbandoned } from '../../disk/owner';
 import { readStreamFolder } from './readStreamFolder';
@@ -136,7 +143,8 @@ async function* search(
   else if (isStreamFolder(listing)) yield { kind: 'streamFolder', path };
   else if (isUndoFolder(listing)) yield { kind: 'undoFolder', path, saved: savedFolders(listing) };
   else {
-    if (listing.files.some(isConfigurationName)) yield { kind: 'configurationFolder', path, ...countConfigurations(listing) };
+    if (listing.files.some(isConfigurationName))
+      yield { kind: 'configurationFolder', path, ...countConfigurations(listing) };
     if (depth > 0) yield* searchBelow(listing, depth, options);
   }
 }

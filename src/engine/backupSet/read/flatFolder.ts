@@ -34,7 +34,9 @@ export async function readFlatFolder(listing: FolderListing): Promise<BackupSour
     readConfigurationFile(join(path, name)),
   );
   const lone = listing.files.filter((name) => streamNameOfStandaloneArchive(name) !== undefined);
-  const streams = await inParallel(lone, maxConcurrentFiles, (name) => describeStandaloneArchive(join(path, name), read));
+  const streams = await inParallel(lone, maxConcurrentFiles, (name) =>
+    describeStandaloneArchive(join(path, name), read),
+  );
   if (isStreamFolder(listing)) streams.push(await readStreamFolder(path, basename(path)));
   const all = markDuplicateStreams(streams);
   const held = new Set(all.map(({ name }) => name));

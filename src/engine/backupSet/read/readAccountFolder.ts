@@ -54,5 +54,7 @@ export function markDuplicateStreams(streams: SourceStream[]): SourceStream[] {
  * otherwise the folder.
  */
 function placeOf({ folder, archivePath }: SourceStream): string {
-  return archivePath !== undefined && streamNameOfStandaloneArchive(basename(archivePath)) !== undefined ? archivePath : folder;
+  return archivePath !== undefined && streamNameOfStandaloneArchive(basename(archivePath)) !== undefined
+    ? archivePath
+    : folder;
 }

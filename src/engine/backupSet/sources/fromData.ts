@@ -12,7 +12,10 @@ import { problemOf } from '../configuration/readConfigurationFile';
 import { ifExists } from '../../disk/readJson';
 
 /** Collects the configuration in a folder's `backup.json` and lists the archives that may contain more. */
-export async function readDataConfigurations(listing: FolderListing, named: readonly FoundConfiguration[]): Promise<CollectedConfigurations> {
+export async function readDataConfigurations(
+  listing: FolderListing,
+  named: readonly FoundConfiguration[],
+): Promise<CollectedConfigurations> {
   const collected: CollectedConfigurations = { found: [], problems: [], archives: [] };
   const stream = listing.hasBackupJson ? await addBackupJson(listing.path, collected) : undefined;
   for (const format of listing.archives) {

@@ -70,7 +70,9 @@ function filterManifest(manifest: Manifest, only: string | undefined): Manifest 
   return {
     ...manifest,
     streams: manifest.streams.filter(({ folder }) => folder === only),
-    files: manifest.files.filter(({ path }) => path.startsWith(`${dataFolder}/${only}/`) || belongsToStream(only, path)),
+    files: manifest.files.filter(
+      ({ path }) => path.startsWith(`${dataFolder}/${only}/`) || belongsToStream(only, path),
+    ),
   };
 }
 

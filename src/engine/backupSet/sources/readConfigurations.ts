@@ -40,7 +40,9 @@ export async function readConfigurations(source: string): Promise<ConfigurationS
 /** Reads a backup set, given its folder, its `config` or `data` folder, or a stream folder inside `data`. */
 async function readEnclosingSet(path: string): Promise<ConfigurationSource | undefined> {
   const [parent, name] = [dirname(path), basename(path)];
-  const whole = (await readSetSource(path)) ?? (name === configFolder || name === dataFolder ? await readSetSource(parent) : undefined);
+  const whole =
+    (await readSetSource(path)) ??
+    (name === configFolder || name === dataFolder ? await readSetSource(parent) : undefined);
   if (whole !== undefined) return whole;
   if (basename(parent) !== dataFolder) return undefined;
   const part = await tryReadSet(dirname(parent), name);

@@ -249,7 +249,9 @@ class SetWriter implements BackupSetWriter {
   private async flushAll(): Promise<void> {
     const written = [...[...this.configFiles.values()].flat().map(({ path }) => path), manifestName, '.gitignore'];
     await inParallel(written, maxConcurrentFlushes, (file) => flush(join(this.path, file), 'file'));
-    await inParallel([...this.dataFiles.keys()], maxConcurrentFlushes, (stream) => flush(this.streamPath(stream), 'folder'));
+    await inParallel([...this.dataFiles.keys()], maxConcurrentFlushes, (stream) =>
+      flush(this.streamPath(stream), 'folder'),
+    );
     await inParallel([...this.madeFolders], maxConcurrentFlushes, (folder) => flush(join(this.path, folder), 'folder'));
   }
 

@@ -1,4 +1,4 @@
-import type { ConfigurationKind, ComparedField, PlainValue } from '../../configurationResults';
+import type { ConfigurationKind, ComparedField, PlainValue } from '../../results/configurationResults';
 import type { Integer } from '../../model';
 import { formatBytes } from '../../util/formatBytes';
 import { formatDuration } from '../../util/formatDuration';
@@ -36,7 +36,9 @@ export function describeChange(kind: ConfigurationKind, { field, from, to }: Com
   const values = [from, to].map((value) => integersOf(value));
   const isInformative = values.some((integers) => integers.some((value) => describeField(kind, [field], value)));
   if (!isInformative) return undefined;
-  return values.map((integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set').join(' → ');
+  return values
+    .map((integers) => integers.map((value) => formatValue(value, meaning)).join(', ') || 'not set')
+    .join(' → ');
 }
 
 function meaningOf(kind: ConfigurationKind, path: string): Meaning | undefined {

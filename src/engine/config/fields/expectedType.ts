@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonValue } from '../../model';
 import type { FieldType } from './fieldTypes';
 import { fieldsOf } from './knownFields';
@@ -21,7 +21,11 @@ const names: Readonly<Record<JsonType, string>> = {
  * Returns the required type as text that follows "must be", or undefined if `value` has that type. Invalid values of
  * the correct type are left for the server to reject.
  */
-export function describeExpectedType(kind: ConfigurationKind, field: string, value: JsonValue | undefined): string | undefined {
+export function describeExpectedType(
+  kind: ConfigurationKind,
+  field: string,
+  value: JsonValue | undefined,
+): string | undefined {
   const fields = fieldsOf(kind);
   const known = Object.hasOwn(fields, field) ? fields[field] : undefined;
   // Go decodes null as the zero value of any type.

@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonObject, JsonValue } from '../../model';
 import { foldName } from '../../util/json/repeatedName';
 import { fieldsOf, memberFields } from './knownFields';

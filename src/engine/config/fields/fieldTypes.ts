@@ -124,7 +124,11 @@ function isBetween(value: JsonValue, min: bigint, max: bigint): boolean {
   return BigInt(value) >= min && BigInt(value) <= max;
 }
 
-function checkEnumValue(choice: Readonly<Record<string, number>>, value: JsonValue, version: string): string | undefined {
+function checkEnumValue(
+  choice: Readonly<Record<string, number>>,
+  value: JsonValue,
+  version: string,
+): string | undefined {
   const known = Object.keys(choice).filter((word) => isAtLeast(version, choice[word] ?? 0));
   if (typeof value === 'string' && known.includes(value)) return undefined;
   const since = typeof value === 'string' && Object.hasOwn(choice, value) ? choice[value] : undefined;

@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonValue } from '../../model';
 import { declaredFields } from './declaredFields';
 import { fieldMeanings } from './fieldMeanings';

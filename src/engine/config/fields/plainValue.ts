@@ -1,4 +1,4 @@
-import type { PlainValue } from '../../configurationResults';
+import type { PlainValue } from '../../results/configurationResults';
 import type { JsonValue } from '../../model';
 
 /** Converts a value for use in results. Integers beyond 2^53 become decimal strings, and undefined becomes null. */

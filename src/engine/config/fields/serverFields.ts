@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonObject, JsonValue, StreamConfig } from '../../model';
 import { isAtLeast, minorOf } from '../../util/serverVersion';
 import { serversRead } from './declaredFields';
@@ -84,7 +84,10 @@ export function splitUnknownFields<T extends JsonObject>(
  * Removes the fields that the server does not support. Servers 2.12 and later reject such a request, and older ones
  * silently drop the field. Also returns the removed non-default fields, so that they can be reported to the user.
  */
-export function dropUnsupportedFields(config: StreamConfig, version: string): { config: StreamConfig; dropped: string[] } {
+export function dropUnsupportedFields(
+  config: StreamConfig,
+  version: string,
+): { config: StreamConfig; dropped: string[] } {
   const { config: kept, unknown } = splitUnknownFields('stream', config, version);
   return {
     config: omitPaths(

@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import type { JsonObject, JsonValue } from '../../model';
 import { isObject } from '../../util/isObject';
 import { checkFieldType, type Field } from './fieldTypes';
@@ -14,7 +14,11 @@ const enumValuePattern = /^[a-z][a-z0-9_]*$/;
  *
  * @param allowUnknownEnums Whether to accept unknown enum values, which a newer server may have written.
  */
-export function findUnreadableValue(kind: ConfigurationKind, config: JsonObject, allowUnknownEnums: boolean): string | undefined {
+export function findUnreadableValue(
+  kind: ConfigurationKind,
+  config: JsonObject,
+  allowUnknownEnums: boolean,
+): string | undefined {
   return findUnreadableMember(config, fieldsOf(kind), allowUnknownEnums);
 }
 
@@ -26,7 +30,8 @@ function findUnreadableMember(
   for (const [name, value] of Object.entries(object)) {
     const field = Object.hasOwn(fields, name) ? fields[name] : undefined;
     if (field === undefined) continue;
-    const mayBeNew = allowUnknownEnums && typeof field.type === 'object' && typeof value === 'string' && enumValuePattern.test(value);
+    const mayBeNew =
+      allowUnknownEnums && typeof field.type === 'object' && typeof value === 'string' && enumValuePattern.test(value);
     if (!mayBeNew && checkFieldType(field.type, value, newestKnownVersion) !== undefined) return name;
     const below = findUnreadableNested(name, value, allowUnknownEnums);
     if (below !== undefined) return `${name}.${below}`;
@@ -34,7 +39,11 @@ function findUnreadableMember(
   return undefined;
 }
 
-function findUnreadableNested(name: string, value: JsonValue | undefined, allowUnknownEnums: boolean): string | undefined {
+function findUnreadableNested(
+  name: string,
+  value: JsonValue | undefined,
+  allowUnknownEnums: boolean,
+): string | undefined {
   const members = Object.hasOwn(memberFields, name) ? memberFields[name] : undefined;
   if (members === undefined) return undefined;
   for (const each of Array.isArray(value) ? value : [value]) {

@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../configurationResults';
+import type { ConfigurationKind } from '../../results/configurationResults';
 import { stringifyJson } from '../../util/json/losslessJson';
 import type { Field, FieldType } from '../fields/fieldTypes';
 import { structFields } from '../fields/knownFields';

@@ -5,7 +5,8 @@ import { parseJsonText, type JsonText } from './jsonText';
 import { isObject } from '../../util/isObject';
 
 /** The contents of an envelope. A consumer envelope also names its stream. */
-export type EnvelopeContents = { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
+export type EnvelopeContents =
+  { kind: 'stream'; config: JsonObject } | { kind: 'consumer'; stream: string; config: JsonObject };
 
 /** Returns whether a JSON object is the envelope that `nats backup` wrote around each configuration until 2022. */
 export function isEnvelope({ type, configuration }: JsonObject): boolean {

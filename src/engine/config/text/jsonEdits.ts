@@ -14,7 +14,12 @@ import { isObject } from '../../util/isObject';
  * @param path Property names and array indexes.
  * @param order Determines where a new property is inserted.
  */
-export function copyMemberIntoText(text: string, path: readonly (string | number)[], from: JsonObject, order: Shape): string {
+export function copyMemberIntoText(
+  text: string,
+  path: readonly (string | number)[],
+  from: JsonObject,
+  order: Shape,
+): string {
   const root = parseTree(text);
   if (root?.type !== 'object') return text;
   const edit = new Edit(text, detectJsonStyle(text, root));

@@ -63,7 +63,13 @@ export function renderJson(value: JsonValue, indent: string, style: JsonStyle, i
 }
 
 /** Joins rendered elements or properties and encloses them in brackets or braces. */
-export function encloseInBrackets(items: string[], list: boolean, indent: string, style: JsonStyle, inline: boolean): string {
+export function encloseInBrackets(
+  items: string[],
+  list: boolean,
+  indent: string,
+  style: JsonStyle,
+  inline: boolean,
+): string {
   const [open, close] = list ? ['[', ']'] : ['{', '}'];
   if (items.length === 0) return open + close;
   if (inline) {

@@ -1,4 +1,4 @@
-import type { ConfigurationKind, FieldChange, Verdict } from '../../configurationResults';
+import type { ConfigurationKind, FieldChange, Verdict } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
 import { isAtLeast, minorOf } from '../../util/serverVersion';
 import { accountCreateRules, accountRules, tierNote } from './server/accountRules';
@@ -12,7 +12,13 @@ import { omittedListsNote } from './omittedLists';
 import { normalForm } from './server/normalForm';
 import { isOneWay } from './server/updateRows';
 import { plainValue } from '../fields/plainValue';
-import { isNewerThanTable, newestKnownVersion, splitUnknownFields, omitPaths, type UnknownField } from '../fields/serverFields';
+import {
+  isNewerThanTable,
+  newestKnownVersion,
+  splitUnknownFields,
+  omitPaths,
+  type UnknownField,
+} from '../fields/serverFields';
 import { valueAt } from '../fields/valueAt';
 import { withConsumerDefaults, predictStoredConsumer } from './consumers/storedConsumer';
 import { withStreamDefaults, predictStoredStream, type StoredConfiguration } from './streams/storedStream';
@@ -33,7 +39,11 @@ export function evaluateStreamUpdate(live: StreamConfig, wanted: StreamConfig, s
  * Predicts how the server handles each changed field of an existing consumer if `wanted` is sent as its complete
  * configuration.
  */
-export function evaluateConsumerUpdate(live: ConsumerConfig, wanted: ConsumerConfig, server: RuleContext): FieldChange[] {
+export function evaluateConsumerUpdate(
+  live: ConsumerConfig,
+  wanted: ConsumerConfig,
+  server: RuleContext,
+): FieldChange[] {
   return evaluate('consumer', live, wanted, server);
 }
 
@@ -90,7 +100,11 @@ function evaluate(
   wanted: JsonObject,
   server: RuleContext,
 ): FieldChange[] {
-  const { config, unknown } = splitUnknownFields(kind, configurationToSend(kind, wanted, server.version), server.version);
+  const { config, unknown } = splitUnknownFields(
+    kind,
+    configurationToSend(kind, wanted, server.version),
+    server.version,
+  );
   const known = omitPaths(
     config,
     unknown.map(({ field }) => field),
@@ -102,7 +116,8 @@ function evaluate(
     known,
     wrong.flatMap(({ fields }) => fields),
   );
-  const stored = kind === 'stream' ? predictStoredStream(readable, server, isCreate) : predictStoredConsumer(readable, live, server);
+  const stored =
+    kind === 'stream' ? predictStoredStream(readable, server, isCreate) : predictStoredConsumer(readable, live, server);
   const requested = [
     ...changesOf(before, stored, readable, kind, isCreate, server),
     ...wrong.map(({ fields: [field = ''] }) =>
@@ -190,7 +205,8 @@ function changesOf(
   const overrides = new Map(stored.overrides.map(({ field, reason }) => [field, reason]));
   const changes = differencesOf(before, stored.config).map((difference): FieldChange => {
     const { field, from } = difference;
-    const note = noteOf(kind, difference, isCreate, server) ?? (isCreate ? undefined : omittedListsNote(field, from, sent));
+    const note =
+      noteOf(kind, difference, isCreate, server) ?? (isCreate ? undefined : omittedListsNote(field, from, sent));
     const reason = overrides.get(field) ?? note;
     return { ...applies(difference), ...(reason === undefined ? {} : { reason }) };
   });
@@ -199,7 +215,13 @@ function changesOf(
     const overridden =
       Object.hasOwn(sent, field) && differencesOf({ [field]: stored.config[field] }, { [field]: requested[field] });
     if (!overridden || overridden.length === 0 || changes.some((change) => change.field === field)) continue;
-    changes.push({ field, from: plainValue(before[field]), to: plainValue(requested[field]), verdict: 'ignored', reason });
+    changes.push({
+      field,
+      from: plainValue(before[field]),
+      to: plainValue(requested[field]),
+      verdict: 'ignored',
+      reason,
+    });
   }
   return changes;
 }

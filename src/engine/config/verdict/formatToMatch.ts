@@ -1,4 +1,4 @@
-import type { ConfigurationKind, FieldChange } from '../../configurationResults';
+import type { ConfigurationKind, FieldChange } from '../../results/configurationResults';
 import type { ConsumerConfig, JsonObject, JsonValue, StreamConfig } from '../../model';
 import { parseJson } from '../../util/json/losslessJson';
 import { AccountStreams } from './server/accountStreams';

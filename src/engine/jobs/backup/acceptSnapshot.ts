@@ -3,7 +3,7 @@ import { encodeArchiveSample } from '../../catalog/streamSample';
 import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import { canonicalStreamConfig } from '../../config/text/canonicalJson';
 import type { ArchiveSummary, StreamInfo } from '../../model';
-import type { ComparedArchive, StreamBackupResult } from '../../results';
+import type { ComparedArchive, StreamBackupResult } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
 import { notRestorableField } from '../run/notRestorable';
 import type { ServerWatch } from '../run/serverWatch';

@@ -4,7 +4,7 @@ import { BackupError, isCancelled, messageOf, toBackupError } from '../../errors
 import type { StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
-import type { BackupResult } from '../../results';
+import type { BackupResult } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
 import { checkStreamNames } from '../../util/existingName';
 import { endSoonAfterAbort, throwIfAborted, untilAborted } from '../../util/abort';
@@ -158,7 +158,12 @@ async function backUpInto(set: BackupSetWriter, run: BackupRun): Promise<StreamB
  * Reports what a snapshot blocks on this server version, and warns if the disk may be too small. Runs before any
  * transfer.
  */
-async function reportPreflight(api: JetStreamApi, streams: StreamInfo[], request: BackupRequest, emit: Emit): Promise<void> {
+async function reportPreflight(
+  api: JetStreamApi,
+  streams: StreamInfo[],
+  request: BackupRequest,
+  emit: Emit,
+): Promise<void> {
   emit({ kind: 'message', level: 'info', text: `nats-server ${api.rules.version}: ${api.rules.snapshotHoldsBack}` });
   const bytes = streams.reduce((sum, stream) => sum + stream.state.bytes, 0);
   const free = await freeBytes(request.backupFolder).catch((error: unknown) => {
@@ -195,7 +200,9 @@ async function finish(
   { request, api, startedAt, unsure, signal }: BackupRun,
   backups: StreamBackup[],
 ): Promise<string | undefined> {
-  const hasSavedStream = backups.some(({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly');
+  const hasSavedStream = backups.some(
+    ({ result }) => result.outcome === 'backedUp' || result.outcome === 'configurationOnly',
+  );
   if (!hasSavedStream || (signal.aborted && !request.keepPartial)) {
     await set.discard();
     return undefined;

@@ -1,6 +1,6 @@
 import { isCancelled, toPlainError, type PlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { AccountBackup, BackupResult } from '../../results';
+import type { AccountBackup, BackupResult } from '../../results/runResults';
 import { forwardRunEvents, type InterimRunEvent } from '../run/forwardRunEvents';
 import { runEvents } from '../run/runEvents';
 import { backup } from './backup';

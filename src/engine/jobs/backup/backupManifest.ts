@@ -1,7 +1,7 @@
 import type { ManifestContent } from '../../backupSet/write/writeSet';
 import type { ArchiveSummary, ConsumerInfo, ConsumerSnapshot, JsonObject, StreamInfo } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { StreamBackupResult } from '../../results';
+import type { StreamBackupResult } from '../../results/runResults';
 import type { BackupRequest } from './backupRequest';
 
 /** One stream of a run: its result and the additional data for the manifest. */

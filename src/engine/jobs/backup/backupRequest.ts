@@ -1,5 +1,5 @@
 import type { ConnectionSettings } from '../../model';
-import type { SafetyReason } from '../../recoveryResults';
+import type { SafetyReason } from '../../results/recoveryResults';
 
 export interface BackupRequest {
   settings: ConnectionSettings;

@@ -7,7 +7,7 @@ import { isImported } from '../../nats/api/importedApi';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { missingExportsError } from '../../nats/stream/missingExports';
 import type { RunEvent, TransferProgress } from '../../progress';
-import type { BackupResult } from '../../results';
+import type { BackupResult } from '../../results/runResults';
 import { untilAborted } from '../../util/abort';
 import { Semaphore } from '../../util/semaphore';
 import { inParallel } from '../../util/inParallel';
@@ -63,7 +63,10 @@ export class BackupScheduler {
   private readonly big: Semaphore;
   /** Limit for small streams. It is twice the transfer limit, so that some are compared while others are received. */
   private readonly small = new Semaphore(2 * maxSmallTransfersPerWorker);
-  private readonly inFlightLimiter = new InFlightLimiter({ streams: maxSmallTransfersPerWorker, bytes: maxInFlightBytes });
+  private readonly inFlightLimiter = new InFlightLimiter({
+    streams: maxSmallTransfersPerWorker,
+    bytes: maxInFlightBytes,
+  });
   /** Streams whose files are written but not yet flushed. */
   private readonly unflushed = new Map<string, ListedStream>();
   /** Yields to the event loop. After cancellation, thousands of streams can finish in a row without any I/O. */
@@ -82,7 +85,17 @@ export class BackupScheduler {
     this.big = new Semaphore(request.parallel);
     const { settings, consumers: withConsumers } = request;
     const log: AcceptContext['log'] = (level, text) => emit({ kind: 'message', level, text });
-    this.context = { set, server, api, pool, settings, withConsumers, tails: new Semaphore(maxConcurrentTails), log, signal };
+    this.context = {
+      set,
+      server,
+      api,
+      pool,
+      settings,
+      withConsumers,
+      tails: new Semaphore(maxConcurrentTails),
+      log,
+      signal,
+    };
   }
 
   /**
@@ -130,7 +143,8 @@ export class BackupScheduler {
       // After cancellation, leave the cleanup to the set. Otherwise an unresponsive disk would be accessed once per
       // stream.
       if (error.code !== 'cancelled') await this.set.discardStream(name);
-      if (this.mayRejectSnapshot(backup) && error.serverCode === serverCodes.snapshotFailed) return this.memoryOnly(backup);
+      if (this.mayRejectSnapshot(backup) && error.serverCode === serverCodes.snapshotFailed)
+        return this.memoryOnly(backup);
       return this.failed(backup, error);
     }
   }

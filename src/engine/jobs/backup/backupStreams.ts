@@ -3,7 +3,7 @@ import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
 import { toBackupError, toPlainError, type BackupError } from '../../errors';
 import type { ConsumerConfig, ConsumerSnapshot, StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { StreamBackupResult } from '../../results';
+import type { StreamBackupResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import type { StreamBackup } from './backupManifest';

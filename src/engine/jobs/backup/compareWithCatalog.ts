@@ -1,7 +1,7 @@
 import type { Catalog } from '../../catalog/catalog';
 import { readCatalog } from '../../catalog/catalogReader';
 import { recordObservations } from '../../catalog/recordObservations';
-import type { BackupResult, FoundReset } from '../../results';
+import type { BackupResult, FoundReset } from '../../results/runResults';
 import type { BackupRequest } from './backupRequest';
 
 type Findings = Pick<BackupResult, 'resets' | 'missingStreams'>;

@@ -2,7 +2,7 @@ import { messageOf } from '../../errors';
 import type { ArchiveSummary, StreamConfig, StreamInfo, StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { toStreamState } from '../../nats/api/replies';
-import type { ComparedArchive } from '../../results';
+import type { ComparedArchive } from '../../results/runResults';
 import type { BackupTaskResult } from '../../transfer/threads/transferTasks';
 import { hasLostLastSequence, countRemovedMessages } from '../run/announcedState';
 import type { ServerWatch } from '../run/serverWatch';

@@ -1,4 +1,4 @@
-import type { StreamBackupResult } from '../../results';
+import type { StreamBackupResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { groupDigits } from '../../util/groupDigits';
 

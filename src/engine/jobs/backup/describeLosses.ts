@@ -1,4 +1,4 @@
-import type { BackupResult } from '../../results';
+import type { BackupResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { joinNames } from '../../util/joinNames';
 

@@ -1,7 +1,7 @@
 import { changesBetween } from '../../config/verdict/formatToMatch';
 import { withoutUnknownInCluster } from '../../config/verdict/evaluateConfiguration';
 import { saveConfigurations } from '../../backupSet/configuration/saveConfigurations';
-import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../configurationResults';
+import type { AppliedChange, FailedChange, RestoreConfigurationResult } from '../../results/configurationResults';
 import { isPaused } from '../../config/names/pausedSubject';
 import { BackupError, isCancelled, toBackupError, toPlainError } from '../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../model';
@@ -171,7 +171,10 @@ function rejectionError(item: PlannedConfiguration): BackupError {
  * Collects the configurations to save for undo. A consumer is saved with its stream, because the stream's file
  * identifies the consumer's stream.
  */
-function collectUndoConfigurations(items: PlannedConfiguration[]): { streams: StreamConfig[]; consumers: Map<string, ConsumerConfig[]> } {
+function collectUndoConfigurations(items: PlannedConfiguration[]): {
+  streams: StreamConfig[];
+  consumers: Map<string, ConsumerConfig[]>;
+} {
   const streams = new Map<string, StreamConfig>();
   const consumers = new Map<string, ConsumerConfig[]>();
   for (const { change, live, liveStream } of items) {

@@ -1,17 +1,21 @@
 import { dirname, join } from 'node:path';
 import { ConfigurationFiles, updateConfigurationFile } from '../../backupSet/configuration/configurationFolder';
 import { renameFiles } from '../../backupSet/configuration/renameFiles';
-import { findOrphanedConfigurations, removeConfirmedOrphans, type LiveNames } from '../../backupSet/configuration/orphanedConfigurations';
+import {
+  findOrphanedConfigurations,
+  removeConfirmedOrphans,
+  type LiveNames,
+} from '../../backupSet/configuration/orphanedConfigurations';
 import { ReplacedFiles } from '../../backupSet/configuration/replacedFiles';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { undoFolderName } from '../../backupSet/layout/layout';
 import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
-import type { BackupConfigurationResult, GoneFile } from '../../configurationResults';
+import type { BackupConfigurationResult, GoneFile } from '../../results/configurationResults';
 import { isBackupError, toBackupError, toPlainError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import type { RunEvent } from '../../progress';
-import type { StreamBackupResult } from '../../results';
+import type { StreamBackupResult } from '../../results/runResults';
 import { checkStreamNames } from '../../util/existingName';
 import { inParallel } from '../../util/inParallel';
 import { throwIfAborted } from '../../util/abort';

@@ -1,5 +1,5 @@
 import type { OrphanedConfiguration } from '../../backupSet/configuration/orphanedConfigurations';
-import type { BackupConfigurationResult } from '../../configurationResults';
+import type { BackupConfigurationResult } from '../../results/configurationResults';
 import { toBackupError, toPlainError } from '../../errors';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { inParallel } from '../../util/inParallel';
@@ -18,8 +18,13 @@ export interface GoneConfirmation {
  * entries while others are deleted, and a cluster can report an outdated consumer count, so absence from a listing is
  * not enough to remove a file that the caller has not reviewed.
  */
-export async function confirmGone(api: JetStreamApi, files: readonly OrphanedConfiguration[]): Promise<GoneConfirmation> {
-  const outcomes = await inParallel(files, maxConcurrentApiRequests, (file) => isMissing(api, file).catch(toBackupError));
+export async function confirmGone(
+  api: JetStreamApi,
+  files: readonly OrphanedConfiguration[],
+): Promise<GoneConfirmation> {
+  const outcomes = await inParallel(files, maxConcurrentApiRequests, (file) =>
+    isMissing(api, file).catch(toBackupError),
+  );
   const confirmation: GoneConfirmation = { confirmed: [], existing: new Set(), failed: [] };
   for (const [index, file] of files.entries()) {
     const { stream, consumer } = file;

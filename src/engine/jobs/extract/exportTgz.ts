@@ -3,7 +3,7 @@ import { archiveFileName } from '../../backupSet/layout/names';
 import { assertOutsideSets } from '../../backupSet/manifest/assertOutsideSets';
 import { createPrivateFolder } from '../../disk/privateFile';
 import type { RunEvent } from '../../progress';
-import type { ExportTgzResult } from '../../results';
+import type { ExportTgzResult } from '../../results/runResults';
 import { runEvents } from '../run/runEvents';
 import type { ExportTgzRequest } from './extractRequest';
 import { extractStreams } from './extractStreams';

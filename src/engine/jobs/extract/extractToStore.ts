@@ -5,7 +5,7 @@ import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamConfig } from '../../model';
 import { minServerVersionForIndex } from '../../nats/api/serverRules';
 import type { RunEvent } from '../../progress';
-import type { ExtractToStoreResult } from '../../results';
+import type { ExtractToStoreResult } from '../../results/runResults';
 import { assertStopped } from '../../serverStore/assertStopped';
 import { findStore, type StoreOwner } from '../../serverStore/findStore';
 import { readAccount } from '../../serverStore/readAccount';

@@ -8,8 +8,8 @@ import { minServerVersionForIndex, serverRules } from '../../nats/api/serverRule
 import { withOverrides } from '../configuration/plan/overrides';
 import { checkArchive, checkIndex } from '../restore/checks/archiveChecks';
 import { removalWarnings } from '../restore/checks/limitRemovals';
-import { resumeAfterSequence } from '../restore/recreateConsumers';
-import type { ReadableSource } from '../restore/restorePlan';
+import { resumeAfterSequence } from '../restore/upload/recreateConsumers';
+import type { ReadableSource } from '../restore/plan/restorePlan';
 import { describeOddMessages } from '../verify/compareArchive';
 import type { ExtractRequest } from './extractRequest';
 import { countOf } from '../../util/countOf';

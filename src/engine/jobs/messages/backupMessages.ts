@@ -1,7 +1,7 @@
 import { inspectSource } from '../../backupSet/read/inspectSource';
 import { fileStamp } from '../../disk/fileStamp';
 import { BackupError } from '../../errors';
-import type { MessageQuery } from '../../messageResults';
+import type { MessageQuery } from '../../results/messageResults';
 import type { RunEvent, TransferProgress } from '../../progress';
 import type { MessagesTask, MessagesTaskResult, VerifyTask } from '../../transfer/threads/transferTasks';
 import { WorkerPool } from '../../transfer/threads/workerPool';

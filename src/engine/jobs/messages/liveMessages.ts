@@ -1,4 +1,4 @@
-import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from '../../messageResults';
+import { shownOfBody, type MessagePage, type MessageQuery, type StoredMessage } from '../../results/messageResults';
 import type { StreamState } from '../../model';
 import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { nextMessage } from '../../nats/api/storedMessages';

@@ -1,7 +1,7 @@
 import { toBackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { ScaleReplicasResult } from '../../peerResults';
+import type { ScaleReplicasResult } from '../../results/peerResults';
 import type { RunEvent } from '../../progress';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';
@@ -25,7 +25,10 @@ export function awaitReplicas(
       const outcomes = await pollReplicas(api, watch, { names: streams }, emit, signal);
       return { streams: outcomes, seconds: seconds() };
     } catch (error) {
-      return { streams: streams.map((name) => uncheckedReplicaOutcome(name, toBackupError(error))), seconds: seconds() };
+      return {
+        streams: streams.map((name) => uncheckedReplicaOutcome(name, toBackupError(error))),
+        seconds: seconds(),
+      };
     } finally {
       await watch?.close();
     }

@@ -1,7 +1,7 @@
 import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
-import type { ServerRemovalPlan, StreamAtStake } from '../../peerResults';
-import type { RecoveryReport, StreamRecovery } from '../../recoveryResults';
+import type { ServerRemovalPlan, StreamAtStake } from '../../results/peerResults';
+import type { RecoveryReport, StreamRecovery } from '../../results/recoveryResults';
 import { isOffline, quorumOf } from '../recovery/conditions';
 
 export interface ServerRemoval {

@@ -1,7 +1,7 @@
 import { BackupError, isBackupError } from '../../errors';
 import type { ConnectionSettings } from '../../model';
-import type { ServerRemovalPlan } from '../../peerResults';
-import type { RecoveryReport } from '../../recoveryResults';
+import type { ServerRemovalPlan } from '../../results/peerResults';
+import type { RecoveryReport } from '../../results/recoveryResults';
 import { assessRecovery } from '../recovery/assessRecovery';
 import type { RecoveryRequest } from '../recovery/recoveryRequest';
 import { forwardRunEvents } from '../run/forwardRunEvents';

@@ -1,6 +1,6 @@
 import { BackupError } from '../../errors';
 import { serverRules } from '../../nats/api/serverRules';
-import type { RecoveryReport, StreamRecovery } from '../../recoveryResults';
+import type { RecoveryReport, StreamRecovery } from '../../results/recoveryResults';
 import { isOffline, namesOf } from '../recovery/conditions';
 
 /** The planned removal of a peer from one stream, or the error that prevents it. */
@@ -69,7 +69,8 @@ function findRemovalError(
   const { freeServer } = conditions;
   if (freeServer.state === 'met') return undefined;
   const instead = `Add a server to the cluster, or reduce the stream's replica count.`;
-  if (freeServer.state === 'notMet') return createRejection(`no other server can replace it. ${freeServer.seen} ${instead}`);
+  if (freeServer.state === 'notMet')
+    return createRejection(`no other server can replace it. ${freeServer.seen} ${instead}`);
   // Up to 2.14, a removal that fails because no replacement server is available still drops the replica.
   if (force || serverRules(serverVersion).refusedRemovalKeepsPeer) return undefined;
   const loses = 'If none is available, the stream loses this replica permanently.';

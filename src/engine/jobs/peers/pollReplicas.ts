@@ -2,9 +2,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { toBackupError, type BackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
-import type { ReplicaOutcome } from '../../peerResults';
+import type { ReplicaOutcome } from '../../results/peerResults';
 import type { RunProgress } from '../../progress';
-import type { RecoveryPeer } from '../../recoveryResults';
+import type { RecoveryPeer } from '../../results/recoveryResults';
 import { inParallel } from '../../util/inParallel';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { namesOf } from '../recovery/conditions';
@@ -98,7 +98,10 @@ export function uncheckedReplicaOutcome(name: string, failure?: BackupError): Re
 async function readStreams(api: JetStreamApi, names: readonly string[]): Promise<[string, StreamInfo | undefined][]> {
   if (names.length <= maxIndividualRequests) {
     const ignoreError = () => undefined;
-    return await inParallel(names, maxConcurrentApiRequests, async (name) => [name, await api.findStream(name).catch(ignoreError)]);
+    return await inParallel(names, maxConcurrentApiRequests, async (name) => [
+      name,
+      await api.findStream(name).catch(ignoreError),
+    ]);
   }
   const listed = new Map((await api.listStreams()).streams.map((info) => [info.config.name, info]));
   return names.map((name) => [name, listed.get(name)]);

@@ -5,7 +5,7 @@ import { removeStreamPeer } from '../../nats/api/clusterRequests';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
-import type { RemovePeerResult, ReplicaOutcome } from '../../peerResults';
+import type { RemovePeerResult, ReplicaOutcome } from '../../results/peerResults';
 import type { RunEvent } from '../../progress';
 import { queryReplica } from '../recovery/allStreams';
 import { serverNameOf } from '../recovery/seenServers';
@@ -91,7 +91,11 @@ async function assertAsPlanned(api: JetStreamApi, planned: StreamRemoval, peer: 
   const { leader, replicas = [] } = info.cluster ?? {};
   // Only a leader knows whether the other replicas are online.
   if (leader === undefined) return;
-  if (leader !== peer && !replicas.some((replica) => serverNameOf(replica) === peer && isRecentlyActiveReplica(replica))) return;
+  if (
+    leader !== peer &&
+    !replicas.some((replica) => serverNameOf(replica) === peer && isRecentlyActiveReplica(replica))
+  )
+    return;
   const text = `${peer} is back online and was not removed from stream ${stream}. Run the recovery assessment again.`;
   throw new BackupError('changedMeanwhile', text);
 }

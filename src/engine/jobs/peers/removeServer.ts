@@ -5,7 +5,7 @@ import { readServers, type ServerReport } from '../../nats/api/serverReports';
 import { isRecentlyActiveReplica } from '../../nats/api/replicaActivity';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import type { RemovePeerResult, ReplicaOutcome, ServerRemovalPlan } from '../../peerResults';
+import type { RemovePeerResult, ReplicaOutcome, ServerRemovalPlan } from '../../results/peerResults';
 import type { RunEvent } from '../../progress';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';

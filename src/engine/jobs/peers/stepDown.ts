@@ -7,7 +7,7 @@ import { serverRules } from '../../nats/api/serverRules';
 import { readServers, type ServerReport } from '../../nats/api/serverReports';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
-import type { StepDownResult } from '../../peerResults';
+import type { StepDownResult } from '../../results/peerResults';
 import { groupsOf, nameOfGroup } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';

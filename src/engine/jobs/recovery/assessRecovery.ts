@@ -9,7 +9,7 @@ import type {
   RecoveryReport,
   SavedStream,
   VerifiedBackup,
-} from '../../recoveryResults';
+} from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/abort';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { runEvents } from '../run/runEvents';
@@ -52,7 +52,9 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
     systemRequest = querySystemAccount(api, request.systemSettings, signal);
     const [listing, system] = await Promise.all([listingOf(api), systemRequest]);
     throwIfAborted(signal, 'The assessment');
-    const names = new Set(listing === undefined ? backups.keys() : assignedStreamsOf(listing).map(({ config }) => config.name));
+    const names = new Set(
+      listing === undefined ? backups.keys() : assignedStreamsOf(listing).map(({ config }) => config.name),
+    );
     const { account } = system;
     const ownOf = (reports: readonly ServerReport[]) => ownGroup(reports, system, names);
     const groups = ownOf(system.reports);
@@ -89,7 +91,11 @@ async function assess(request: RecoveryRequest, signal: AbortSignal): Promise<Re
       ...(clustered ? { quorumOfMeta: meta ?? { held: listing !== undefined } } : {}),
       servers: servers.list(),
       allServers: own.length > 0,
-      notKnown: [...system.notKnown, ...describeOmissions(listing, listed.notQueried, isAnonymous), ...leftByRestores.notKnown],
+      notKnown: [
+        ...system.notKnown,
+        ...describeOmissions(listing, listed.notQueried, isAnonymous),
+        ...leftByRestores.notKnown,
+      ],
       ...(gone.length === 0 ? {} : { onlyInBackups: gone }),
     };
     const keptOffline = listing?.keptOffline ?? {};
@@ -148,7 +154,11 @@ function onlyInBackups(
   return gone.map(([name, lastVerifiedBackup]) => ({ name, lastVerifiedBackup }));
 }
 
-function describeOmissions(listing: StreamListing | undefined, notAsked: readonly string[], isAnonymous: boolean): string[] {
+function describeOmissions(
+  listing: StreamListing | undefined,
+  notAsked: readonly string[],
+  isAnonymous: boolean,
+): string[] {
   const unsure =
     'A stream may be missing from this report, because streams were created or deleted during the listing.';
   const many =

@@ -3,7 +3,12 @@ import type { ConnectionSettings, StreamInfo } from '../../model';
 import { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { assertWritable } from '../../nats/connection/readOnly';
 import type { RunEvent } from '../../progress';
-import type { CleanedUpStream, CleanUpRestoreResult, FailedRestore, LeftByRestore } from '../../recoveryResults';
+import type {
+  CleanedUpStream,
+  CleanUpRestoreResult,
+  FailedRestore,
+  LeftByRestore,
+} from '../../results/recoveryResults';
 import { throwIfAborted } from '../../util/abort';
 import { runEvents } from '../run/runEvents';
 import { ServerWatch } from '../run/serverWatch';

@@ -5,7 +5,7 @@ import type {
   RecoveryPicture,
   RecoveryServer,
   SeenStream,
-} from '../../recoveryResults';
+} from '../../results/recoveryResults';
 import { joinNames } from '../../util/joinNames';
 import { countOf } from '../../util/countOf';
 

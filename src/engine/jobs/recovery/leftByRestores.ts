@@ -5,7 +5,7 @@ import { mayBeLeftByRestore } from '../../nats/api/replicaProblem';
 import type { ServerReport } from '../../nats/api/serverReports';
 import { isUnresponsiveReplica } from '../../nats/api/replicaActivity';
 import { listenForRestores } from '../../nats/stream/restoreMonitor';
-import type { FailedRestore, LeftByRestore } from '../../recoveryResults';
+import type { FailedRestore, LeftByRestore } from '../../results/recoveryResults';
 import { untilAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { queryReplica } from './allStreams';
@@ -132,7 +132,11 @@ function isAlone({ cluster }: StreamInfo): boolean {
  * Classifies a stream that never held a message as a leftover if a known failed restore created it, or if it lacks a
  * replica on an online server.
  */
-function classifyEmptyStream(info: StreamInfo, servers: SeenServers, restore?: FailedRestore): LeftByRestore | undefined {
+function classifyEmptyStream(
+  info: StreamInfo,
+  servers: SeenServers,
+  restore?: FailedRestore,
+): LeftByRestore | undefined {
   const { created, state, cluster } = info;
   if (state.lastSeq > 0n || state.consumerCount > 0) return undefined;
   if (restore !== undefined && isCreatedBy(restore, created)) return { kind: 'empty', created, restore };

@@ -1,5 +1,5 @@
 import type { ServerReport } from '../../nats/api/serverReports';
-import type { MetaQuorum } from '../../recoveryResults';
+import type { MetaQuorum } from '../../results/recoveryResults';
 import { isOffline, quorumOf } from './conditions';
 import type { SeenServers } from './seenServers';
 

@@ -1,5 +1,5 @@
 import { serverRules } from '../../nats/api/serverRules';
-import type { GuidedStep, RecoveryReport, SeenMirror, StreamRecovery } from '../../recoveryResults';
+import type { GuidedStep, RecoveryReport, SeenMirror, StreamRecovery } from '../../results/recoveryResults';
 import { isOffline } from './conditions';
 import { isFullMirror } from './seenStreams';
 import { countOf } from '../../util/countOf';

@@ -1,5 +1,5 @@
 import type { ConnectionSettings } from '../../model';
-import type { FailedRestore, VerifiedBackup } from '../../recoveryResults';
+import type { FailedRestore, VerifiedBackup } from '../../results/recoveryResults';
 
 export interface RecoveryRequest {
   settings: ConnectionSettings;

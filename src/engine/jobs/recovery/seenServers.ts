@@ -1,7 +1,7 @@
 import type { ClusterInfo, ReplicaInfo, StreamInfo } from '../../model';
 import type { ServerReport } from '../../nats/api/serverReports';
 import { isUnresponsiveReplica } from '../../nats/api/replicaActivity';
-import type { RecoveryPeer, RecoveryServer } from '../../recoveryResults';
+import type { RecoveryPeer, RecoveryServer } from '../../results/recoveryResults';
 
 const unknownName = /^Server name unknown at this time \(peerID: (\w+)\)$/;
 
@@ -55,7 +55,8 @@ export class SeenServers {
     if (cluster === undefined) return;
     this.recordGroup(cluster, cluster.leader !== undefined);
     if (!waited || cluster.leader !== undefined) return;
-    for (const replica of cluster.replicas) if (!replica.current) this.recordSighting(serverNameOf(replica), { offline: true });
+    for (const replica of cluster.replicas)
+      if (!replica.current) this.recordSighting(serverNameOf(replica), { offline: true });
   }
 
   isOnline(name: string): boolean {

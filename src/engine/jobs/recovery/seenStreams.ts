@@ -8,7 +8,7 @@ import type {
   SeenStream,
   StreamExtent,
   VerifiedBackup,
-} from '../../recoveryResults';
+} from '../../results/recoveryResults';
 import type { SeenServers } from './seenServers';
 
 /** All information collected about the streams of an account. */

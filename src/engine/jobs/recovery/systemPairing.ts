@@ -81,7 +81,10 @@ async function unlessImported(
   return !isDomainPrefix && (await isImported(connection)) ? undefined : account;
 }
 
-function unverifiedPairing({ connection, isHandledLocally: answersItself }: JetStreamApi, system: ServerConnection): BackupError {
+function unverifiedPairing(
+  { connection, isHandledLocally: answersItself }: JetStreamApi,
+  system: ServerConnection,
+): BackupError {
   const { context } = connection.settings;
   const problem = `System context "${system.settings.context}" does not reach the same servers as context "${context}"`;
   const text = answersItself

@@ -9,7 +9,7 @@ import type {
   SeenStream,
   StreamRecovery,
   VerifiedBackup,
-} from '../../recoveryResults';
+} from '../../results/recoveryResults';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { conditionsOf, isOffline, namesOf, quorumOf } from './conditions';
 import { describeLeftByRestore } from './leftByRestores';
@@ -111,7 +111,9 @@ function withQuorum(stream: SeenStream, { freeServer }: RecoveryConditions, pict
   const offline = peers.filter(isOffline);
   const [lost] = offline;
   if (lost === undefined)
-    return peers.length < replicas ? assessUnderReplicated(stream, freeServer.state, picture) : assessReachable(stream, picture);
+    return peers.length < replicas
+      ? assessUnderReplicated(stream, freeServer.state, picture)
+      : assessReachable(stream, picture);
   const start = `Start ${namesOf(offline)} to make the stream fully replicated again`;
   if (freeServer.state === 'notMet') {
     const why = `${start}. There is no spare server to host a replacement replica unless you add one to the cluster.`;
@@ -200,7 +202,11 @@ function caveatOf({ safety, reset, withoutConsumers }: VerifiedBackup): string {
 }
 
 /** Returns the status of a stream that has no reachable replica. */
-function assessUnreachable(stream: SeenStream, { serverVersion }: RecoveryPicture, all: ReadonlyMap<string, SeenStream>): Assessment {
+function assessUnreachable(
+  stream: SeenStream,
+  { serverVersion }: RecoveryPicture,
+  all: ReadonlyMap<string, SeenStream>,
+): Assessment {
   const { name, peers, lastVerifiedBackup: backup, mirrors, mirrorOf, sourcedBy } = stream;
   const offline = peers.filter(isOffline);
   const servers = offline.length === 0 ? 'its servers' : namesOf(offline);

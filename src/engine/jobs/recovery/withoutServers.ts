@@ -1,5 +1,5 @@
 import { BackupError } from '../../errors';
-import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../recoveryResults';
+import type { RecoveryPeer, RecoveryReport, SeenStream, StreamRecovery } from '../../results/recoveryResults';
 import { mapYielding } from '../../util/eventLoopYielder';
 import { isOffline } from './conditions';
 import { assessStreams } from './verdict';

@@ -1,4 +1,4 @@
-import type { BackupResult, StreamBackupResult } from '../../results';
+import type { BackupResult, StreamBackupResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import { formatBytes } from '../../util/formatBytes';
 import { describeComparison } from '../backup/describeComparison';

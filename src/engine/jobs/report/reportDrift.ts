@@ -4,7 +4,7 @@ import type {
   ComparedField,
   CompareWithLiveResult,
   LiveState,
-} from '../../configurationResults';
+} from '../../results/configurationResults';
 import { isSecretFieldName } from '../../redact';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
@@ -17,14 +17,19 @@ type Compared = ComparedConfiguration<LiveState>;
  *
  * @param requested Streams that the comparison was limited to. A misspelled name must not be reported as free of drift.
  */
-export function reportDrift({ compared, problems }: CompareWithLiveResult, requested: readonly string[] = []): RunReport {
+export function reportDrift(
+  { compared, problems }: CompareWithLiveResult,
+  requested: readonly string[] = [],
+): RunReport {
   if (problems.some(({ code }) => code === 'cancelled')) {
     return { status: 'cancelled', details: [], summary: 'The drift check was canceled.' };
   }
   const seen = new Set([...compared, ...problems].map(({ stream }) => stream));
   const gaps = [
     ...problems.map(({ message }) => message),
-    ...requested.filter((name) => !seen.has(name)).map((name) => `${name}: found neither in the files nor on the server.`),
+    ...requested
+      .filter((name) => !seen.has(name))
+      .map((name) => `${name}: found neither in the files nor on the server.`),
   ];
   const drifted = compared.filter(({ state }) => state !== 'same');
   const details = [...drifted.flatMap(detailsOf), ...gaps];

@@ -1,4 +1,4 @@
-import type { VerifyResult } from '../../results';
+import type { VerifyResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from './report';
 

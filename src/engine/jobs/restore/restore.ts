@@ -1,154 +1,82 @@
+import { dirname } from 'node:path';
 import { withReadLock } from '../../backupSet/manifest/readLocks';
-import { JetStreamApi } from '../../nats/api/jetstreamApi';
-import { assertWritable } from '../../nats/connection/readOnly';
-import { BackupError, toPlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { RestoreResult, StreamRestoreResult } from '../../results';
-import { EventLoopYielder } from '../../util/eventLoopYielder';
-import { applyPlan } from '../configuration/apply';
-import type { ConfigurationPlan } from '../configuration/plan/plan';
-import { assertSameServer } from '../run/knownServer';
-import { RestoreScheduler } from './restoreScheduler';
-import { notRestoredResult, type PlannedStream, type RestorePlan, type RestoreRequest } from './restorePlan';
-import { restoreWithSourceStarts } from './sourceStarts';
-import { StreamRestorer } from './streamRestorer';
-import { RunMeter } from '../run/runMeter';
+import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import { isInside } from '../../util/isInside';
+import { recordChanges } from '../delete/createSafetyBackup';
+import { observeRestored, replaceStream, type ReplaceRequest } from '../replace/replaceStream';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { withoutStream } from '../run/knownServer';
 import { runEvents } from '../run/runEvents';
-import { ServerLock } from '../run/serverLock';
-import { ServerWatch } from '../run/serverWatch';
-import { updatedResult } from './updateExisting';
-import { withWorkers, type WorkerPool } from '../../transfer/threads/workerPool';
+import type { PlannedStream, RestorePlan } from './plan/restorePlan';
+import { uploadStreams } from './upload/uploadStreams';
+
+type Emit = (event: RunEvent<RestoreResult>) => void;
 
 /**
- * Runs a restore plan. Streams that the plan rejected or skipped are reported as such in the result, and a failed
- * stream does not stop the others. Origins are restored before the streams that mirror or source them.
+ * Runs a restore plan. Each stream that the plan replaces is backed up, verified, deleted and then
+ * restored from the plan's backup. If that restore fails, the stream is rolled back to its safety backup. At all times
+ * the stream is either on the server or in a verified backup that the result names.
  *
- * @throws BackupError if the run cannot start, for example `readOnlyContext`, or `changedMeanwhile` if the settings
- * connect to a different server than the plan's.
+ * Replaces only the streams whose names the request confirms in `cleanUp`.
+ *
+ * @throws BackupError as {@link uploadStreams}
  */
 export function restore(
-  request: RestoreRequest,
+  request: ReplaceRequest,
   plan: RestorePlan,
   signal: AbortSignal,
 ): AsyncGenerator<RunEvent<RestoreResult>, void> {
-  return runEvents((emit) => withReadLock(request.source, () => runRestore(request, plan, emit, signal), signal));
+  // Hold a read lock on the backup, because it may be the only copy of a stream that this run deletes.
+  return runEvents((emit) => withReadLock(sourcesOf(plan), () => executePlan(request, plan, emit, signal), signal));
 }
 
-async function runRestore(
-  request: RestoreRequest,
+/** Returns the backups that a plan reads. A plan can combine streams of several sets. */
+function sourcesOf({ source, streams }: RestorePlan): string[] {
+  const uploads = streams.flatMap(({ upload }) => (upload?.source.manifestEntry === undefined ? [] : upload.source));
+  const others = uploads.map(({ folder }) => dirname(dirname(folder))).filter((set) => !isInside(set, source));
+  return [source, ...new Set(others)];
+}
+
+async function executePlan(
+  request: ReplaceRequest,
   plan: RestorePlan,
-  emit: (event: RunEvent<RestoreResult>) => void,
+  emit: Emit,
   signal: AbortSignal,
 ): Promise<RestoreResult> {
-  assertWritable(request.settings);
   const begin = performance.now();
-  const toRestore = plan.streams.filter((planned) => planned.action === 'restore');
-  const results = new Map(plan.streams.map((planned) => [planned.name, notRestoredResult(planned)]));
-  const recordResult = (result: StreamRestoreResult) => void results.set(result.restoredAs, result);
-  if (toRestore.length > 0) {
-    await withWorkers(request.workerFile, 'restore', (pool) =>
-      restoreAll(request, plan, toRestore, pool, recordResult, emit, signal),
-    );
-  }
-  const updates = plan.streams.filter((planned) => planned.action === 'update');
-  if (plan.configuration !== undefined && updates.length > 0) {
-    for (const result of await applyUpdates(request, plan.configuration, updates, emit, signal)) {
-      results.set(result.name, result);
+  const streams: StreamRestoreResult[] = [];
+  let { server } = plan;
+  // Follow the plan's order, so that origins exist before the streams that mirror or source them.
+  for (const batch of splitIntoBatches(plan.streams)) {
+    const [first] = batch;
+    if (first?.action !== 'replace') {
+      // These streams do not exist yet, so any later backup of them is later than this time.
+      const time = Date.now();
+      const results = (
+        await forwardRunEvents(uploadStreams(request, { ...plan, server, streams: batch }, signal), emit)
+      ).streams;
+      await recordChanges(request, observeRestored(batch, results, time));
+      streams.push(...results);
+      continue;
     }
+    const result = await replaceStream(request, { ...plan, server }, first, emit, signal);
+    streams.push(result);
+    if (result.replaced?.now !== 'asItWas') server = withoutStream(server, first.name);
   }
-  return { streams: [...results.values()], seconds: (performance.now() - begin) / 1000 };
-}
-
-async function restoreAll(
-  request: RestoreRequest,
-  plan: RestorePlan,
-  toRestore: readonly PlannedStream[],
-  pool: WorkerPool,
-  recordResult: (result: StreamRestoreResult) => void,
-  emit: (event: RunEvent<RestoreResult>) => void,
-  signal: AbortSignal,
-): Promise<void> {
-  const server = await ServerWatch.connect(request, signal, { changes: request.cleanUp.length > 0 });
-  const meter = new RunMeter(
-    'upload',
-    toRestore.map((planned) => [planned.name, planned.upload?.summary.archiveBytes ?? 0]),
-  );
-  const onEvent = (event: RunEvent<RestoreResult>) => {
-    if (event.kind === 'progress') server.recordActivity();
-    emit(event);
-  };
-  try {
-    pool.connect(request.settings);
-    const api = await JetStreamApi.open(server.connection);
-    const locks = new ServerLock(api, emit, signal);
-    const restorer = new StreamRestorer(api, request, pool, meter, onEvent, signal);
-    const yielder = new EventLoopYielder();
-    const restoreOne = async (planned: PlannedStream) => {
-      // Yield to the event loop. After cancellation or loss of the server, thousands of streams can finish in a row
-      // without any I/O.
-      await yielder.yieldIfDue();
-      const { name: stream, upload } = planned;
-      const total = upload?.summary.archiveBytes ?? 0;
-      const waitProgress = () => meter.report({ stream, phase: 'wait', bytes: 0, total, archiveBytes: 0, chunks: 0 });
-      const onWait = () => emit({ kind: 'progress', progress: waitProgress() });
-      const lock = locks.createHandle(`The restore of stream ${stream}`, onWait);
-      const restoreStream = () => restoreWithSourceStarts(api, planned, (continued) => restorer.restore(continued, lock));
-      const result = await restoreIfReachable(planned, server, emit, restoreStream).finally(() => lock.release());
-      const { warnings } = planned;
-      recordResult(result.outcome === 'restored' && warnings.length > 0 ? { ...result, warnings } : result);
-      emit({ kind: 'progress', progress: meter.end(stream) });
-      return result.outcome === 'restored';
-    };
-    await assertSameServer(plan, api);
-    // Any server of a cluster may receive the stream, so the oldest server version determines how much data may be in
-    // flight.
-    if (api.clustered) await api.detectLeaderVersions((await api.listStreams()).streams);
-    await new RestoreScheduler(request.parallel, api.restoresAlone).each(toRestore, restoreOne);
-  } finally {
-    await server.close();
-  }
+  return { streams, seconds: (performance.now() - begin) / 1000 };
 }
 
 /**
- * Restores a stream. If the restore cannot start because the server is unreachable or the run is canceled, returns that
- * as the stream's result.
+ * Splits the streams into batches, in order. Each replacement is a separate batch, and consecutive other streams share
+ * one.
  */
-async function restoreIfReachable(
-  planned: PlannedStream,
-  server: ServerWatch,
-  emit: (event: RunEvent<RestoreResult>) => void,
-  restoreStream: () => Promise<StreamRestoreResult>,
-): Promise<StreamRestoreResult> {
-  try {
-    await server.waitUntilReachable(`The restore of stream ${planned.name}`);
-    return await restoreStream();
-  } catch (thrown) {
-    const error = toPlainError(thrown);
-    if (error.code !== 'cancelled') emit({ kind: 'message', level: 'error', text: error.message });
-    return { ...notRestoredResult(planned), outcome: error.code === 'cancelled' ? 'cancelled' : 'failed', error };
+function splitIntoBatches(streams: readonly PlannedStream[]): PlannedStream[][] {
+  const batches: PlannedStream[][] = [];
+  for (const planned of streams) {
+    const last = batches.at(-1);
+    if (planned.action === 'replace' || last === undefined || last[0]?.action === 'replace') batches.push([planned]);
+    else last.push(planned);
   }
-}
-
-/**
- * Applies the configuration updates. Returns failures as results, so that the streams already restored are still
- * reported.
- */
-async function applyUpdates(
-  { settings, cleanUp, undoFolder }: RestoreRequest,
-  configuration: ConfigurationPlan,
-  planned: PlannedStream[],
-  emit: (event: RunEvent<RestoreResult>) => void,
-  signal: AbortSignal,
-): Promise<StreamRestoreResult[]> {
-  try {
-    if (undoFolder === undefined)
-      throw new BackupError('internal', 'No folder was specified for saving the current configuration.');
-    const done = await applyPlan({ settings, confirmed: cleanUp, undoFolder }, configuration, emit, signal);
-    return planned.map((each) => updatedResult(each, done));
-  } catch (thrown) {
-    const error = toPlainError(thrown);
-    emit({ kind: 'message', level: 'error', text: error.message });
-    const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
-    return planned.map((each) => ({ ...notRestoredResult(each), outcome, error }));
-  }
+  return batches;
 }

@@ -8,7 +8,10 @@ type ArchiveCounts = Pick<ArchiveSummary, 'messages' | 'uncounted' | 'lastSeq'>;
  *
  * @param announced The state that the server reported before it read the stream.
  */
-export function countRemovedMessages({ messages, uncounted = 0, lastSeq }: ArchiveCounts, announced: StreamState): number {
+export function countRemovedMessages(
+  { messages, uncounted = 0, lastSeq }: ArchiveCounts,
+  announced: StreamState,
+): number {
   const published = Math.max(0, Number(lastSeq - announced.lastSeq));
   return uncounted + Math.max(0, messages - announced.messages - published);
 }

@@ -40,7 +40,8 @@ export class InFlightLimiter {
       const bytes = transferredBytes(result);
       this.arrived += bytes;
       const bytesPerWindow = ((this.arrived - arrivedBefore) * targetLatencyMs) / Math.max(1, this.now() - begin);
-      if (bytes > 0) this.bytes.resize(Math.max(maxSmallStreamBytes, Math.min(this.limits.bytes, Math.floor(bytesPerWindow))));
+      if (bytes > 0)
+        this.bytes.resize(Math.max(maxSmallStreamBytes, Math.min(this.limits.bytes, Math.floor(bytesPerWindow))));
       return result;
     };
     return await this.streams.run(() => this.bytes.run(measured, size));

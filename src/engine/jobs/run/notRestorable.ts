@@ -26,5 +26,7 @@ export function notRestorableField(
   summary: Pick<ArchiveSummary, 'format' | 'unreadableTtl'>,
 ): { notRestorable?: string } {
   const reason = findNotRestorableReason(summary);
-  return reason === undefined ? {} : { notRestorable: `Stream ${stream} is intact, but cannot be restored as is: ${reason}` };
+  return reason === undefined
+    ? {}
+    : { notRestorable: `Stream ${stream} is intact, but cannot be restored as is: ${reason}` };
 }

@@ -1,6 +1,6 @@
 import { relative, sep } from 'node:path';
 import { toPlainError, type BackupError } from '../../errors';
-import type { VerifyProblem } from '../../results';
+import type { VerifyProblem } from '../../results/runResults';
 
 /**
  * Converts an error into a verification problem with a path relative to the backup.

@@ -119,7 +119,8 @@ export class ServerWatch {
       try {
         return await send();
       } catch (error) {
-        const isRetryable = isBackupError(error) && transientCodes.has(error.code) && this.connection.lost === undefined;
+        const isRetryable =
+          isBackupError(error) && transientCodes.has(error.code) && this.connection.lost === undefined;
         if (!isRetryable || attempt === maxAttempts || this.signal.aborted) throw error;
         await this.waitForResponse();
       }

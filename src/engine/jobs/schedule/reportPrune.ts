@@ -1,4 +1,4 @@
-import type { PruneBackupsResult } from '../../results';
+import type { PruneBackupsResult } from '../../results/runResults';
 import { countOf } from '../../util/countOf';
 import type { RunReport } from '../report/report';
 

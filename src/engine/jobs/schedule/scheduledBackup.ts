@@ -6,7 +6,7 @@ import { readJsonObject } from '../../disk/readJson';
 import { replaceFile } from '../../disk/replaceFile';
 import { acquireLock } from '../../disk/lock';
 import { redact } from '../../redact';
-import type { BackupResult, PruneBackupsResult } from '../../results';
+import type { BackupResult, PruneBackupsResult } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
 import { reportError, type RunReport } from '../report/report';
 import { reportBackup } from '../report/reportBackup';

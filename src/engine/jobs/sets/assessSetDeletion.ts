@@ -10,7 +10,7 @@ import { summarize, type SetSummary } from '../../backupSet/manifest/summarize';
 import type { Catalog } from '../../catalog/catalog';
 import { CatalogReader } from '../../catalog/catalogReader';
 import { BackupError, toBackupError } from '../../errors';
-import { findOperationNeeding } from '../replace/record/findOperations';
+import { findOperationNeeding } from '../operations/record/findOperations';
 
 /** Data that would be lost by deleting a set. */
 export interface SetDeletionImpact {

@@ -15,7 +15,7 @@ import { flush, createPrivateFolder } from '../../disk/privateFile';
 import { ifExists } from '../../disk/readJson';
 import { BackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { CopyBackupResult } from '../../results';
+import type { CopyBackupResult } from '../../results/runResults';
 import type { CopiedFile } from '../../transfer/threads/transferTasks';
 import { withWorkers } from '../../transfer/threads/workerPool';
 import { countOf } from '../../util/countOf';

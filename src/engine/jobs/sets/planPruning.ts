@@ -6,8 +6,8 @@ import type { CatalogSet, RestorePoint } from '../../catalog/restorePoint';
 import { applyRetention, type Decision } from '../../catalog/retention';
 import type { RetentionRule } from '../../catalog/retentionSlots';
 import { messageOf } from '../../errors';
-import type { PrunedSet } from '../../results';
-import { createOperationLookup } from '../replace/record/findOperations';
+import type { PrunedSet } from '../../results/runResults';
+import { createOperationLookup } from '../operations/record/findOperations';
 
 export interface PruneRequest {
   /**

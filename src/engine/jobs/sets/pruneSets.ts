@@ -9,7 +9,7 @@ import type { RestorePoint } from '../../catalog/restorePoint';
 import { acquireLock } from '../../disk/lock';
 import { toPlainError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { PruneBackupsResult, PrunedSet, RemovedSet } from '../../results';
+import type { PruneBackupsResult, PrunedSet, RemovedSet } from '../../results/runResults';
 import { throwIfAborted } from '../../util/abort';
 import { groupBy } from '../../util/groupBy';
 import { runEvents } from '../run/runEvents';

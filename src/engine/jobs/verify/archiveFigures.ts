@@ -1,7 +1,7 @@
 import type { SourceStream } from '../../backupSet/read/source';
 import { BackupError } from '../../errors';
 import type { ArchiveSummary, StreamState } from '../../model';
-import type { StreamFigures } from '../../results';
+import type { StreamFigures } from '../../results/runResults';
 import type { VerifyTask } from '../../transfer/threads/transferTasks';
 
 /**

@@ -2,7 +2,7 @@ import { dirname, relative, sep } from 'node:path';
 import { setFolderOf, type BackupSource, type SourceStream } from '../../backupSet/read/source';
 import { isDamage, type FileResult, type VerificationLog } from '../../catalog/verificationLog';
 import type { BackupError } from '../../errors';
-import type { VerifyProblem, VerifyResult } from '../../results';
+import type { VerifyProblem, VerifyResult } from '../../results/runResults';
 
 /**
  * Stores the outcome of verifying all or part of a set. An unreadable file is recorded as neither intact nor damaged.

@@ -23,7 +23,10 @@ export async function scheduleVerification<T extends object>(
   const verifyOne = async (stream: SourceStream) => void results.set(stream, await verify(stream, isSmall(stream)));
   const [small, big] = [streams.filter(isSmall), streams.filter((stream) => !isSmall(stream))];
   const bytes = small.reduce((sum, { archiveBytes }) => sum + archiveBytes, 0);
-  const threads = Math.min(parallel, Math.ceil(small.length / minWorkPerThread.archives + bytes / minWorkPerThread.bytes));
+  const threads = Math.min(
+    parallel,
+    Math.ceil(small.length / minWorkPerThread.archives + bytes / minWorkPerThread.bytes),
+  );
   await inParallel(small, threads * maxVerificationsPerWorker, verifyOne);
   await inParallel(big, parallel, verifyOne);
   return streams.flatMap((stream) => results.get(stream) ?? []);

@@ -8,7 +8,7 @@ import { dataFolder, manifestName } from '../../backupSet/layout/layout';
 import { setFolderOf, type BackupSource } from '../../backupSet/read/source';
 import { isCancelled, toBackupError } from '../../errors';
 import type { RunEvent } from '../../progress';
-import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results';
+import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
 import { problemAt } from '../run/problemAt';
 import { runEvents } from '../run/runEvents';
 import { verifyArchives } from './verifyArchives';

@@ -4,7 +4,7 @@ import { setFolderOf, type BackupSource, type SourceStream } from '../../backupS
 import { BackupError, isCancelled, toBackupError } from '../../errors';
 import type { ArchiveSummary } from '../../model';
 import type { RunEvent } from '../../progress';
-import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results';
+import type { VerifiedArchive, VerifyProblem, VerifyResult } from '../../results/runResults';
 import { formatBytes } from '../../util/formatBytes';
 import {
   checkAgainstDeclared,

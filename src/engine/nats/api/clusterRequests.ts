@@ -35,7 +35,13 @@ export async function removeStreamPeer(connection: ServerConnection, stream: str
  */
 export async function removeServer(connection: ServerConnection, peer: string, isId: boolean): Promise<void> {
   const body = isId ? { peer: '', peer_id: peer } : { peer };
-  await changeRequest(connection, ['SERVER', 'REMOVE'], `Removing peer ${peer} from the cluster`, body, removalTimeoutMs);
+  await changeRequest(
+    connection,
+    ['SERVER', 'REMOVE'],
+    `Removing peer ${peer} from the cluster`,
+    body,
+    removalTimeoutMs,
+  );
 }
 
 /**

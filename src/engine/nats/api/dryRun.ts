@@ -38,7 +38,10 @@ async function sendUpdate(api: JetStreamApi, config: StreamConfig): Promise<DryR
  */
 async function dryRunTransforms(api: JetStreamApi, { name, ...config }: StreamConfig): Promise<DryRunResult> {
   const upstreams = [config.mirror, ...listOf(config.sources)].map(objectOf);
-  const transforms = [config['subject_transform'], ...upstreams.flatMap((upstream) => listOf(upstream['subject_transforms']))];
+  const transforms = [
+    config['subject_transform'],
+    ...upstreams.flatMap((upstream) => listOf(upstream['subject_transforms'])),
+  ];
   for (const { src = '', dest = '' } of transforms.map(objectOf)) {
     if (dest === '') continue;
     const result = await sendUpdate(api, { name, mirror: { name: unusedName() }, republish: { src, dest } });
@@ -53,11 +56,7 @@ async function dryRunTransforms(api: JetStreamApi, { name, ...config }: StreamCo
  *
  * @throws BackupError as {@link dryRunStream}, or `notSupported` if an older server may handle the request
  */
-export async function dryRunConsumer(
-  api: JetStreamApi,
-  stream: string,
-  config: ConsumerConfig,
-): Promise<DryRunResult> {
+export async function dryRunConsumer(api: JetStreamApi, stream: string, config: ConsumerConfig): Promise<DryRunResult> {
   const what = `Validating a consumer configuration for stream ${stream}`;
   if (!api.rules.consumerActions)
     throw new BackupError(

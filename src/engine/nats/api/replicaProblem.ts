@@ -39,7 +39,10 @@ export function findStreamReplicaProblem(info: StreamInfo): ReplicaProblem | und
 }
 
 /** @param replicas Configured number of replicas. The quorum is the smallest majority of them. */
-export function findGroupReplicaProblem({ leader, replicas: peers }: ClusterInfo, replicas: number): ReplicaProblem | undefined {
+export function findGroupReplicaProblem(
+  { leader, replicas: peers }: ClusterInfo,
+  replicas: number,
+): ReplicaProblem | undefined {
   const offline = peers.filter((peer) => peer.offline);
   const lagging = peers.filter((peer) => !peer.offline && !peer.current);
   const quorum = Math.floor(replicas / 2) + 1;

@@ -115,7 +115,9 @@ function toReport({ server, data }: JsonObject): ServerReport | undefined {
     domain: textOf(config['domain']),
     tags: listOf(facts['tags']).map(textOf),
     storage: { used: numberOf(jetstream['storage']), limit: numberOf(config['max_storage']) },
-    ...(group && { meta: { ...includeReportingServer(group, name), ...toMetaSize(objectOf(jetstream['meta_cluster'])) } }),
+    ...(group && {
+      meta: { ...includeReportingServer(group, name), ...toMetaSize(objectOf(jetstream['meta_cluster'])) },
+    }),
     accounts: listOf(jetstream['account_details']).map((each) => {
       const detail = objectOf(each);
       return {

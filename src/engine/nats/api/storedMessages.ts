@@ -1,5 +1,5 @@
 import { BackupError, isBackupError } from '../../errors';
-import { mostShownOfBody, type StoredMessage } from '../../messageResults';
+import { mostShownOfBody, type StoredMessage } from '../../results/messageResults';
 import type { JsonObject } from '../../model';
 import { readMessageHeaders } from '../../util/messageHeaders';
 import { isServerTime } from '../../util/serverTime';

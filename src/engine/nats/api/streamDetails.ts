@@ -13,7 +13,11 @@ const noMessage = 10037;
  *
  * @param throwIfCanceled Called before each page. Throws if the run is canceled.
  */
-export async function subjectTotals(api: JetStreamApi, stream: string, throwIfCanceled: () => void): Promise<Map<string, number>> {
+export async function subjectTotals(
+  api: JetStreamApi,
+  stream: string,
+  throwIfCanceled: () => void,
+): Promise<Map<string, number>> {
   const totals = new Map<string, number>();
   for (let offset = 0; ;) {
     throwIfCanceled();

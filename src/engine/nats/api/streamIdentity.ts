@@ -31,7 +31,11 @@ export function shortHash(text: string): string {
  * @param time Timestamp in RFC 3339 format.
  * @throws BackupError as `apiRequest`
  */
-export async function findFirstSequenceSince(api: JetStreamApi, { config, state }: StreamInfo, time: string): Promise<bigint> {
+export async function findFirstSequenceSince(
+  api: JetStreamApi,
+  { config, state }: StreamInfo,
+  time: string,
+): Promise<bigint> {
   const tokens = ['STREAM', 'MSG', 'GET', config.name];
   try {
     const reply = await apiRequest(api.connection, tokens, `Reading a message of ${config.name}`, { start_time: time });

@@ -62,7 +62,8 @@ export class MessagesInPlace {
       from = next;
     };
     while (at < bytes.length) {
-      const end = this.remainingBytes > 0 ? Math.min(bytes.length, at + this.remainingBytes) : bytes.indexOf(lineFeed, at) + 1;
+      const end =
+        this.remainingBytes > 0 ? Math.min(bytes.length, at + this.remainingBytes) : bytes.indexOf(lineFeed, at) + 1;
       if (this.remainingBytes > 0) {
         this.remainingBytes -= end - at;
         if (this.message !== undefined) {

@@ -74,7 +74,10 @@ export function prefixesOf({ context, apiPrefix, inboxPrefix }: ConnectionSettin
  */
 export function snapshotSubject(text: string, kind: 'ACK' | 'RESTORE', what: string): Subject {
   const withoutGatewayPrefix = text.replace(/^_GR_\.[^.]+\.[^.]+\./, '');
-  if (withoutGatewayPrefix.startsWith(`$JS.SNAPSHOT.${kind}.`) && text.split('.').every((token) => tokenProblem(token) === undefined)) {
+  if (
+    withoutGatewayPrefix.startsWith(`$JS.SNAPSHOT.${kind}.`) &&
+    text.split('.').every((token) => tokenProblem(token) === undefined)
+  ) {
     return parseSubject(text);
   }
   const next = 'Nothing was sent to that subject. Check whether another program is replying to JetStream API requests.';

@@ -253,7 +253,10 @@ class SnapshotReceiver {
     if (code === 408) {
       if (this.areExportsMissing()) return missingExportsError(this.stream, this.connection.settings);
       const cause = `the server stopped sending (408 ${text}) because it did not receive an acknowledgment in time`;
-      return new BackupError('stalled', `Stream ${this.stream}: ${cause}. ${this.explainLateAcks()} Back up the stream again.`);
+      return new BackupError(
+        'stalled',
+        `Stream ${this.stream}: ${cause}. ${this.explainLateAcks()} Back up the stream again.`,
+      );
     }
     return new BackupError('serverError', `Stream ${this.stream}: the server aborted the snapshot: ${code} ${text}.`);
   }

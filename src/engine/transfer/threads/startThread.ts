@@ -11,5 +11,8 @@ export type ThreadRole = 'transfer' | 'spool' | 'flush' | 'hash';
 
 /** Starts a worker thread with the given role. */
 export function startThread(workerFile: string, role: ThreadRole = 'transfer'): Worker {
-  return new Worker(workerFile, { workerData: role, resourceLimits: { maxYoungGenerationSizeMb: maxYoungGenerationMb } });
+  return new Worker(workerFile, {
+    workerData: role,
+    resourceLimits: { maxYoungGenerationSizeMb: maxYoungGenerationMb },
+  });
 }

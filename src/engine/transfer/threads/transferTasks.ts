@@ -11,7 +11,7 @@ import type { ArchiveAdjustments } from '../../archive/adaptArchiveForServer';
 import type { StreamChanges } from '../../archive/v1/renamedTar';
 import type { FileIdentity } from '../../disk/archiveFile';
 import type { PlainError } from '../../errors';
-import type { MessagePage, MessageQuery } from '../../messageResults';
+import type { MessagePage, MessageQuery } from '../../results/messageResults';
 import type { StoreOwner } from '../../serverStore/findStore';
 import type { RestoreStep } from '../../nats/stream/restoreStream';
 import type { SnapshotRequest } from '../../nats/stream/snapshot';

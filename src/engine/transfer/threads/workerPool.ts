@@ -156,7 +156,11 @@ class TransferWorker {
   hasRoomFor(task: TransferTask): boolean {
     if (this.tasks === 0) return true;
     const maxTasks = task.kind === 'verify' ? maxVerificationsPerWorker : maxSmallTransfersPerWorker;
-    return canShareWorker(task) && this.tasks < maxTasks && [...this.pending.values()].every((each) => canShareWorker(each.task));
+    return (
+      canShareWorker(task) &&
+      this.tasks < maxTasks &&
+      [...this.pending.values()].every((each) => canShareWorker(each.task))
+    );
   }
 
   async run<T extends TransferTask>(

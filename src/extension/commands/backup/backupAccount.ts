@@ -15,7 +15,8 @@ export function backupAccount(transfers: Transfers, prompts: BackupPrompts): Com
   return {
     run: async (options) => {
       const contexts = optionalTexts(rawOptions(options), 'context') ?? [];
-      const read = (each: object) => readBackupOptions(each, knownOptions, (directory) => transfers.backupFolder(directory));
+      const read = (each: object) =>
+        readBackupOptions(each, knownOptions, (directory) => transfers.backupFolder(directory));
       if (contexts.length <= 1) {
         const request = read({ ...options, context: contexts[0] });
         return await transfers.backup(request, prompts.title(request), readToken(options));

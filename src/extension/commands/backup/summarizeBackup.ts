@@ -43,7 +43,9 @@ export function summarizeBackup(result: BackupResult, formatPath: (path: string)
       .toSorted((a, b) => severityOf(b) - severityOf(a))
       .flatMap((stream) => {
         const problems = describeProblems(stream);
-        return stream.context === undefined || problems.length === 0 ? problems : [t('In {0}:', stream.context), ...problems];
+        return stream.context === undefined || problems.length === 0
+          ? problems
+          : [t('In {0}:', stream.context), ...problems];
       }),
   ];
   return parts.filter((part) => part !== '').join(' ');

@@ -66,7 +66,9 @@ export class ContextConnection {
   async test(context: string): Promise<void> {
     try {
       if (!(await this.allowPrograms(context))) return;
-      const serverDescription = await withViewProgress(viewIds.contexts, () => this.connections.use(context, describeServer));
+      const serverDescription = await withViewProgress(viewIds.contexts, () =>
+        this.connections.use(context, describeServer),
+      );
       this.notifier.info(t('Context "{0}" works: {1}.', context, serverDescription));
     } catch (error) {
       this.notifier.error(t('testing context {0}', context), error, {

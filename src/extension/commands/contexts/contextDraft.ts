@@ -5,7 +5,8 @@ import { secretFields, type StoredSecrets } from '../../services/contexts/secret
 export type CredentialsKind = 'none' | 'user' | 'token' | 'creds' | 'nkey' | 'jwt' | 'other';
 
 /** Optional context settings other than the address and credentials. */
-export type OptionalContextSetting = 'ca' | 'clientCert' | 'tlsFirst' | 'domain' | 'apiPrefix' | 'inboxPrefix' | 'description';
+export type OptionalContextSetting =
+  'ca' | 'clientCert' | 'tlsFirst' | 'domain' | 'apiPrefix' | 'inboxPrefix' | 'description';
 
 const fieldsOfKind: Readonly<Record<CredentialsKind, readonly string[]>> = {
   none: [],
@@ -64,7 +65,10 @@ export class ContextDraft {
    */
   result(): { file: ContextFile; kept: StoredSecrets } {
     const file: ContextFile = { ...this.file };
-    const chosenFields = new Set([...fieldsOfKind[this.kind], ...[...this.extras].flatMap((extra) => fieldsOfExtra[extra])]);
+    const chosenFields = new Set([
+      ...fieldsOfKind[this.kind],
+      ...[...this.extras].flatMap((extra) => fieldsOfExtra[extra]),
+    ]);
     // A token can be combined with any other kind of credentials. In that case the form neither prompts for it nor
     // removes it.
     if (this.kind !== 'none') chosenFields.add('token');

@@ -95,7 +95,8 @@ function credentialSteps(draft: ContextDraft): Step[] {
         }),
         text(draft, 'user_seed', t('NKEY seed'), {
           secret: true,
-          validate: (user_seed) => validateRequired(user_seed) ?? validateResolvable(draft, { user_jwt: draft.text('user_jwt'), user_seed }),
+          validate: (user_seed) =>
+            validateRequired(user_seed) ?? validateResolvable(draft, { user_jwt: draft.text('user_jwt'), user_seed }),
         }),
       ];
   }
@@ -187,7 +188,8 @@ function text(draft: ContextDraft, field: string, title: string, more: Partial<T
  */
 function file(draft: ContextDraft, field: string, prompt: string, placeholder: string, pairedField?: string): TextStep {
   const validate = (path: string) =>
-    validateRequired(path) ?? validateResolvable(draft, { [field]: path, ...(pairedField === undefined ? {} : { [pairedField]: path }) });
+    validateRequired(path) ??
+    validateResolvable(draft, { [field]: path, ...(pairedField === undefined ? {} : { [pairedField]: path }) });
   return text(draft, field, prompt, { file: true, placeholder, validate });
 }
 

@@ -31,7 +31,15 @@ export function addContext({ contexts, editor, connection, notifier }: ContextTo
       const { entries, selected } = await contexts.list();
       const draft = new ContextDraft('');
       const existingNames = new Set(entries.map((entry) => entry.name));
-      if (!(await promptForContextSettings(t('Add Context'), draft, createConnectionTest(draft, connection), existingNames))) return;
+      if (
+        !(await promptForContextSettings(
+          t('Add Context'),
+          draft,
+          createConnectionTest(draft, connection),
+          existingNames,
+        ))
+      )
+        return;
       const { file, kept } = draft.result();
       await editor.save(draft.name, file, { mustBeNew: true, kept });
       // Select the new context if none is selected yet, as is the case for the first one.
@@ -54,7 +62,10 @@ export function editContext({ contexts, editor, prompts, connection, notifier }:
       if (entry === undefined) throw new BackupError('contextNotFound', t('Context "{0}" no longer exists.', name));
       if (entry.file === undefined) return void (await commands.executeCommand('vscode.open', Uri.file(entry.path)));
       const draft = new ContextDraft(name, entry.file, await editor.storedSecrets(name, entry.file));
-      if (!(await promptForContextSettings(t('Edit Context {0}', name), draft, createConnectionTest(draft, connection)))) return;
+      if (
+        !(await promptForContextSettings(t('Edit Context {0}', name), draft, createConnectionTest(draft, connection)))
+      )
+        return;
       const { file, kept } = draft.result();
       await editor.save(name, file, { kept });
       offerTest(notifier, connection, name);

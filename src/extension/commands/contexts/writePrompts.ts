@@ -26,7 +26,9 @@ export class WritePrompts {
   async permit(context: string, operationTitle: string): Promise<WritePermit | undefined> {
     if (this.guard.protectionOf(context) !== 'protected') return this.guard.permit(context);
     const prompt = t('Context {0} is protected. Type its name to confirm.', context);
-    const isConfirmed = await askSteps(t('{0} in {1}', operationTitle, context), () => [typedNameStep(context, prompt)]);
+    const isConfirmed = await askSteps(t('{0} in {1}', operationTitle, context), () => [
+      typedNameStep(context, prompt),
+    ]);
     return isConfirmed ? this.guard.permit(context, context) : undefined;
   }
 }

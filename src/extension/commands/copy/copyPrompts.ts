@@ -45,7 +45,9 @@ export class CopyPrompts {
     { from, to, stream }: { from: string; to: string; stream: string },
     change: Parameters<RestorePrompts['restoreAs']>[2],
   ): Promise<boolean> {
-    const result = await this.withTemporaryBackup(from, [stream], (source) => this.restores.restoreAs(to, source, change));
+    const result = await this.withTemporaryBackup(from, [stream], (source) =>
+      this.restores.restoreAs(to, source, change),
+    );
     return result?.streams.every(({ outcome }) => outcome === 'restored') ?? false;
   }
 
@@ -63,7 +65,10 @@ export class CopyPrompts {
 }
 
 /** Splits the selection into the source context with its streams and the context that they were dropped on. */
-function splitSourceAndTarget([from, to, ...others]: readonly SelectedContext[]): { from?: SelectedContext; to?: string } {
+function splitSourceAndTarget([from, to, ...others]: readonly SelectedContext[]): {
+  from?: SelectedContext;
+  to?: string;
+} {
   if (others.length > 0 || to?.streams !== undefined) {
     throw new BackupError(
       'invalidOption',

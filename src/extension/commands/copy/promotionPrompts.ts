@@ -102,7 +102,12 @@ export class PromotionPrompts {
       if (originContext === undefined) return;
     }
     const run = (step: GuidedStep) => this.run(step, context, mirror, originContext);
-    await runGuidedSteps(t('Fail back from {0} to {1}', as, mirror.origin), failBackSteps(mirror, as), run, this.notifier);
+    await runGuidedSteps(
+      t('Fail back from {0} to {1}', as, mirror.origin),
+      failBackSteps(mirror, as),
+      run,
+      this.notifier,
+    );
   }
 
   /**
@@ -122,7 +127,11 @@ export class PromotionPrompts {
         return await this.replaceOrigin(context, mirror, command.options.as);
       case 'copyStream': {
         const [from, to] =
-          between === 'toOrigin' ? [context, originContext] : between === 'fromOrigin' ? [originContext, context] : [context, context];
+          between === 'toOrigin'
+            ? [context, originContext]
+            : between === 'fromOrigin'
+              ? [originContext, context]
+              : [context, context];
         const { streams, renameTo, config = {} } = command.options;
         const [stream = ''] = streams;
         return await copies.copyAs({ from, to, stream }, { renameTo, overrides: { config } });
@@ -188,7 +197,11 @@ export class PromotionPrompts {
    * Promotes a mirror, after asking for confirmation if the cluster does not report its origin as lost. Returns whether
    * it was promoted.
    */
-  private async promoteInPlace(permit: WritePermit, seen: SeenMirror, request: MirrorPromotionOptions): Promise<boolean> {
+  private async promoteInPlace(
+    permit: WritePermit,
+    seen: SeenMirror,
+    request: MirrorPromotionOptions,
+  ): Promise<boolean> {
     try {
       await this.promotions.promote(permit, seen, request);
     } catch (error) {

@@ -7,7 +7,14 @@ import type { ContextPrompts } from '../contexts/contextPrompts';
 import { readStreamNamesOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import { readSubject, toSequence } from '../options/messageOptions';
-import { flag, optionalTexts, rawOptions, rejectUnknownOptions, requiredText, type RawOptions } from '../options/readOptions';
+import {
+  flag,
+  optionalTexts,
+  rawOptions,
+  rejectUnknownOptions,
+  requiredText,
+  type RawOptions,
+} from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext, type Selection } from '../options/selection';
 import { chooseMessage } from './chooseMessage';
@@ -32,7 +39,8 @@ export function deleteCommands(
   ui: Prompts,
 ): { readonly [V in DeleteCommandName]: Command<V> } {
   const run =
-    (commandOptions: readonly string[], read: (raw: RawOptions) => Omit<RequestedDeletion, 'context'>) => async (options: object) => {
+    (commandOptions: readonly string[], read: (raw: RawOptions) => Omit<RequestedDeletion, 'context'>) =>
+    async (options: object) => {
       rejectUnknownOptions(options, ['context', ...commandOptions, 'backup', 'confirm', 'confirmContext']);
       const raw = rawOptions(options);
       const request = read(raw);

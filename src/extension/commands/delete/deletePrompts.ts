@@ -54,7 +54,11 @@ export class DeletePrompts {
   }
 }
 
-function confirmationSteps({ context, streams, removal }: RequestedDeletion, backUpFirst: boolean, plan: RemovalPlan): TextStep[] {
+function confirmationSteps(
+  { context, streams, removal }: RequestedDeletion,
+  backUpFirst: boolean,
+  plan: RemovalPlan,
+): TextStep[] {
   const warning = (streamNames: readonly string[]) =>
     [
       describePendingRemoval(removal, streamNames, context),

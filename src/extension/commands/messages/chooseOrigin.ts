@@ -27,7 +27,11 @@ export async function chooseOrigin(
   return source === undefined ? undefined : await chooseBackupStream(source);
 }
 
-async function chooseLiveStream(prompts: ContextPrompts, known?: string, stream?: string): Promise<MessageOrigin | undefined> {
+async function chooseLiveStream(
+  prompts: ContextPrompts,
+  known?: string,
+  stream?: string,
+): Promise<MessageOrigin | undefined> {
   const context = await prompts.contextToUse(known, t('Show Messages'));
   if (context === undefined) return undefined;
   stream ??= await pickStream(

@@ -46,7 +46,8 @@ export function messagesCommands(pages: MessagePages): Readonly<Record<MessagesV
       const position = await askText(t('Go to Message'), {
         prompt: t('Enter a sequence number such as 1200, or a time such as 2026-12-23 10:00'),
         value: '',
-        validate: (text) => (parseMessagePosition(text) === undefined ? t('Enter a valid sequence number or time.') : undefined),
+        validate: (text) =>
+          parseMessagePosition(text) === undefined ? t('Enter a valid sequence number or time.') : undefined,
       });
       const found = position === undefined ? undefined : parseMessagePosition(position);
       if (found !== undefined) await turn(shown, found);

@@ -57,8 +57,10 @@ function readOrigin(raw: RawOptions): MessageOrigin {
 function readPosition(raw: RawOptions): Pick<MessageQuery, 'from' | 'since'> {
   const [from, since] = [optionalText(raw, 'from'), optionalText(raw, 'since')];
   if (since === undefined) return from === undefined ? {} : { from: toSequence(from, 'from') };
-  if (from !== undefined) throw createOptionError('since', t('Specify the option "from" or the option "since", not both.'));
-  if (!isTime(since)) throw createOptionError('since', t('The option "since" must be a time such as 2026-12-23T10:00:00Z.'));
+  if (from !== undefined)
+    throw createOptionError('since', t('Specify the option "from" or the option "since", not both.'));
+  if (!isTime(since))
+    throw createOptionError('since', t('The option "since" must be a time such as 2026-12-23T10:00:00Z.'));
   return { since };
 }
 

@@ -88,7 +88,10 @@ export class OperationPrompts {
     if (!(await confirm(question, detail, button))) return;
     const permit = await this.writes.permit(context, title);
     if (permit === undefined) return;
-    const confirmationStep = typedNameStep(stream, t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream)));
+    const confirmationStep = typedNameStep(
+      stream,
+      t('Stream {0} will be deleted. Type its name to confirm.', escapeInvisible(stream)),
+    );
     if (plan.deletesStream && !(await askSteps(title, () => [confirmationStep]))) return;
     this.report(plan, await this.operations.resolve(permit, plan, plan.deletesStream ? [stream] : []));
   }

@@ -7,7 +7,14 @@ import { t } from '../../ui/l10n';
 import { readStreamsOption, readToken } from '../options/backupOptions';
 import type { Command } from '../options/command';
 import type { ContextPrompts } from '../contexts/contextPrompts';
-import { flag, invalidOption, optionalTexts, rawOptions, rejectUnknownOptions, requiredText } from '../options/readOptions';
+import {
+  flag,
+  invalidOption,
+  optionalTexts,
+  rawOptions,
+  rejectUnknownOptions,
+  requiredText,
+} from '../options/readOptions';
 import { readPermit } from '../options/readPermit';
 import { onlyContext } from '../options/selection';
 import { buildChangeTemplate } from './changeTemplate';

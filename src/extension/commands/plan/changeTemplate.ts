@@ -3,7 +3,14 @@ import { countOf, firstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 
 /** Fields that are most often changed across many streams. The user can add others. */
-const suggestedFields = ['num_replicas', 'placement', 'max_age', 'max_bytes', 'max_msgs', 'max_msgs_per_subject'] as const;
+const suggestedFields = [
+  'num_replicas',
+  'placement',
+  'max_age',
+  'max_bytes',
+  'max_msgs',
+  'max_msgs_per_subject',
+] as const;
 
 /** Builds the initial text of the draft for changing several streams, prefilled with current values. */
 export function buildChangeTemplate(context: string, configs: readonly StreamConfig[]): string {

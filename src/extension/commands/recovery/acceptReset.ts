@@ -60,7 +60,9 @@ export function acceptReset(resets: Resets, contexts: ContextPrompts, notifier: 
 }
 
 function describeAcceptance(streams: readonly SavedStream[]): string {
-  const lines = streams.slice(0, maxDescribed).map((stream) => `${escapeInvisible(stream.name)}: ${describeReset(stream)}`);
+  const lines = streams
+    .slice(0, maxDescribed)
+    .map((stream) => `${escapeInvisible(stream.name)}: ${describeReset(stream)}`);
   const more = streams.length > maxDescribed ? [t('And {0} more.', streams.length - maxDescribed)] : [];
   const effect = t(
     'Nothing is deleted now. The loss is no longer reported, and a prune can remove the backups from before the reset.',

@@ -101,7 +101,11 @@ function nothingFound(context: string, streams: readonly string[] | undefined): 
 }
 
 async function choose(context: string, found: readonly CleanedUpStream[]): Promise<CleanedUpStream[] | undefined> {
-  const choices = found.map((stream) => ({ label: escapeInvisible(stream.name), description: describeLeftoverStream(stream), value: stream }));
+  const choices = found.map((stream) => ({
+    label: escapeInvisible(stream.name),
+    description: describeLeftoverStream(stream),
+    value: stream,
+  }));
   return await pickMany(t('Leftovers of failed restores in {0}', context), t('Select the streams to delete'), choices);
 }
 

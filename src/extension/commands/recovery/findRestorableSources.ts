@@ -12,7 +12,11 @@ export function findRestorableSources(context: string, { atStake }: ServerRemova
   for (const { context: of, name, loses, lastVerifiedBackup: backup } of atStake) {
     if (of !== context || loses === 'newest' || backup === undefined) continue;
     const { directory: source, takenAt } = backup;
-    const known = sources.get(source) ?? { source, name: t('the backup of {0}', describeTimestamp(takenAt)), streams: [] };
+    const known = sources.get(source) ?? {
+      source,
+      name: t('the backup of {0}', describeTimestamp(takenAt)),
+      streams: [],
+    };
     sources.set(source, { ...known, streams: [...known.streams, name] });
   }
   return [...sources.values()];

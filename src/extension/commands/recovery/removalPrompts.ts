@@ -79,7 +79,9 @@ export class RemovalPrompts {
       ...streams.flatMap(({ cautions }) => cautions),
       ...refused.map(({ message }) => message),
     ];
-    if (!(await confirm(t('Remove {0} from {1}?', peer, what), detail.map(escapeInvisible).join('\n'), t('Remove Peer…'))))
+    if (
+      !(await confirm(t('Remove {0} from {1}?', peer, what), detail.map(escapeInvisible).join('\n'), t('Remove Peer…')))
+    )
       return;
     const step = typedNameStep(peer, t('Type the name of the server to confirm.'));
     if (!(await askSteps(t('Remove {0} from {1}', peer, what), () => [step]))) return;
@@ -180,7 +182,8 @@ async function confirmByTyping(plan: ServerRemovalPlan): Promise<boolean> {
   const count: TextStep = {
     kind: 'text',
     prompt: t('How many streams may lose messages? Type the number to confirm.'),
-    validate: (text) => (text === number ? undefined : t('The number does not match. {0}', describeStreamsAtRisk(plan))),
+    validate: (text) =>
+      text === number ? undefined : t('The number does not match. {0}', describeStreamsAtRisk(plan)),
     apply: () => undefined,
   };
   const name = typedNameStep(peer, t('Type the name of the server to confirm.'));

@@ -49,7 +49,11 @@ export function removePeer(peers: Peers, guard: ContextGuard, prompts: RemovalPr
       const confirmedCount = optionalInteger(raw, 'atStake', { min: 0, max: Number.MAX_SAFE_INTEGER }) ?? 0;
       const plan = await peers.planServer({ ...common, others: optionalTexts(raw, 'contexts') ?? [] }, token);
       if (plan.atStake.length !== confirmedCount) {
-        const text = t('{0} To confirm, set the option "atStake" to {1}.', describeStreamsAtRisk(plan), plan.atStake.length);
+        const text = t(
+          '{0} To confirm, set the option "atStake" to {1}.',
+          describeStreamsAtRisk(plan),
+          plan.atStake.length,
+        );
         throw new BackupError('confirmationRequired', text, { option: 'atStake' });
       }
       if (plan.notSeen.length > 0 && !flag(raw, 'unseen', false)) {

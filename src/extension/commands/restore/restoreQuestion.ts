@@ -62,7 +62,9 @@ function describePart({ from, streams }: RestorePart, maxLines: number): string 
   const more = streams.length > maxLines ? [t('… and {0} more', streams.length - maxLines)] : [];
   const sorted = streams.toSorted((a, b) => importanceOf(b) - importanceOf(a));
   const shown = more.length > 0 ? sorted : streams;
-  return [t('From {0}:', from), ...shown.slice(0, maxLines).map(describePlanned), ...more].map(escapeInvisible).join('\n');
+  return [t('From {0}:', from), ...shown.slice(0, maxLines).map(describePlanned), ...more]
+    .map(escapeInvisible)
+    .join('\n');
 }
 
 /**

@@ -30,7 +30,8 @@ async function typeHours(title: string): Promise<number | undefined> {
     {
       kind: 'text',
       prompt: t('Hours between backups'),
-      validate: (text) => (isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours)),
+      validate: (text) =>
+        isHours(Number(text)) ? undefined : t('Type a whole number from 1 to {0}.', maxIntervalHours),
       apply: (text) => (hours = Number(text)),
     },
   ]);

@@ -1,5 +1,12 @@
 import { basename, resolve } from 'node:path';
-import { BackupError, formatBytes, fromPlainError, escapeInvisible, type RemovedSet, type SetDeletionImpact } from '../../../engine';
+import {
+  BackupError,
+  formatBytes,
+  fromPlainError,
+  escapeInvisible,
+  type RemovedSet,
+  type SetDeletionImpact,
+} from '../../../engine';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { askSteps, confirm } from '../../ui/questions/ask';

@@ -70,7 +70,8 @@ export function pruneBackups(keeper: SetKeeper, sets: BackupSets, notifier: Noti
       const chosen = await pickMany(title, question, choices, directories);
       if (chosen === undefined) return;
       let agreed: Promise<boolean | undefined> | undefined;
-      const mayDelete = async () => (await (agreed ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
+      const mayDelete = async () =>
+        (await (agreed ??= withBackNavigation(() => confirmPermanentDeletion(chosen)))) === true;
       const { sets: pruned } = await keeper.prune(
         { ...where, rule },
         (directory) => chosen.includes(directory),

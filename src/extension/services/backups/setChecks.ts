@@ -102,7 +102,10 @@ export class SetChecks implements Disposable {
     for (const set of sets) {
       if (this.ended) return;
       const known = this.results.get(set);
-      const since = Math.max(this.changed.get(set) ?? -Infinity, began - Math.max(recheckIntervalMs, this.roundMs / maxTimeFraction));
+      const since = Math.max(
+        this.changed.get(set) ?? -Infinity,
+        began - Math.max(recheckIntervalMs, this.roundMs / maxTimeFraction),
+      );
       if (known !== undefined && known.at > since) continue;
       // The reason for a failed check is stored as the set's problem.
       await this.read(set).catch(() => undefined);

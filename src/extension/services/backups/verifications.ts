@@ -47,5 +47,7 @@ export class Verifications {
 }
 
 async function stampsOf(files: readonly string[]): Promise<Map<string, string>> {
-  return new Map(await inParallel(files, maxConcurrentFileChecks, async (file) => [file, await fileStamp(file)] as const));
+  return new Map(
+    await inParallel(files, maxConcurrentFileChecks, async (file) => [file, await fileStamp(file)] as const),
+  );
 }

@@ -73,6 +73,7 @@ export function withoutCancellations(problems: readonly VerifyProblem[]): Verify
 }
 
 function conditionOf(found: readonly VerifyProblem[]): Condition {
-  if (found.length > 0) return { state: 'damaged', reason: found.map(({ message }) => escapeInvisible(message)).join('\n') };
+  if (found.length > 0)
+    return { state: 'damaged', reason: found.map(({ message }) => escapeInvisible(message)).join('\n') };
   return verifiedCondition(Date.now());
 }

@@ -92,7 +92,9 @@ export async function compareDrift(
     await yielder.yieldIfDue();
   }
   const firstOfEach = [...files.values()].flatMap(([first]) => first ?? []);
-  const onlyInFiles = firstOfEach.filter((each) => isOnlyInFile(each, live)).sort((a, b) => compareNames(keyOf(a), keyOf(b)));
+  const onlyInFiles = firstOfEach
+    .filter((each) => isOnlyInFile(each, live))
+    .sort((a, b) => compareNames(keyOf(a), keyOf(b)));
   const problems = folders.flatMap((each) => each.problems);
   return { states, onlyInFiles, problems, folders: folders.map(({ folder }) => folder) };
 }
@@ -110,7 +112,12 @@ interface ComparisonInputs {
   cache: ComparisonCache;
 }
 
-function stateOf(name: DriftName, config: JsonObject, files: SourceConfiguration[], sides: ComparisonInputs): DriftState {
+function stateOf(
+  name: DriftName,
+  config: JsonObject,
+  files: SourceConfiguration[],
+  sides: ComparisonInputs,
+): DriftState {
   const [first] = files;
   if (first === undefined) return stateWithoutUsableFile(name, sides.folders);
   for (const each of files) {
@@ -124,7 +131,11 @@ function stateOf(name: DriftName, config: JsonObject, files: SourceConfiguration
  * Returns the differences between a file and the live configuration. Server rules are skipped if both are identical, as
  * they are after an export.
  */
-function changesOf(file: SourceConfiguration, live: JsonObject, { live: listed, cache }: ComparisonInputs): FieldChange[] {
+function changesOf(
+  file: SourceConfiguration,
+  live: JsonObject,
+  { live: listed, cache }: ComparisonInputs,
+): FieldChange[] {
   const { server, streams } = listed;
   const related = streams.get(relatedStreamName(file) ?? '');
   const known = cache.get(file.config);

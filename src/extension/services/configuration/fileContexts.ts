@@ -16,7 +16,12 @@ export interface ContextOfFile {
 }
 
 /** Kinds of backups that contain data. Their files must not be modified. */
-const dataBackupKinds: ReadonlySet<ListedBackup['kind']> = new Set(['set', 'streamFolder', 'accountFolder', 'flatFolder']);
+const dataBackupKinds: ReadonlySet<ListedBackup['kind']> = new Set([
+  'set',
+  'streamFolder',
+  'accountFolder',
+  'flatFolder',
+]);
 
 /**
  * Matches the folders directly inside a context's folder: the configuration files kept in Git, or a dated backup set.
@@ -96,7 +101,9 @@ export class FileContexts implements Disposable {
       // Files kept in Git are never in a set, so listing the sets is unnecessary.
       if (parts.length === 0 || (parts.length === 3 && parts[1] === 'config')) continue;
       const listed = await this.sets.list(folder.path);
-      const backup = listed.find((each) => dataBackupKinds.has(each.kind) && relativeSegments(each.path, path).length > 0);
+      const backup = listed.find(
+        (each) => dataBackupKinds.has(each.kind) && relativeSegments(each.path, path).length > 0,
+      );
       if (backup !== undefined) return backup;
     }
     return undefined;

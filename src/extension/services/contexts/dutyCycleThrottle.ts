@@ -16,7 +16,9 @@ export class DutyCycleThrottle {
    */
   isDue(hasChanged: boolean): boolean {
     const minDelayMs = this.lastDurationMs / maxDutyCycle;
-    const wait = hasChanged ? minDelayMs : Math.max(minDelayMs, Math.min(this.lastDurationMs / idleDutyCycle, maxIdleDelayMs));
+    const wait = hasChanged
+      ? minDelayMs
+      : Math.max(minDelayMs, Math.min(this.lastDurationMs / idleDutyCycle, maxIdleDelayMs));
     return performance.now() - this.lastEndTime >= wait;
   }
 

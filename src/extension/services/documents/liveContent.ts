@@ -45,7 +45,10 @@ function textOfLines(lines: readonly string[]): string {
  * Returns the error text for a document whose configuration could not be read. In a JSON document, the text is a
  * comment.
  */
-export function unreadableConfigurationText({ context, stream, consumer, inWords }: LiveConfiguration, problem: string): string {
+export function unreadableConfigurationText(
+  { context, stream, consumer, inWords }: LiveConfiguration,
+  problem: string,
+): string {
   const what = consumer === undefined ? t('stream {0}', stream) : t('consumer {0} of stream {1}', consumer, stream);
   const lines = [
     t('The configuration of {0} in context {1} cannot be read.', escapeInvisible(what), context),

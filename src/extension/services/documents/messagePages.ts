@@ -10,7 +10,13 @@ import {
   type Disposable,
   type Event,
 } from 'vscode';
-import { BackupError, escapeInvisible, type BackedUpStream, type MessagePage, type MessageQuery } from '../../../engine';
+import {
+  BackupError,
+  escapeInvisible,
+  type BackedUpStream,
+  type MessagePage,
+  type MessageQuery,
+} from '../../../engine';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 
@@ -99,7 +105,8 @@ export class MessagePages implements Disposable {
     const [uri, request] = [uriOf(of), ++this.requests];
     const page = await this.read(of, query, token);
     const current = this.find(uri);
-    if (request > (current?.request ?? 0)) this.store({ uri, of, query, form: current?.form ?? 'readable', page, request });
+    if (request > (current?.request ?? 0))
+      this.store({ uri, of, query, form: current?.form ?? 'readable', page, request });
   }
 
   private store(shown: ShownMessages): void {

@@ -39,7 +39,9 @@ export async function openPlanDiffs({ uri, plan }: ShownPlan): Promise<void> {
 export async function openPlanDiffsBeside(page: ShownPlan, show: () => Promise<void>): Promise<void> {
   const { activeTabGroup, all } = window.tabGroups;
   const hasGroupToRight = all.some(({ viewColumn }) => viewColumn > activeTabGroup.viewColumn);
-  await commands.executeCommand(hasGroupToRight ? 'workbench.action.focusRightGroup' : 'workbench.action.newGroupRight');
+  await commands.executeCommand(
+    hasGroupToRight ? 'workbench.action.focusRightGroup' : 'workbench.action.newGroupRight',
+  );
   await openPlanDiffs(page);
   await show();
 }

@@ -100,7 +100,9 @@ export class Peers {
     plan: ServerRemovalPlan,
     token?: CancellationToken,
   ): Promise<RemovePeerResult> {
-    const missing = otherContextsAtRisk(context, plan).find((name) => others.every((permit) => permit.context !== name));
+    const missing = otherContextsAtRisk(context, plan).find((name) =>
+      others.every((permit) => permit.context !== name),
+    );
     if (missing !== undefined) {
       const text = t(
         'Removing {1} can lose messages from streams in context "{0}", and writing to that context was not confirmed.',

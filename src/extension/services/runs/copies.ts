@@ -48,8 +48,11 @@ export class Copies {
       copy,
       async ({ directory, streams }) => {
         const notCopiedStreams = notCopiedResults(from, { directory, streams });
-        const saved = streams.map(({ name }) => name).filter((name) => !notCopiedStreams.some((each) => each.name === name));
-        if (directory === undefined || saved.length === 0) return { streams: notCopiedStreams, seconds: secondsSince(startTime) };
+        const saved = streams
+          .map(({ name }) => name)
+          .filter((name) => !notCopiedStreams.some((each) => each.name === name));
+        if (directory === undefined || saved.length === 0)
+          return { streams: notCopiedStreams, seconds: secondsSince(startTime) };
         const request: ContextRequest<RestoreRequest> = {
           ...rest,
           ...{ context: permit.context, source: directory, streams: saved },

@@ -77,7 +77,12 @@ export class Promotions {
       };
       return await this.copies.copy(permit, { from: context, streams: [stream], ...promotion.restore, check }, token);
     }
-    const request = { settings: await this.resolve(context), stream, ...promotionRequest, subjects: promotion.subjects };
+    const request = {
+      settings: await this.resolve(context),
+      stream,
+      ...promotionRequest,
+      subjects: promotion.subjects,
+    };
     const title = t('Promoting mirror {0} in {1}', stream, context);
     const result = await this.runner.run(
       title,

@@ -6,7 +6,7 @@ import {
   BackupError,
   planRestore,
   prepareThread,
-  replaceStreams,
+  restore,
   toPlainError,
   type AccountBackup,
   type BackupRequest,
@@ -58,7 +58,11 @@ export class Transfers {
   }
 
   /** @throws BackupError if the backup cannot start. */
-  async backup(requested: ContextRequest<BackupRequest>, title: string, token?: CancellationToken): Promise<BackupResult> {
+  async backup(
+    requested: ContextRequest<BackupRequest>,
+    title: string,
+    token?: CancellationToken,
+  ): Promise<BackupResult> {
     const request = await this.fullBackupRequest(requested);
     const result = await this.runner.run(title, (signal) => backup(request, signal), token);
     this.announce(result);
@@ -116,7 +120,7 @@ export class Transfers {
     const count = plan.streams.filter(({ action }) => action !== 'skip' && action !== 'refused').length;
     const title = t('Restoring {0} into {1}', countOf(count, 'stream'), context);
     const startedAt = new Date();
-    const result = await this.runner.run(title, (signal) => replaceStreams(request, plan, signal), token);
+    const result = await this.runner.run(title, (signal) => restore(request, plan, signal), token);
     await this.failedRestores.record(context, startedAt, result);
     this.requests.request({ context });
     if (result.streams.some(({ outcome }) => outcome === 'restored')) completeStep('restore');

@@ -19,7 +19,10 @@ export async function askSteps(title: string, steps: () => readonly Step[]): Pro
     if (step === undefined) return true;
     const question = [title, step.prompt].join('\n');
     const position = { title, step: index + 1, total: list.length, hasWayBack: index > 0 || canGoBack() };
-    const answer = await showStep(step, position, { given: replayedAnswer(question), before: previousAnswer(question) });
+    const answer = await showStep(step, position, {
+      given: replayedAnswer(question),
+      before: previousAnswer(question),
+    });
     if (answer === 'cancel') return false;
     if (answer !== 'back') {
       rememberAnswer(question, answer.value);
@@ -57,7 +60,9 @@ export async function pickMany<T>(
   preselected: readonly T[] = [],
 ): Promise<T[] | undefined> {
   let chosen: T[] = [];
-  await askSteps(title, () => [{ kind: 'tick', prompt, choices, ticked: preselected, apply: (values: T[]) => (chosen = values) }]);
+  await askSteps(title, () => [
+    { kind: 'tick', prompt, choices, ticked: preselected, apply: (values: T[]) => (chosen = values) },
+  ]);
   return chosen.length === 0 ? undefined : chosen;
 }
 

@@ -9,7 +9,9 @@ export function sanitizeItem<T extends QuickPickItem>(item: T): T {
   return {
     ...item,
     label: escapeIcons(sanitizeName(item.label)),
-    ...(item.description === undefined ? {} : { description: escapeIcons(sanitizeLine(withLocalTimes(item.description))) }),
+    ...(item.description === undefined
+      ? {}
+      : { description: escapeIcons(sanitizeLine(withLocalTimes(item.description))) }),
     ...(item.detail === undefined ? {} : { detail: escapeIcons(sanitizeLine(withLocalTimes(item.detail))) }),
   };
 }
@@ -27,7 +29,11 @@ export async function showModal(
 ): Promise<string | undefined> {
   const show = kind === 'warning' ? window.showWarningMessage : window.showInformationMessage;
   return await confirmInDialog([question, detail, ...buttons].join('\n'), async () =>
-    show(sanitizeLine(withLocalTimes(question)), { modal: true, detail: sanitizeLines(withLocalTimes(detail)) }, ...buttons),
+    show(
+      sanitizeLine(withLocalTimes(question)),
+      { modal: true, detail: sanitizeLines(withLocalTimes(detail)) },
+      ...buttons,
+    ),
   );
 }
 

@@ -98,10 +98,16 @@ const openFile: QuickInputButton = { iconPath: new ThemeIcon('folder-opened'), t
 
 /** Shows one prompt and applies its answer. */
 export async function showStep(step: Step, position: StepPosition, earlier: EarlierAnswers): Promise<Answer> {
-  return step.kind === 'text' ? await showInputBox(step, position, earlier) : await showQuickPick(step, position, earlier);
+  return step.kind === 'text'
+    ? await showInputBox(step, position, earlier)
+    : await showQuickPick(step, position, earlier);
 }
 
-async function showInputBox(step: TextStep, position: StepPosition, { given, before }: EarlierAnswers): Promise<Answer> {
+async function showInputBox(
+  step: TextStep,
+  position: StepPosition,
+  { given, before }: EarlierAnswers,
+): Promise<Answer> {
   // Validate the earlier answer again, because the text to confirm may have changed since.
   if (typeof given === 'string' && (await step.validate?.(given)) === undefined) {
     step.apply(given);
@@ -140,7 +146,11 @@ async function showInputBox(step: TextStep, position: StepPosition, { given, bef
   });
 }
 
-async function showQuickPick<T>(step: PickStep<T> | MultiPickStep<T>, position: StepPosition, { given, before }: EarlierAnswers): Promise<Answer> {
+async function showQuickPick<T>(
+  step: PickStep<T> | MultiPickStep<T>,
+  position: StepPosition,
+  { given, before }: EarlierAnswers,
+): Promise<Answer> {
   const known = given === undefined ? [] : await chosenBefore(step, given);
   if (step.kind === 'tick' ? given !== undefined : known.length > 0) return applySelection(step, known);
   const picker = window.createQuickPick<Choice<T>>();
@@ -181,7 +191,8 @@ function fill<T>(
   picker.items = rows;
   const previousItems = Array.isArray(before) ? rows.filter((row) => before.includes(itemKeyOf(row))) : [];
   if (step.kind === 'tick') {
-    picker.selectedItems = before === undefined ? rows.filter(({ value }) => step.ticked.includes(value)) : previousItems;
+    picker.selectedItems =
+      before === undefined ? rows.filter(({ value }) => step.ticked.includes(value)) : previousItems;
   } else {
     const [active = rows.find(({ value }) => value === step.active)] = previousItems;
     if (active !== undefined) picker.activeItems = [active];

@@ -12,7 +12,8 @@ export function typedNameStep(name: string, prompt: string): TextStep {
     kind: 'text',
     prompt,
     placeholder: escapedName,
-    validate: (text) => (text === name || text === escapedName ? undefined : t('Type {0} to confirm, or press Escape.', escapedName)),
+    validate: (text) =>
+      text === name || text === escapedName ? undefined : t('Type {0} to confirm, or press Escape.', escapedName),
     apply: () => undefined,
   };
 }

@@ -56,7 +56,10 @@ export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyM
  * Returns the message and byte counts of a stream backup from the manifest, or else from the state that the server
  * reported.
  */
-export function streamCountsOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
+export function streamCountsOf({
+  manifestEntry,
+  state,
+}: SourceStream): { messages: number; bytes: number } | undefined {
   if (manifestEntry !== undefined) return manifestEntry;
   const [messages, bytes] = [state?.['messages'], state?.['bytes']];
   return typeof messages === 'number' && typeof bytes === 'number' ? { messages, bytes } : undefined;

@@ -51,7 +51,10 @@ export class ContextRow extends Row {
     const { file } = this.entry;
     const item = new TreeItem(this.context, TreeItemCollapsibleState.Collapsed);
     item.id = this.context;
-    const look = file === undefined ? damagedFile : connectionAppearanceOf(this.connections.stateOf(this.context), this.protection);
+    const look =
+      file === undefined
+        ? damagedFile
+        : connectionAppearanceOf(this.connections.stateOf(this.context), this.protection);
     const state = this.problem === undefined ? look.text : t('not up to date');
     const address = file && publicUrl(file.url ?? '');
     const schedule = this.services.schedules?.stateOf(this.context);

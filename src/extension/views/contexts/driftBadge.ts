@@ -11,5 +11,7 @@ export function driftBadge(counts: ReadonlyMap<string, number>): ViewBadge | und
   const differing = [...counts].filter(([, count]) => count > 0);
   const value = differing.reduce((sum, [, count]) => sum + count, 0);
   const descriptions = differing.map(([context, count]) => t('{0} in {1}', countOf(count, 'configuration'), context));
-  return value === 0 ? undefined : { value, tooltip: t('Drift from the configuration files: {0}', descriptions.join(', ')) };
+  return value === 0
+    ? undefined
+    : { value, tooltip: t('Drift from the configuration files: {0}', descriptions.join(', ')) };
 }

@@ -167,7 +167,8 @@ export class StreamRow extends Row {
     const below = new ConsumerRows(this, this.services.drift);
     const found = await this.services.connections.use(this.context, (api) => below.ask(api));
     // A stream that responds directly but is missing from the listing belongs to a failed or running restore.
-    if (this.info === undefined && (await this.isStillMissing())) return [new InfoRow(this, describePartialStream(found.info))];
+    if (this.info === undefined && (await this.isStillMissing()))
+      return [new InfoRow(this, describePartialStream(found.info))];
     below.learn(found);
     // Keep the stream's row consistent with its children.
     if (this.hasChangedBy(() => (this.info = found.info))) this.services.redraw(this);

@@ -31,6 +31,9 @@ class OperationRow extends Row {
   }
 
   override tooltip(): MarkdownString {
-    return buildTooltip(operationLabel(this.operation), [], { text: describeOperation(this.operation), icon: 'warning' });
+    return buildTooltip(operationLabel(this.operation), [], {
+      text: describeOperation(this.operation),
+      icon: 'warning',
+    });
   }
 }

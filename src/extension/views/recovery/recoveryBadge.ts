@@ -24,7 +24,10 @@ export function recoveryBadge(
   const counted = new Set(needingAttention.map(({ name }) => name));
   const counts = [
     { count: unfinishedOperations, text: countOf(unfinishedOperations, 'unfinished operation') },
-    { count: needingAttention.length, text: t('{0} in {1} needing attention', countOf(needingAttention.length, 'stream'), assessed) },
+    {
+      count: needingAttention.length,
+      text: t('{0} in {1} needing attention', countOf(needingAttention.length, 'stream'), assessed),
+    },
   ];
   for (const [context, names] of overdue) {
     const isAssessed = context === assessed && counted.size > 0;

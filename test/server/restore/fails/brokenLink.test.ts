@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { startRelay, type Relay } from '../../../support/servers/relay';
@@ -38,7 +38,7 @@ describe('a restore with a brief connection loss @full', () => {
       const plan = (await finishRun(planRestore(request, never))).result;
       void relay.passed(relay.sent + relay.received + 100 * 1024).then(() => relay.drop());
       const infoRequests = nc.subscribe('$JS.API.STREAM.INFO.SMALL', { callback: () => undefined });
-      const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
+      const [stream] = (await finishRun(uploadStreams(request, plan, never))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
       assert.ok(infoRequests.getReceived() > 10, 'it was asked until it had given up');
@@ -57,8 +57,8 @@ describe('a restore with a brief connection loss @full', () => {
       const slow = await startRelay({ target: new URL(server.url).host, bytesPerSecond: 2000 });
       nc.subscribe('$JS.API.STREAM.INFO.TINY', { max: 1, callback: () => slow.drop() });
       await nc.flush();
-      const [stream] = (await finishRun(restore(restoreRequest(plainSettings(slow.url), source), plan, never))).result
-        .streams;
+      const [stream] = (await finishRun(uploadStreams(restoreRequest(plainSettings(slow.url), source), plan, never)))
+        .result.streams;
       await slow.cut();
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
     });

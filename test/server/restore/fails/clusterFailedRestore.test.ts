@@ -3,10 +3,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ErrorCode } from '../../../../src/engine/errors';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
-import type { RestoreResult } from '../../../../src/engine/results';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { eachCluster } from '../../../support/servers/cluster';
 import {
@@ -81,7 +81,7 @@ eachCluster('a restore that fails', (cluster, version) => {
     const cancel = new AbortController();
     const wanted = request({ cleanUp });
     const plan = (await finishRun(planRestore(wanted, cancel.signal))).result;
-    for await (const event of restore(wanted, plan, cancel.signal)) {
+    for await (const event of uploadStreams(wanted, plan, cancel.signal)) {
       if (event.kind === 'progress') cancel.abort();
       if (event.kind === 'finished') return event.result;
     }
@@ -148,7 +148,8 @@ eachCluster('a restore that fails', (cluster, version) => {
     it('because the connection was lost reports its leftovers and can be repeated after a delete @full', () =>
       assertReportsLeftovers(cut, 'connectionLost'));
 
-    it('because the connection was lost is cleaned up if requested @full', () => assertCleanedUp(cut, 'connectionLost'));
+    it('because the connection was lost is cleaned up if requested @full', () =>
+      assertCleanedUp(cut, 'connectionLost'));
   }
 
   /**

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileIdentity } from '../../../../src/engine/disk/archiveFile';
 import type { ErrorCode } from '../../../../src/engine/errors';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
-import type { StreamRestoreResult } from '../../../../src/engine/results';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { createBigStream } from '../../../support/streams/bigStream';
 import { eachServerTiered } from '../../../support/servers/eachServer';
 import {
@@ -161,13 +161,13 @@ eachServerTiered(
       const bytes = readFileSync(archive());
       // Corrupt the last chunk, which is not sent until the entire archive is verified.
       writeFileSync(archive(), flipped(bytes, bytes.length - 1));
-      const { result } = await finishRun(restore(direct, plan, never));
+      const { result } = await finishRun(uploadStreams(direct, plan, never));
       assertFailedChange(result.streams[0], /changed since it was looked at/);
 
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await fileIdentity(archive());
       const fooled = { ...plan, streams: [{ ...planned, upload: { ...planned.upload, identity } }] };
-      const second = await finishRun(restore({ ...direct, cleanUp: ['BIG'] }, fooled, never));
+      const second = await finishRun(uploadStreams({ ...direct, cleanUp: ['BIG'] }, fooled, never));
       assertFailedChange(second.result.streams[0], /changed after it was verified/);
       assert.deepEqual(await names(), []);
     });

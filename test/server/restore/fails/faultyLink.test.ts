@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { isBackupError, toPlainError } from '../../../../src/engine/errors';
-import type { StreamRestoreResult } from '../../../../src/engine/results';
+import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { withFault } from '../../../support/faults/withFault';

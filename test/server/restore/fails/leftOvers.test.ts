@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
-import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/cleanUpFailedRestore';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { PossibleLeftover } from '../../../../src/engine/jobs/restore/classifyLeftover';
+import { cleanUpFailedRestore } from '../../../../src/engine/jobs/restore/upload/cleanUpFailedRestore';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { PossibleLeftover } from '../../../../src/engine/jobs/restore/upload/classifyLeftover';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import {
   backupRequest,
@@ -37,7 +37,13 @@ describe('a stream that exists after a failed restore', () => {
       const { upload } = (await finishRun(planRestore(request, never))).result.streams[0] ?? {};
       assert.ok(upload);
 
-      const cases: [whose: string, make: () => Promise<unknown>, left: PossibleLeftover, told: string, stays: boolean][] = [
+      const cases: [
+        whose: string,
+        make: () => Promise<unknown>,
+        left: PossibleLeftover,
+        told: string,
+        stays: boolean,
+      ][] = [
         ["another client's", make, 'nothing', 'nothing', true],
         ["another client's", make, 'part', 'unknown', true],
         ["another client's", make, 'all', 'unknown', true],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
-import type { RestoreResult } from '../../../../src/engine/results';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { inParallel } from '../../../../src/engine/util/inParallel';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
@@ -49,7 +49,7 @@ eachServerTiered(
     async function run(user: string, signal: AbortSignal, onUpload: () => void): Promise<RestoreResult> {
       const request = restoreRequest(settings(user), set);
       const plan = (await finishRun(planRestore(request, signal))).result;
-      for await (const event of restore(request, plan, signal)) {
+      for await (const event of uploadStreams(request, plan, signal)) {
         if (event.kind === 'finished') return event.result;
         if (event.kind === 'progress' && event.progress.phase === 'upload') onUpload();
       }

@@ -7,9 +7,9 @@ import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { StorageType } from 'nats';
 import { backup } from '../../../../src/engine/jobs/backup/backup';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
-import type { RestorePlan } from '../../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { ServerWatch } from '../../../../src/engine/jobs/run/serverWatch';
 import type { RunEvent } from '../../../../src/engine/progress';
 import { inParallel } from '../../../../src/engine/util/inParallel';
@@ -44,7 +44,7 @@ describe('an operation on 40 streams', () => {
 
   const plan = async () => (await finishRun(planRestore(restoreRequest(plainSettings(server.url), set), never))).result;
   const restoring = (planned: RestorePlan, signal = never) =>
-    restore(restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs }), planned, signal);
+    uploadStreams(restoreRequest(plainSettings(server.url), set, { cleanUp: names, serverAwayMs }), planned, signal);
 
   it('ends and reports every unstarted stream if the server is killed', async () => {
     const planned = await plan();

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
 import { ServerLock } from '../../../../src/engine/jobs/run/serverLock';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import type { RunEvent } from '../../../../src/engine/progress';
-import type { RestoreResult } from '../../../../src/engine/results';
+import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { withNatsServer } from '../../../support/servers/natsServer';
@@ -33,7 +33,7 @@ describe('a restore to a standalone server', () => {
       const another = () =>
         new Promise<void>((resolve) => {
           run = (async () => {
-            for await (const event of restore(request, plan, never)) {
+            for await (const event of uploadStreams(request, plan, never)) {
               events.push(event);
               if (event.kind === 'progress' && event.progress.phase === 'wait') resolve();
             }

@@ -100,7 +100,9 @@ describe('UploadWindow', () => {
     await send(1);
     await arrived(1);
     const error = { code: 500, err_code: 10062, description: 'restore failed: s2: corrupt input' };
-    received[0]?.respond(Buffer.from(JSON.stringify({ type: 'io.nats.jetstream.api.v1.stream_create_response', error })));
+    received[0]?.respond(
+      Buffer.from(JSON.stringify({ type: 'io.nats.jetstream.api.v1.stream_create_response', error })),
+    );
     await rejects(window.drained(), 'serverError', /s2: corrupt input/);
     await rejects(send(2), 'serverError', /s2: corrupt input/);
     await settled();

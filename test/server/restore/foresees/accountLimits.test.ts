@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, StorageType } from 'nats';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { RestorePlan, RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestorePlan, RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -85,7 +85,11 @@ eachServerTiered(
 
     it('is rejected by the plan if the server would reject it', async () => {
       const set = await backUp('JOBS');
-      await assertRejected(request('CONSUMERS', set), /Consumer C of stream JOBS.* 2 consumers/, /10026|maximum consumers/);
+      await assertRejected(
+        request('CONSUMERS', set),
+        /Consumer C of stream JOBS.* 2 consumers/,
+        /10026|maximum consumers/,
+      );
       await assertRejected(
         request('PENDING', set),
         /Consumer A of stream JOBS.*max_ack_pending is at most 100/,
@@ -99,7 +103,8 @@ eachServerTiered(
 
     it('requires space for its data in addition to max_bytes if the server counts both', async () => {
       const wanted = request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } });
-      if (version.startsWith('2.14.')) return await assertRejected(wanted, /Stream ROOM.*max_bytes/, /insufficient storage/);
+      if (version.startsWith('2.14.'))
+        return await assertRejected(wanted, /Stream ROOM.*max_bytes/, /insufficient storage/);
       await assertRestored(wanted);
     });
 

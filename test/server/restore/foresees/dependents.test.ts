@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -136,14 +136,20 @@ eachServerTiered('the restore of a stream that is mirrored or sourced', (server,
     const request = restoreRequest(settings(), newer, { before: first.streams });
     const { streams } = (await finishRun(planRestore(request, never))).result;
     const warningsByStream = Object.fromEntries(streams.map(({ name, warnings }) => [name, warnings.join()]));
-    assert.match(warningsByStream['MIRROR'] ?? '', /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/);
+    assert.match(
+      warningsByStream['MIRROR'] ?? '',
+      /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/,
+    );
     const missed = /^ALL has read ORDERS up to sequence 8, .* ends at 5: .* 6 to 8 .*never reaches ALL/;
     assert.match(warningsByStream['ALL'] ?? '', hasArchiveV2(version) ? /^$/ : missed);
 
     const plan = { ...first, streams: [...streams, ...first.streams] };
-    await finishRun(restore(request, plan, never));
+    await finishRun(uploadStreams(request, plan, never));
     if (!hasArchiveV2(version) && !isOld) {
-      assert.match(warningsByStream['ALL'] ?? '', /given the source ORDERS of ALL opt_start_seq 6 and another filter_subject/);
+      assert.match(
+        warningsByStream['ALL'] ?? '',
+        /given the source ORDERS of ALL opt_start_seq 6 and another filter_subject/,
+      );
       const sources = [{ name: 'ORDERS', opt_start_seq: 6, filter_subject: 'orders.*' }];
       await client(async (_, jsm) => {
         const { config } = await jsm.streams.info('ALL');

@@ -38,7 +38,10 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   };
 
   it('warns that messages can be lost if the backup has no consumers', async () => {
-    assert.match(await restoreAndGetWarnings(await backUp({ consumers: false })), /^JOBS keeps only what .* has none of them\. Let/);
+    assert.match(
+      await restoreAndGetWarnings(await backUp({ consumers: false })),
+      /^JOBS keeps only what .* has none of them\. Let/,
+    );
 
     // Confirm the warning: a new message is dropped, and a message that the first consumer acknowledges is removed.
     await client(async (nc, jsm) => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { StorageType, type StreamConfig } from 'nats';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { restore } from '../../../../src/engine/jobs/restore/restore';
-import type { PlannedUpload } from '../../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { uploadStreams } from '../../../../src/engine/jobs/restore/upload/uploadStreams';
+import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { JsonObject } from '../../../../src/engine/model';
 import { eventually } from '../../../support/eventually';
 import { useTempDir } from '../../../support/disk/tempDir';
@@ -89,7 +89,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
       const { archiveBytes } = sent.summary;
       const upload: PlannedUpload = { ...sent, summary: { ...planned.upload.summary, archiveBytes } };
       const lossy = { ...plan, streams: [{ ...planned, upload }] };
-      const { result } = await finishRun(restore(restoreRequest(settings(), whole), lossy, never));
+      const { result } = await finishRun(uploadStreams(restoreRequest(settings(), whole), lossy, never));
       assert.equal(result.streams[0]?.actual?.messages, 1);
       assert.equal(result.streams[0].error?.code, 'restoredDiffers', JSON.stringify(config));
       await deleteStream(server().url, 'BIG');

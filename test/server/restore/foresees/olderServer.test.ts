@@ -5,8 +5,8 @@ import { pipeline } from 'node:stream/promises';
 import { StorageType } from 'nats';
 import { adaptArchiveForServer } from '../../../../src/engine/archive/adaptArchiveForServer';
 import { backupJsonName } from '../../../../src/engine/backupSet/layout/layout';
-import type { PlannedUpload } from '../../../../src/engine/jobs/restore/restorePlan';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import type { PlannedUpload } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import {
   backupRequest,
   finishRun,

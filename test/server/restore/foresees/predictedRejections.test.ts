@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   finishRun,

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { RetentionPolicy, StorageType, type StreamConfig } from 'nats';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
-import type { RestorePlan } from '../../../../src/engine/jobs/restore/restorePlan';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { RestoreResult } from '../../../../src/engine/results';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestoreResult } from '../../../../src/engine/results/runResults';
 import { eventually } from '../../../support/eventually';
 import { eachServer } from '../../../support/servers/eachServer';
 import {
@@ -56,7 +56,12 @@ eachServer('a restore plan @full', (server, version) => {
   /**
    * Asserts that the plan rejects the restore, the run fails without leftovers, and the server's streams are unchanged.
    */
-  async function assertRestoreRejected(more: Partial<RestoreRequest>, code: string, text: RegExp, url = server().url): Promise<void> {
+  async function assertRestoreRejected(
+    more: Partial<RestoreRequest>,
+    code: string,
+    text: RegExp,
+    url = server().url,
+  ): Promise<void> {
     const before = await withClient(url, async (_, jsm) => await jsm.streams.names().next());
     const { plan, result } = await runRestore({ ...request(more), settings: plainSettings(url) });
     assertRefused(plan, result, code, text);
@@ -99,12 +104,17 @@ eachServer('a restore plan @full', (server, version) => {
   });
 
   it('rejects multiple replicas on a standalone server', async () => {
-    await assertRestoreRejected({ overrides: { replicas: 3 } }, 'notSupported', /3 replicas.*not in a cluster.*replicas 1/);
+    await assertRestoreRejected(
+      { overrides: { replicas: 3 } },
+      'notSupported',
+      /3 replicas.*not in a cluster.*replicas 1/,
+    );
   });
 
   it('rejects restoring a V1 archive to memory storage, which would yield an empty stream', async () => {
     const more = { overrides: { config: { storage: 'memory' } } };
-    if (!hasArchiveV2(version)) return await assertRestoreRejected(more, 'notSupported', /memory.*empty.*storage "file"/);
+    if (!hasArchiveV2(version))
+      return await assertRestoreRejected(more, 'notSupported', /memory.*empty.*storage "file"/);
     const { result } = await runRestore(request(more));
     assert.equal(result.streams[0]?.outcome, 'restored');
     assert.equal(result.streams[0].actual?.messages, 20);

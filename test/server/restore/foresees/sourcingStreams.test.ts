@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { AckPolicy, RetentionPolicy, StorageType, type StreamConfig } from 'nats';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

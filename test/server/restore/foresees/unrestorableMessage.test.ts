@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { headers } from 'nats';
-import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
@@ -77,7 +77,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     const never = new AbortController().signal;
     const plan = (await finishRun(planRestore(request, never))).result;
     assert.equal(plan.streams[0]?.action, 'replace');
-    const [stream] = (await finishRun(replaceStreams(request, plan, never))).result.streams;
+    const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
     assert.equal(stream?.replaced?.now, 'asItWas');
     assert.match(stream.error?.message ?? '', /is left as it is, because the backup .* could not be restored/);
   }
@@ -87,10 +87,18 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     const set = await backUpAndDelete(server.url, 'BIG');
     const limited = { overrides: { config: { max_msg_size: 30_000 } } };
     const onOwn = restoreRequest(plainSettings(server.url), set);
-    await assertRejected({ ...onOwn, ...limited }, /message 2 has .*max_msg_size is 30000/, /exceeds maximum message size/);
+    await assertRejected(
+      { ...onOwn, ...limited },
+      /message 2 has .*max_msg_size is 30000/,
+      /exceeds maximum message size/,
+    );
     await withNatsServer({ version, config: 'max_payload: 30000' }, async (small) => {
       const onSmall = { ...onOwn, settings: plainSettings(small.url) };
-      await assertRejected(onSmall, /message 2 has .*takes 30000 bytes \(max_payload\)/, /exceeds maximum payload size/);
+      await assertRejected(
+        onSmall,
+        /message 2 has .*takes 30000 bytes \(max_payload\)/,
+        /exceeds maximum payload size/,
+      );
     });
     await assertRestored({ ...onOwn, overrides: { config: { max_msg_size: 40_100 } } });
   });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { planRemoval } from '../../../../src/engine/jobs/replace/planRemoval';
-import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
-import { removeFromStreams } from '../../../../src/engine/jobs/replace/removeFromStreams';
-import { withApi } from '../../../../src/engine/jobs/replace/withApi';
+import { planRemoval } from '../../../../src/engine/jobs/delete/planRemoval';
+import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
+import { withApi } from '../../../../src/engine/jobs/delete/withApi';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';
 import { deleteRequest } from '../../../support/engine/replaceRun';

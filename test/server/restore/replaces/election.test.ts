@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { deleteLostStream } from '../../../../src/engine/jobs/replace/deleteLostStream';
-import { promoteInPlace } from '../../../../src/engine/jobs/replace/promoteInPlace';
+import { deleteLostStream } from '../../../../src/engine/jobs/delete/deleteLostStream';
+import { promoteInPlace } from '../../../../src/engine/jobs/promote/promoteInPlace';
 import { connectForRun } from '../../../../src/engine/jobs/run/connectForRun';
 import { verifyBackup } from '../../../../src/engine/jobs/verify/verify';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
@@ -153,7 +153,9 @@ describe('replacing a stream that is listed as missing', () => {
       assert.ok(existsSync(join(server.storeDirectory, 'jetstream', '$G', 'streams', 'ORDERS', 'msgs', '1.blk')));
 
       const api = await JetStreamApi.open(await connectForRun(plainSettings(server.url), never));
-      const deleted = deleteLostStream(api, 'ORDERS', never, { isAssumedLost: true }).finally(() => api.connection.close());
+      const deleted = deleteLostStream(api, 'ORDERS', never, { isAssumedLost: true }).finally(() =>
+        api.connection.close(),
+      );
       await assert.rejects(deleted, /keeps it offline: .*required API level: 99/);
     });
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { AckPolicy, headers, RetentionPolicy, type NatsConnection } from 'nats';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, plainSettings, restoreRequest, runBackup, runRestore } from '../../../support/engine/engineRun';
 import { eventually } from '../../../support/eventually';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { planResolution } from '../../../../src/engine/jobs/replace/planResolution';
-import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
-import { resolveOperation } from '../../../../src/engine/jobs/replace/resolveOperation';
+import { planResolution } from '../../../../src/engine/jobs/operations/planResolution';
+import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { resolveOperation } from '../../../../src/engine/jobs/operations/resolveOperation';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun } from '../../../support/engine/engineRun';

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy, RetentionPolicy, type StreamConfig } from 'nats';
-import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
-import { removeFromStreams } from '../../../../src/engine/jobs/replace/removeFromStreams';
+import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { inspectMirror } from '../../../../src/engine/jobs/replace/inspectMirror';
-import { planRemoval } from '../../../../src/engine/jobs/replace/planRemoval';
-import { promoteInPlace } from '../../../../src/engine/jobs/replace/promoteInPlace';
-import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/replace/removeFromStreams';
-import { withApi } from '../../../../src/engine/jobs/replace/withApi';
+import { inspectMirror } from '../../../../src/engine/jobs/promote/inspectMirror';
+import { planRemoval } from '../../../../src/engine/jobs/delete/planRemoval';
+import { promoteInPlace } from '../../../../src/engine/jobs/promote/promoteInPlace';
+import { removeFromStreams, type Removal } from '../../../../src/engine/jobs/delete/removeFromStreams';
+import { withApi } from '../../../../src/engine/jobs/delete/withApi';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { finishRun, plainSettings } from '../../../support/engine/engineRun';
 import { backUpStream, deleteRequest, planReplace, runReplace } from '../../../support/engine/replaceRun';

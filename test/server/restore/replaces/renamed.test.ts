@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import type { RestoreRequest } from '../../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import type { RestoreRequest } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,

@@ -1,14 +1,15 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { AckPolicy } from 'nats';
-import { deleteUnchanged } from '../../../../src/engine/jobs/replace/deleteUnchanged';
-import { IntakePause } from '../../../../src/engine/jobs/replace/intake/intakePause';
-import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/replace/streamFingerprint';
-import { withApi } from '../../../../src/engine/jobs/replace/withApi';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
+import { deleteUnchanged } from '../../../../src/engine/jobs/delete/deleteUnchanged';
+import { IntakePause } from '../../../../src/engine/jobs/delete/intake/intakePause';
+import { readFingerprint, type StreamFingerprint } from '../../../../src/engine/jobs/delete/streamFingerprint';
+import { withApi } from '../../../../src/engine/jobs/delete/withApi';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
 import { describeKnownServer } from '../../../../src/engine/jobs/run/knownServer';
-import { replaceStreams, type ReplaceRequest } from '../../../../src/engine/jobs/replace/replaceStreams';
-import type { StreamRestoreResult } from '../../../../src/engine/results';
+import type { ReplaceRequest } from '../../../../src/engine/jobs/replace/replaceStream';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
+import type { StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { useTempDir } from '../../../support/disk/tempDir';
 import {
   backupRequest,
@@ -67,7 +68,7 @@ const body = (server: () => NatsServer) => {
     const request = { ...restoreRequest(settings(), source), ...wanted, ...more };
     const plan = (await finishRun(planRestore(request, never))).result;
     await before();
-    const { result } = await finishRun(replaceStreams(request, plan, signal));
+    const { result } = await finishRun(restore(request, plan, signal));
     const [stream] = result.streams;
     assert.ok(stream);
     return { warnings: plan.streams[0]?.warnings ?? [], target: describeKnownServer(plan.server), result: stream };

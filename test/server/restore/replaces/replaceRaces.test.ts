@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { planRestore } from '../../../../src/engine/jobs/restore/planRestore';
-import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
-import type { RestorePlan } from '../../../../src/engine/jobs/restore/restorePlan';
+import { planRestore } from '../../../../src/engine/jobs/restore/plan/planRestore';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
+import type { RestorePlan } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { RunEvent } from '../../../../src/engine/progress';
-import type { RestoreResult, StreamRestoreResult } from '../../../../src/engine/results';
+import type { RestoreResult, StreamRestoreResult } from '../../../../src/engine/results/runResults';
 import { useSuiteTempDir } from '../../../support/disk/tempDir';
 import { backupRequest, finishRun, plainSettings, restoreRequest, runBackup } from '../../../support/engine/engineRun';
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
@@ -44,7 +44,7 @@ describe('a stream with concurrent events during a replace', () => {
       ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
     };
     const plan = (await finishRun(planRestore(request, signal))).result;
-    for await (const event of replaceStreams(request, plan, signal)) {
+    for await (const event of restore(request, plan, signal)) {
       if (event.kind === 'finished') return event.result.streams[0];
       await onEvent(event);
     }
@@ -101,7 +101,7 @@ describe('a stream with concurrent events during a replace', () => {
     const [request, plan] = [requests[0], plans[0]];
     assert.ok(request && plan);
     const together = { ...plan, streams: plans.flatMap(({ streams }) => streams) };
-    const { streams } = (await finishRun(replaceStreams(request, together, signal))).result;
+    const { streams } = (await finishRun(restore(request, together, signal))).result;
     assert.deepEqual(
       streams.map(({ replaced, error }) => [replaced?.now, error?.message]),
       names.map(() => ['replaced', undefined]),

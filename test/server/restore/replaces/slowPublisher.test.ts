@@ -10,7 +10,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import type { NatsConnection } from 'nats';
 import { BackupMessages } from '../../../../src/engine/jobs/messages/backupMessages';
-import { replaceStreams } from '../../../../src/engine/jobs/replace/replaceStreams';
+import { restore } from '../../../../src/engine/jobs/restore/restore';
 import { forwardRunEvents } from '../../../../src/engine/jobs/run/forwardRunEvents';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
@@ -76,7 +76,7 @@ describe('replaces under a slow publisher @full', () => {
       await publisher.publish();
       let retries = 0;
       link.once('delete', () => publisher.resume(0));
-      const { streams } = await forwardRunEvents(replaceStreams(request, plan, never), (event) => {
+      const { streams } = await forwardRunEvents(restore(request, plan, never), (event) => {
         if (event.kind === 'progress' && event.progress.phase === 'verify' && retries < maxRetries) publisher.resume();
         if (event.kind !== 'message') return;
         const isRetry = event.text.includes('changed during its safety backup');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { BackupError } from '../../../../src/engine/errors';
-import { findOperations } from '../../../../src/engine/jobs/replace/record/findOperations';
-import { removeFromStreams } from '../../../../src/engine/jobs/replace/removeFromStreams';
+import { findOperations } from '../../../../src/engine/jobs/operations/record/findOperations';
+import { removeFromStreams } from '../../../../src/engine/jobs/delete/removeFromStreams';
 import { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 import { useCleanUp } from '../../../support/disk/cleanUp';
 import { useTempDir } from '../../../support/disk/tempDir';

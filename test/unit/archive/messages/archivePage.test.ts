@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { readArchivePage } from '../../../../src/engine/archive/messages/archivePage';
 import { MessageIndexer } from '../../../../src/engine/archive/messages/messageIndex';
 import { createArchiveVerifier } from '../../../../src/engine/archive/open';
-import type { MessagePage } from '../../../../src/engine/messageResults';
+import type { MessagePage } from '../../../../src/engine/results/messageResults';
 import {
   block,
   blockFile,

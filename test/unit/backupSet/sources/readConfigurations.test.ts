@@ -38,7 +38,11 @@ describe('readConfigurations', () => {
       return [relativePathOf(file), line, error.code];
     });
   const archives = (source: ConfigurationSource) =>
-    source.archives.map(({ path, stream: name, configurationKnown }) => [relativePathOf(path), name, configurationKnown]);
+    source.archives.map(({ path, stream: name, configurationKnown }) => [
+      relativePathOf(path),
+      name,
+      configurationKnown,
+    ]);
   const warnings = ({ configurations }: ConfigurationSource) => configurations.flatMap((each) => each.warnings ?? []);
 
   /** Creates a set in which each stream has a configuration, one consumer and data. */
@@ -293,7 +297,8 @@ describe('readConfigurations', () => {
     const context = dirname(first);
     assert.deepEqual(listConfigurations(await readConfigurations(context)), ['plain A', 'plain A/NEW']);
     write(relativePathOf(join(context, 'config', 'stream_B.json')), stream('B'));
-    const assertRejected = (message: RegExp) => assert.rejects(readConfigurations(context), { code: 'notABackup', message });
+    const assertRejected = (message: RegExp) =>
+      assert.rejects(readConfigurations(context), { code: 'notABackup', message });
     await assertRejected(/holds a backup set \(2026-11-23T12-00-00Z\), and configuration beside\. Choose/);
     rmSync(join(context, 'config'), { recursive: true });
     renameSync(first, join(context, '2026-11-22T12-00-00Z'));

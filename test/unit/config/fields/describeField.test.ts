@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describeChange, describeField } from '../../../../src/engine/config/fields/describeField';
-import type { PlainValue } from '../../../../src/engine/configurationResults';
+import type { PlainValue } from '../../../../src/engine/results/configurationResults';
 import { formatDuration } from '../../../../src/engine/util/formatDuration';
 
 const durations: [nanoseconds: bigint, text: string][] = [

@@ -140,7 +140,11 @@ describe('configuration change evaluation', () => {
   });
 
   it('reports the other fields that the server sets when a stream is sealed', () => {
-    const changes = evaluateStreamUpdate(stream({ max_age: 1e9 }), stream({ max_age: 1e9, sealed: true }), on('2.15.2'));
+    const changes = evaluateStreamUpdate(
+      stream({ max_age: 1e9 }),
+      stream({ max_age: 1e9, sealed: true }),
+      on('2.15.2'),
+    );
     assert.deepEqual(verdicts(changes), {
       sealed: 'applies',
       max_age: 'applies',

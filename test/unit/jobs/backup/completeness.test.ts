@@ -96,7 +96,10 @@ describe('consumersBehind', () => {
     describeLaggingConsumers('S', { consumers: saved }, before);
 
   it('reports a consumer whose deliveries are missing from the archive', () => {
-    const [text, ...others] = of([consumerAt('A', 20), consumerAt('B', 7)], [consumerAt('A', 30, 20), consumerAt('B', 7)]);
+    const [text, ...others] = of(
+      [consumerAt('A', 20), consumerAt('B', 7)],
+      [consumerAt('A', 30, 20), consumerAt('B', 7)],
+    );
     assert.match(text ?? '', /^Stream S: .* consumer A at sequence 20, but 30 was delivered/);
     assert.deepEqual(others, []);
   });

@@ -6,7 +6,7 @@ import { isBackupError, type ErrorCode } from '../../../../src/engine/errors';
 import { exportTgz } from '../../../../src/engine/jobs/extract/exportTgz';
 import { extractToStore } from '../../../../src/engine/jobs/extract/extractToStore';
 import type { ExtractToStoreRequest } from '../../../../src/engine/jobs/extract/extractRequest';
-import type { ExtractedStream } from '../../../../src/engine/results';
+import type { ExtractedStream } from '../../../../src/engine/results/runResults';
 import { findFolderUsers } from '../../../../src/engine/serverStore/assertStopped';
 import { useTempDir } from '../../../support/disk/tempDir';
 import { finishRun, workerFile } from '../../../support/engine/engineRun';
@@ -36,7 +36,11 @@ describe('extractToStore', () => {
       ...backup,
     });
 
-  async function assertRejected(code: ErrorCode, text: RegExp, more: Partial<ExtractToStoreRequest> = {}): Promise<void> {
+  async function assertRejected(
+    code: ErrorCode,
+    text: RegExp,
+    more: Partial<ExtractToStoreRequest> = {},
+  ): Promise<void> {
     const [stream] = await extract(more);
     assert.equal(stream?.error?.code, code, stream?.error?.message);
     assert.match(stream.error.message, text);

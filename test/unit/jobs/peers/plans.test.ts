@@ -3,7 +3,7 @@ import { isBackupError } from '../../../../src/engine/errors';
 import { buildRemovalPlan } from '../../../../src/engine/jobs/peers/buildRemovalPlan';
 import { planStreamRemoval } from '../../../../src/engine/jobs/peers/planStreamRemoval';
 import { assessStreams } from '../../../../src/engine/jobs/recovery/verdict';
-import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/recoveryResults';
+import type { RecoveryPicture, RecoveryReport, SeenStream } from '../../../../src/engine/results/recoveryResults';
 import { picture, stream } from '../recovery/pictures';
 
 const reportOf = async (around: RecoveryPicture, ...streams: SeenStream[]): Promise<RecoveryReport> => ({

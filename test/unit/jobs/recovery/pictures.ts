@@ -1,4 +1,9 @@
-import type { RecoveryPeer, RecoveryPicture, SeenStream, VerifiedBackup } from '../../../../src/engine/recoveryResults';
+import type {
+  RecoveryPeer,
+  RecoveryPicture,
+  SeenStream,
+  VerifiedBackup,
+} from '../../../../src/engine/results/recoveryResults';
 
 export const noon = '2026-12-01T12:00:00.5Z';
 export const backup: VerifiedBackup = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { failBackSteps, promotionSteps } from '../../../../src/engine/jobs/recovery/promotionSteps';
-import { decidePromotion } from '../../../../src/engine/jobs/replace/promotion';
-import type { GuidedStep, SeenMirror } from '../../../../src/engine/recoveryResults';
+import { decidePromotion } from '../../../../src/engine/jobs/promote/promotion';
+import type { GuidedStep, SeenMirror } from '../../../../src/engine/results/recoveryResults';
 
 const lost: SeenMirror = {
   name: 'COPY',

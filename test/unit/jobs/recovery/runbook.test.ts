@@ -9,7 +9,7 @@ import type {
   RecoveryReport,
   RecoveryVerdict,
   SeenStream,
-} from '../../../../src/engine/recoveryResults';
+} from '../../../../src/engine/results/recoveryResults';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { backup, holds, picture, stream } from './pictures';
 

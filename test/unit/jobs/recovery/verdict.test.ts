@@ -7,7 +7,7 @@ import type {
   SeenStream,
   StreamRecovery,
   VerifiedBackup,
-} from '../../../../src/engine/recoveryResults';
+} from '../../../../src/engine/results/recoveryResults';
 import { assertNonBlocking } from '../../../support/vscode/threadLoad';
 import { backup, holds, noon, peersOf, picture, stream } from './pictures';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { toPlainError, type PlainError } from '../../../../src/engine/errors';
-import { classifyLeftover } from '../../../../src/engine/jobs/restore/classifyLeftover';
+import { classifyLeftover } from '../../../../src/engine/jobs/restore/upload/classifyLeftover';
 import { readReply } from '../../../../src/engine/nats/api/apiRequest';
 import type { RestoreStep } from '../../../../src/engine/nats/stream/restoreStream';
 
@@ -15,7 +15,11 @@ describe('classifying the leftover of a failed restore', () => {
   const table = (failure: { error: PlainError; refusal?: PlainError }) =>
     steps.map((step) => {
       const at = step === undefined ? failure : { ...failure, step };
-      return [classifyLeftover(at, 'v1', false), classifyLeftover(at, 'v2', false), classifyLeftover(at, 'v2', true)].join(' ');
+      return [
+        classifyLeftover(at, 'v1', false),
+        classifyLeftover(at, 'v2', false),
+        classifyLeftover(at, 'v2', true),
+      ].join(' ');
     });
 
   it("depends on the step that was reached and on the server's reply", () => {

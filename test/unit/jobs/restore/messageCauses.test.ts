@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { explainMessageDifference, type RestoredStream } from '../../../../src/engine/jobs/restore/messageCauses';
+import {
+  explainMessageDifference,
+  type RestoredStream,
+} from '../../../../src/engine/jobs/restore/upload/messageCauses';
 import type { ArchiveFormat, ConsumerInfo, MessagePart, StreamConfig, StreamState } from '../../../../src/engine/model';
 
 const now = Date.parse('2026-11-25T12:00:00Z');

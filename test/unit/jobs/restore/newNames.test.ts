@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { renameWarnings } from '../../../../src/engine/jobs/restore/newNames';
+import { renameWarnings } from '../../../../src/engine/jobs/restore/plan/newNames';
 
 describe('renameWarnings', () => {
   const names = new Map([

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { compareStart } from '../../../../src/engine/jobs/restore/readBack';
+import { compareStart } from '../../../../src/engine/jobs/restore/upload/readBack';
 import type { ConsumerInfo } from '../../../../src/engine/model';
 
 describe('compareStart for a recreated consumer with a filter and start sequence 200', () => {

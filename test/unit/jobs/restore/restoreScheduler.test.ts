@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { RestoreScheduler } from '../../../../src/engine/jobs/restore/restoreScheduler';
-import type { PlannedStream } from '../../../../src/engine/jobs/restore/restorePlan';
+import { RestoreScheduler } from '../../../../src/engine/jobs/restore/upload/restoreScheduler';
+import type { PlannedStream } from '../../../../src/engine/jobs/restore/plan/restorePlan';
 import type { StreamConfig } from '../../../../src/engine/model';
 
 const megabyte = 1024 * 1024;

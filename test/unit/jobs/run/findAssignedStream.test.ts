@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { BackupError } from '../../../../src/engine/errors';
-import { resumeIntake } from '../../../../src/engine/jobs/replace/intake/intakePause';
+import { resumeIntake } from '../../../../src/engine/jobs/delete/intake/intakePause';
 import { findAssignedStream } from '../../../../src/engine/jobs/run/findAssignedStream';
 import type { JetStreamApi } from '../../../../src/engine/nats/api/jetstreamApi';
 

@@ -107,7 +107,8 @@ describe('backup set management', () => {
     const old = await makeSet('2026-11-22T12:00:00Z', 'A', 'OLD');
     const middle = await makeSet('2026-11-23T12:00:00Z', 'A', 'B');
     const last = await makeSet('2026-11-24T12:00:00Z', 'A', 'B');
-    const lastOf = async (...sets: string[]) => (await assessSetDeletion(sets, [temp('backups')])).map((set) => set.lastOf);
+    const lastOf = async (...sets: string[]) =>
+      (await assessSetDeletion(sets, [temp('backups')])).map((set) => set.lastOf);
     assert.deepEqual(await lastOf(old), [['OLD']]);
     assert.deepEqual(await lastOf(middle), [[]]);
     assert.deepEqual(await lastOf(middle, last), [[], ['B']]);

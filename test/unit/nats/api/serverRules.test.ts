@@ -20,7 +20,11 @@ describe('serverRules', () => {
     );
     assert.deepEqual(
       servers.map((version) => {
-        const { identifiesSourcesByFilter: sourcesAreKnownByFilter, mirrorsKeepTheirPlace, identifiesSourcesByCreationTime: sourcesAreKnownByAge } = serverRules(version);
+        const {
+          identifiesSourcesByFilter: sourcesAreKnownByFilter,
+          mirrorsKeepTheirPlace,
+          identifiesSourcesByCreationTime: sourcesAreKnownByAge,
+        } = serverRules(version);
         return [sourcesAreKnownByFilter, mirrorsKeepTheirPlace, sourcesAreKnownByAge].filter(Boolean).length;
       }),
       [0, 1, 1, 1, 2, 3],

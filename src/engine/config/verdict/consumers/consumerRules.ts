@@ -5,7 +5,13 @@ import { integer, text } from '../server/normalForm';
 import { isLiteral, isSubset, isValidSubject } from '../server/subjectChecks';
 import { rulesFromUpdateTable } from '../server/updateRows';
 import { checkLegacyBackoff, checkLegacyFilter } from './legacyConsumerRules';
-import { checkAccountMaxAckPending, checkConsumerCount, checkStreamConsumerLimits, checkConsumerReplicas, checkReplicasMatchStream } from './consumerLimitRules';
+import {
+  checkAccountMaxAckPending,
+  checkConsumerCount,
+  checkStreamConsumerLimits,
+  checkConsumerReplicas,
+  checkReplicasMatchStream,
+} from './consumerLimitRules';
 import { checkWorkQueueConsumerUpdate, filtersOf, checkWorkQueueConsumer } from './consumerWorkQueue';
 
 /**
@@ -40,7 +46,11 @@ export const consumerCreateRules: readonly Rule[] = [
 ];
 
 /** Rules for updating an existing consumer: the version-dependent update table, plus rules that it cannot express. */
-export const consumerUpdateRules: readonly Rule[] = [checkNamesMatch, ...rulesFromUpdateTable('consumer'), checkWorkQueueConsumerUpdate];
+export const consumerUpdateRules: readonly Rule[] = [
+  checkNamesMatch,
+  ...rulesFromUpdateTable('consumer'),
+  checkWorkQueueConsumerUpdate,
+];
 
 /**
  * Checks that `name` and `durable_name` match. The server cannot validate this, because a validation request uses a

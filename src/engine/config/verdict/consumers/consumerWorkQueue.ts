@@ -35,7 +35,10 @@ export function checkWorkQueueConsumerUpdate({ wanted, server }: RuleInput): Vio
   return checkFilterOverlap(wanted, server);
 }
 
-function checkFilterOverlap(wanted: RuleInput['wanted'], { consumers = [] }: RuleInput['server']): Violation | undefined {
+function checkFilterOverlap(
+  wanted: RuleInput['wanted'],
+  { consumers = [] }: RuleInput['server'],
+): Violation | undefined {
   const own = filtersOf(wanted);
   for (const other of consumers) {
     const theirs = filtersOf(other);

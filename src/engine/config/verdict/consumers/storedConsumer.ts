@@ -14,7 +14,11 @@ const flowControlHeartbeat = 1_000_000_000;
  *
  * @param live Current configuration on the server. Undefined if the consumer is being created.
  */
-export function predictStoredConsumer(wanted: JsonObject, live: ConsumerConfig | undefined, server: RuleContext): StoredConfiguration {
+export function predictStoredConsumer(
+  wanted: JsonObject,
+  live: ConsumerConfig | undefined,
+  server: RuleContext,
+): StoredConfiguration {
   const config: JsonObject = { ...normalForm('consumer', wanted) };
   clamp(config, server.version);
   const overrides = [

@@ -59,7 +59,8 @@ function checkReplicaTier({ wanted, server }: RuleInput): Violation | undefined 
   const { tiers = {} } = server.account ?? {};
   const activeTiers = Object.entries(tiers).filter(([, limits]) => limits.maxMemory !== 0 || limits.maxStorage !== 0);
   // If one tier has lost its limits, the server may omit another tier that still has limits.
-  if (activeTiers.length === 0 || activeTiers.length < Object.keys(tiers).length || tierOf(replicas) in tiers) return undefined;
+  if (activeTiers.length === 0 || activeTiers.length < Object.keys(tiers).length || tierOf(replicas) in tiers)
+    return undefined;
   const names = activeTiers.map(([name]) => name.slice(1)).sort();
   return violation(
     'num_replicas',
@@ -70,7 +71,8 @@ function checkReplicaTier({ wanted, server }: RuleInput): Violation | undefined 
 function checkStreamCount({ wanted, server }: RuleInput): Violation | undefined {
   const { replicas } = reservationOf(wanted);
   const max = Number(limitsOf(server, replicas)?.maxStreams ?? 0);
-  if (max <= 0 || otherReservations(wanted, server).reduce((sum, other) => sum + other.streams, 0) < max) return undefined;
+  if (max <= 0 || otherReservations(wanted, server).reduce((sum, other) => sum + other.streams, 0) < max)
+    return undefined;
   const which = server.account?.tiers === undefined ? '' : ` in tier ${tierOf(replicas)}`;
   return violation(
     'name',
@@ -134,7 +136,11 @@ function checkReservedBytes({ wanted, live, server }: RuleInput): Violation | un
  * Returns whether the server skips the check. Before 2.14.5, a stream that moves to another tier by changing its
  * replica count can exceed that tier's limits.
  */
-function isUncheckedTierChange(live: JsonObject | undefined, replicas: bigint, { account, version }: RuleContext): boolean {
+function isUncheckedTierChange(
+  live: JsonObject | undefined,
+  replicas: bigint,
+  { account, version }: RuleContext,
+): boolean {
   if (account?.tiers === undefined || live === undefined || isAtLeast(version, 14, 5)) return false;
   return reservationOf(live).replicas !== replicas;
 }

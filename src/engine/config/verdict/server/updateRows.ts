@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../../configurationResults';
+import type { ConfigurationKind } from '../../../results/configurationResults';
 import type { JsonValue } from '../../../model';
 import { isAtLeast } from '../../../util/serverVersion';
 import { sameValue } from '../../fields/differences';
@@ -21,7 +21,10 @@ export function isOneWay(kind: ConfigurationKind, field: string): boolean {
 }
 
 function appliesToVersion({ since, until }: UpdateRow, version: string): boolean {
-  return (since === undefined || isAtLeastVersion(version, since)) && (until === undefined || !isAtLeastVersion(version, until));
+  return (
+    (since === undefined || isAtLeastVersion(version, since)) &&
+    (until === undefined || !isAtLeastVersion(version, until))
+  );
 }
 
 function isAtLeastVersion(version: string, first: string): boolean {

@@ -1,4 +1,4 @@
-import type { ConfigurationKind } from '../../../configurationResults';
+import type { ConfigurationKind } from '../../../results/configurationResults';
 
 /**
  * A restriction on updating one field. Server validation cannot check these, because the server applies them only to an
@@ -28,7 +28,8 @@ const keep = 'Keep the current value.';
 const keepTrue = 'Keep it set to true.';
 /** Remedy for a stream that cannot be updated in place. */
 export const restoreInstead = 'Back up the stream, delete it, and restore it with the new value.';
-const recreate = 'Delete and recreate the consumer, which loses its position, or give the new consumer a different name.';
+const recreate =
+  'Delete and recreate the consumer, which loses its position, or give the new consumer a different name.';
 
 /** Update restrictions. If a new server version changes them, add a row or set `since` or `until`. */
 export const updateTable: Readonly<Record<ConfigurationKind, readonly UpdateRow[]>> = {

@@ -5,7 +5,11 @@ import { rulesFromUpdateTable } from '../server/updateRows';
 import { restoreInstead } from '../server/updateTable';
 
 /** Rules for updating an existing stream: the version-dependent update table, plus rules that it cannot express. */
-export const streamUpdateRules: readonly Rule[] = [...rulesFromUpdateTable('stream'), checkWorkQueueRetention, checkConsumerLimits];
+export const streamUpdateRules: readonly Rule[] = [
+  ...rulesFromUpdateTable('stream'),
+  checkWorkQueueRetention,
+  checkConsumerLimits,
+];
 
 function checkWorkQueueRetention({ live, wanted }: RuleInput): Violation | undefined {
   if ((live?.['retention'] === 'workqueue') === (wanted['retention'] === 'workqueue')) return undefined;

@@ -1,6 +1,6 @@
 import type { ConfigurationSource, SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import { newestServer } from '../../../config/verdict/formatToMatch';
-import type { BackupState, ComparisonProblem } from '../../../configurationResults';
+import type { BackupState, ComparisonProblem } from '../../../results/configurationResults';
 import type { RunEvent } from '../../../progress';
 import { compareSides, comparePair, type ComparedPair, type StateNames } from './comparison';
 import { createCoverageCheck, createDamageCheck } from './coverage';
@@ -99,6 +99,9 @@ async function pairsOf(
   return await compareSides(left, right, states, newestServer);
 }
 
-function selectConfigurations({ configurations }: ConfigurationSource, { streams }: ComparedBackup): SourceConfiguration[] {
+function selectConfigurations(
+  { configurations }: ConfigurationSource,
+  { streams }: ComparedBackup,
+): SourceConfiguration[] {
   return streams === undefined ? configurations : configurations.filter(({ stream }) => streams.includes(stream));
 }

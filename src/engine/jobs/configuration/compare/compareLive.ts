@@ -2,7 +2,7 @@ import type { ConfigurationSource, SourceConfiguration } from '../../../backupSe
 import { readManifest } from '../../../backupSet/manifest/manifestFile';
 import { entityKey } from '../../../config/names/entityKey';
 import { relatedStreamName } from '../../../config/names/feeds';
-import type { ComparisonProblem, LiveState } from '../../../configurationResults';
+import type { ComparisonProblem, LiveState } from '../../../results/configurationResults';
 import { toPlainError } from '../../../errors';
 import type { ConnectionSettings, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
@@ -14,7 +14,12 @@ import { createDamageCheck } from './coverage';
 import { readServerDefaults } from './readServerDefaults';
 import { ServerWatch } from '../../run/serverWatch';
 import { CountMeter } from '../../run/countMeter';
-import { problemsOf, readConfigurationSource, requestedStreams, type ConfigurationSourceRequest } from '../read/readSource';
+import {
+  problemsOf,
+  readConfigurationSource,
+  requestedStreams,
+  type ConfigurationSourceRequest,
+} from '../read/readSource';
 import { readConsumers } from '../read/readConsumers';
 import { runEvents } from '../../run/runEvents';
 import { unavailableStreamError, unavailableConsumerError } from '../../run/streamAvailability';

@@ -2,7 +2,7 @@ import type { SourceConfiguration } from '../../../backupSet/configuration/confi
 import { changesBetween, type ServerDefaults } from '../../../config/verdict/formatToMatch';
 import { relatedStreamName } from '../../../config/names/feeds';
 import { entityKey } from '../../../config/names/entityKey';
-import type { ComparedConfiguration, ComparedField } from '../../../configurationResults';
+import type { ComparedConfiguration, ComparedField } from '../../../results/configurationResults';
 import type { ConsumerConfig, StreamConfig } from '../../../model';
 import { compareNames } from '../../../nats/api/jetstreamApi';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';

@@ -57,7 +57,9 @@ export async function readLivePlanState(
     },
   };
   const needed = new Set(chosen.filter((each) => needsConsumers(each, live)).map(({ stream }) => stream));
-  const withConsumers = streams.filter(({ config }) => needed.has(config.name) && !live.unread.streams.has(config.name));
+  const withConsumers = streams.filter(
+    ({ config }) => needed.has(config.name) && !live.unread.streams.has(config.name),
+  );
   const meter = new CountMeter('read', withConsumers.length, report);
   for (const read of await readConsumers(api, withConsumers, signal, () => meter.step())) {
     const { name: stream } = read.info.config;

@@ -1,7 +1,7 @@
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integer, text } from '../../../config/verdict/server/normalForm';
 import { withStreamDefaults, predictStoredStream } from '../../../config/verdict/streams/storedStream';
-import type { MessagesAtStake } from '../../../configurationResults';
+import type { MessagesAtStake } from '../../../results/configurationResults';
 import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';

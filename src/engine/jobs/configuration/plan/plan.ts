@@ -1,7 +1,7 @@
 import type { SourceConfiguration } from '../../../backupSet/configuration/configurationSource';
 import type { KnownSource } from '../../../backupSet/manifest/knownSource';
 import type { ServerDefaults } from '../../../config/verdict/formatToMatch';
-import type { PlannedChange, SourceProblem } from '../../../configurationResults';
+import type { PlannedChange, SourceProblem } from '../../../results/configurationResults';
 import type { ConnectionSettings, ConsumerConfig, StreamConfig } from '../../../model';
 import type { RunEvent } from '../../../progress';
 import type { KnownServer } from '../../run/knownServer';

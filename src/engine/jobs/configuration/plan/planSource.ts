@@ -110,7 +110,10 @@ function choose(all: SourceConfiguration[], request: ConfigurationRequest): Sour
 }
 
 /** Returns a rejected item for each requested stream that is not in the source. */
-function planMissingStreams(all: readonly SourceConfiguration[], request: ConfigurationRequest): PlannedConfiguration[] {
+function planMissingStreams(
+  all: readonly SourceConfiguration[],
+  request: ConfigurationRequest,
+): PlannedConfiguration[] {
   const available = new Set(all.map(({ stream }) => stream));
   return choicesOf(request).flatMap(({ source, streams }) => {
     const absent = [...new Set(streams)].filter((stream) => !available.has(stream));

@@ -56,7 +56,14 @@ async function createPlan(
     const exists = ({ stream }: StreamSource) => live.streams.has(stream) || live.unread.streams.has(stream);
     const createServer = () => buildPlannedServer(api, assignedStreamsOf(listing), account);
     const present = [...sources.values()].filter(exists);
-    const planned = await planWithAndWithoutUpdates(api, live, createServer, present, { updateStreams: true, askServer }, signal);
+    const planned = await planWithAndWithoutUpdates(
+      api,
+      live,
+      createServer,
+      present,
+      { updateStreams: true, askServer },
+      signal,
+    );
     const absent = [...sources.values()].filter((each) => !exists(each)).map(({ stream }) => planMissingStream(stream));
     const items = [...planned.items, ...absent];
     const switched = [...planned.switched, ...absent];

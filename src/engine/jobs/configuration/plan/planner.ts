@@ -9,7 +9,7 @@ import {
 } from '../../../config/verdict/evaluateConfiguration';
 import { defaultConsumerLimitWarning } from '../../../config/verdict/consumers/consumerLimitRules';
 import { findConsumerCommand, findStreamCommand } from '../../../config/verdict/server/publishedCommands';
-import type { FieldChange, JudgedBy, PlanAction } from '../../../configurationResults';
+import type { FieldChange, JudgedBy, PlanAction } from '../../../results/configurationResults';
 import { BackupError, toPlainError } from '../../../errors';
 import type { ConsumerConfig, JsonObject, StreamConfig } from '../../../model';
 import { isAtLeast } from '../../../util/serverVersion';
@@ -148,9 +148,14 @@ export class Planner {
     if (answer?.valid !== false || answer.fields.length > 0) return item(action, changes);
     const serverMessage = `nats-server ${this.server.version} rejects ${nameOfSource(source)}: ${answer.text} (${answer.code}).`;
     if (answer.changing === true) {
-      return withWarning(item(action, changes), `${serverMessage} Earlier changes in this plan may resolve this error.`);
+      return withWarning(
+        item(action, changes),
+        `${serverMessage} Earlier changes in this plan may resolve this error.`,
+      );
     }
-    const refusal = new BackupError('serverError', `${serverMessage} Correct its configuration.`, { serverCode: answer.code });
+    const refusal = new BackupError('serverError', `${serverMessage} Correct its configuration.`, {
+      serverCode: answer.code,
+    });
     return item('refused', changes, refusal);
   }
 

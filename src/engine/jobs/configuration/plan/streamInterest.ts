@@ -3,7 +3,7 @@ import { filtersOf } from '../../../config/verdict/consumers/consumerWorkQueue';
 import { predictStoredConsumer } from '../../../config/verdict/consumers/storedConsumer';
 import { AccountStreams } from '../../../config/verdict/server/accountStreams';
 import { integer } from '../../../config/verdict/server/normalForm';
-import type { MessagesAtStake } from '../../../configurationResults';
+import type { MessagesAtStake } from '../../../results/configurationResults';
 import type { ConsumerConfig, ConsumerInfo, JsonObject, StreamConfig, StreamInfo } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { subjectTotals } from '../../../nats/api/streamDetails';
@@ -37,7 +37,11 @@ export class StreamInterest {
   ) {}
 
   /** @param throwIfCanceled Called before each request. Throws if the run is canceled. */
-  static async read(api: JetStreamApi, { config, state }: StreamInfo, throwIfCanceled: () => void): Promise<StreamInterest> {
+  static async read(
+    api: JetStreamApi,
+    { config, state }: StreamInfo,
+    throwIfCanceled: () => void,
+  ): Promise<StreamInterest> {
     throwIfCanceled();
     const consumers = await api.listConsumers(config.name);
     const totals = await subjectTotals(api, config.name, throwIfCanceled);
@@ -85,7 +89,8 @@ export function findInterestLoss(
   const server = { version, clustered: false, streams: new AccountStreams(), stream };
   const after = predictStoredConsumer(wanted, live, server).config;
   const [before, left] = [effectiveFilters(live), effectiveFilters(after)];
-  const matchesAny = (filters: string[]) => (subject: string) => filters.some((filter) => subjectsOverlap(filter, subject));
+  const matchesAny = (filters: string[]) => (subject: string) =>
+    filters.some((filter) => subjectsOverlap(filter, subject));
   const [was, threshold] = [integer(live, 'inactive_threshold'), integer(after, 'inactive_threshold')];
   if (threshold > 0n && (was <= 0n || threshold < was)) {
     const when = `later, once consumer ${name} has been inactive for ${formatDuration(threshold)}`;

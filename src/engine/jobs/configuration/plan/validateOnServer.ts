@@ -1,7 +1,7 @@
 import { configurationToSend, isReadable, type ServerValidation } from '../../../config/verdict/evaluateConfiguration';
 import { withoutServerMetadata } from '../../../config/text/canonicalJson';
 import { entityKey } from '../../../config/names/entityKey';
-import type { ConfigurationKind } from '../../../configurationResults';
+import type { ConfigurationKind } from '../../../results/configurationResults';
 import { isBackupError, messageOf } from '../../../errors';
 import type { JsonObject, StreamConfig } from '../../../model';
 import { dryRunConsumer, dryRunStream, type DryRunResult } from '../../../nats/api/dryRun';
@@ -128,7 +128,10 @@ export class ServerValidator {
    * Returns the fields that cause the same error when changed on their own. Returns none if the server rejects the
    * current configuration with that error too.
    */
-  private async findRejectedFields(request: ValidationRequest, { text, code }: DryRunResult & { valid: false }): Promise<readonly string[]> {
+  private async findRejectedFields(
+    request: ValidationRequest,
+    { text, code }: DryRunResult & { valid: false },
+  ): Promise<readonly string[]> {
     const { kind, live, wanted, changed } = request;
     if (live === undefined) return [];
     const present = configurationToSend(kind, withoutServerMetadata(live), this.api.rules.version);

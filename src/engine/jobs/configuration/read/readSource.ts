@@ -7,7 +7,7 @@ import type {
 import type { FoundConfiguration } from '../../../backupSet/configuration/collectedConfigurations';
 import { deduplicateConfigurations } from '../../../backupSet/configuration/deduplicateConfigurations';
 import { readConfigurations } from '../../../backupSet/sources/readConfigurations';
-import type { SourceProblem } from '../../../configurationResults';
+import type { SourceProblem } from '../../../results/configurationResults';
 import { BackupError, toBackupError, toPlainError } from '../../../errors';
 import type { ArchiveSummary } from '../../../model';
 import type { RunProgress } from '../../../progress';
@@ -163,7 +163,10 @@ function configurationsIn(
   return { found: [...own, ...found], problems: [] };
 }
 
-function unreadableArchiveError({ path, stream, configurationKnown }: ConfigurationArchive, error: BackupError): BackupError {
+function unreadableArchiveError(
+  { path, stream, configurationKnown }: ConfigurationArchive,
+  error: BackupError,
+): BackupError {
   const lost = configurationKnown ? `the consumers of stream ${stream}` : 'the stream';
   return new BackupError(error.code, `Cannot read ${lost} from ${path}. ${error.message}`, { cause: error });
 }

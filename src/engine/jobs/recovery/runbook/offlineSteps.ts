@@ -1,5 +1,12 @@
-import type { RecoveryReport, VerifiedBackup } from '../../../recoveryResults';
-import { singularOrPlural, named, type RunbookPhase, type RunbookStep, type RunbookStepKind, type RunbookText } from './step';
+import type { RecoveryReport, VerifiedBackup } from '../../../results/recoveryResults';
+import {
+  singularOrPlural,
+  named,
+  type RunbookPhase,
+  type RunbookStep,
+  type RunbookStepKind,
+  type RunbookText,
+} from './step';
 import { typedLine } from './typedLine';
 
 /** Information available while no server responds. */

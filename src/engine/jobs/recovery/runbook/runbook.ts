@@ -1,5 +1,5 @@
 import { serverRules } from '../../../nats/api/serverRules';
-import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../recoveryResults';
+import type { RecoveryReport, RecoveryServer, StreamRecovery } from '../../../results/recoveryResults';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
 import { isOffline } from '../conditions';
 import { evacuate, namelessServers, regainMajority, removeServer, startServers, updateServer } from './serverSteps';
@@ -53,7 +53,11 @@ const stepsRequiringQuorum: readonly RunbookStepKind[] = [
  * Statuses of recoverable streams. If such a stream is missing from the account, it was deleted for a restore that has
  * not completed.
  */
-const recoverableVerdicts: readonly StreamRecovery['verdict'][] = ['restoreFromBackup', 'restoreFromMirror', 'behindBackup'];
+const recoverableVerdicts: readonly StreamRecovery['verdict'][] = [
+  'restoreFromBackup',
+  'restoreFromMirror',
+  'behindBackup',
+];
 
 /**
  * Builds the steps that lead from the observed state to a healthy account. The result depends only on the arguments.
@@ -131,10 +135,17 @@ function restoredOf(
   return [...new Set([...lost.map(({ name }) => name), ...before])];
 }
 
-function stepOf(rule: StepRule, open: string[], ever: readonly string[], runbookState: RunbookState): RunbookStep | undefined {
+function stepOf(
+  rule: StepRule,
+  open: string[],
+  ever: readonly string[],
+  runbookState: RunbookState,
+): RunbookStep | undefined {
   const { kind, phase } = rule;
   const isOpen = new Set(open);
-  const settled = ever.filter((name) => !isOpen.has(name)).map((name) => ({ name, as: rule.settled(name, runbookState) }));
+  const settled = ever
+    .filter((name) => !isOpen.has(name))
+    .map((name) => ({ name, as: rule.settled(name, runbookState) }));
   const [done, underWay] = (['done', 'underWay'] as const).map((state) =>
     settled.filter(({ as }) => as === state).map(({ name }) => name),
   ) as [string[], string[]];
@@ -149,7 +160,10 @@ function withDependencies(steps: readonly RunbookStep[], runbookState: RunbookSt
   const after = new Map(rules.map(({ kind, after }) => [kind, after?.(runbookState) ?? []]));
   return steps.map((step) => {
     if (step.state !== 'open') return step;
-    const before = [...(after.get(step.kind) ?? []), ...(stepsRequiringQuorum.includes(step.kind) ? ['regainMajority'] : [])];
+    const before = [
+      ...(after.get(step.kind) ?? []),
+      ...(stepsRequiringQuorum.includes(step.kind) ? ['regainMajority'] : []),
+    ];
     const numbers = steps.flatMap(({ kind, state }, index) =>
       before.includes(kind) && state !== 'done' ? [index + 1] : [],
     );

@@ -8,7 +8,8 @@ export const namelessServers = 'each unresponsive server';
 const isOnline = (name: string, { report }: RunbookState) =>
   report.servers.some((server) => server.name === name && server.online);
 
-const offlineServers = ({ dead, hasMajority }: RunbookState) => (hasMajority || dead.length > 0 ? [...dead] : [namelessServers]);
+const offlineServers = ({ dead, hasMajority }: RunbookState) =>
+  hasMajority || dead.length > 0 ? [...dead] : [namelessServers];
 
 export const startServers: StepRule = {
   kind: 'startServers',
@@ -105,7 +106,8 @@ export const removeServer: StepRule = {
   kind: 'removeServer',
   phase: 'ifGone',
   concerns: ({ dead, report }) => (report.clustered ? [...dead] : []),
-  settled: (name, runbookState) => (runbookState.dead.includes(name) || isOnline(name, runbookState) ? undefined : 'done'),
+  settled: (name, runbookState) =>
+    runbookState.dead.includes(name) || isOnline(name, runbookState) ? undefined : 'done',
   describe: (names, runbookState) => {
     const waiting = waitingForRemoval(runbookState);
     const goOn =
@@ -123,7 +125,8 @@ export const removeServer: StepRule = {
       commands: names.map((server) => ({ id: 'removePeer', targets: [{ server }] })),
     };
   },
-  describeDone: (names) => `${named(names, 'servers')} ${singularOrPlural(names, 'was', 'were')} removed from the cluster.`,
+  describeDone: (names) =>
+    `${named(names, 'servers')} ${singularOrPlural(names, 'was', 'were')} removed from the cluster.`,
   after: ({ report }) => [
     ...(['regainMajority', 'restore', 'fromMirror', 'keepDisks', 'goOnWithRest', 'removePeer'] as const),
     // A rescue lasts only a few minutes, which leaves no time to add a server.

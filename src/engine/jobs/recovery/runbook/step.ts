@@ -1,5 +1,5 @@
 import type { ServerRules } from '../../../nats/api/serverRules';
-import type { RecoveryReport, RecoveryVerdict, StreamRecovery } from '../../../recoveryResults';
+import type { RecoveryReport, RecoveryVerdict, StreamRecovery } from '../../../results/recoveryResults';
 import { joinNames } from '../../../util/joinNames';
 import { groupDigits } from '../../../util/groupDigits';
 

@@ -1,4 +1,4 @@
-import type { RecoveryVerdict, StreamRecovery } from '../../../recoveryResults';
+import type { RecoveryVerdict, StreamRecovery } from '../../../results/recoveryResults';
 import { isOffline } from '../conditions';
 import { singularOrPlural, named, type RunbookCommand, type RunbookState, type StepRule } from './step';
 import { typedLine } from './typedLine';
@@ -18,10 +18,12 @@ const whenHealthy: StepRule['settled'] = (name, { streams }) => {
 const whenSaved: StepRule['settled'] = (name, { streams }) =>
   streams.get(name)?.lastVerifiedBackup === undefined ? undefined : 'done';
 
-const describeAvailable = (names: readonly string[]) => `${named(names)} ${singularOrPlural(names, 'is', 'are')} available again.`;
+const describeAvailable = (names: readonly string[]) =>
+  `${named(names)} ${singularOrPlural(names, 'is', 'are')} available again.`;
 const describeReplicated = (names: readonly string[]) =>
   `${named(names)} ${singularOrPlural(names, 'is', 'are')} fully replicated again.`;
-const describeBackedUp = (names: readonly string[]) => `${named(names)} ${singularOrPlural(names, 'has', 'have')} a verified backup.`;
+const describeBackedUp = (names: readonly string[]) =>
+  `${named(names)} ${singularOrPlural(names, 'has', 'have')} a verified backup.`;
 
 /**
  * Returns whether a stream with missing replicas is still available, meaning that its quorum is not known to be lost.
@@ -180,7 +182,8 @@ export const keepDisks: StepRule = {
 export const goOnWithRest: StepRule = {
   kind: 'goOnWithRest',
   phase: 'ifGone',
-  concerns: (runbookState) => namesOf(lacksServers(runbookState).filter((each) => !isDegraded(each) && !hasNoFreeServer(each))),
+  concerns: (runbookState) =>
+    namesOf(lacksServers(runbookState).filter((each) => !isDegraded(each) && !hasNoFreeServer(each))),
   settled: whenHealthy,
   describe: (names, runbookState) => ({
     text: `Resume ${named(names)} with the remaining replicas.`,
@@ -254,7 +257,8 @@ export const compare: StepRule = {
 export const backUp: StepRule = {
   kind: 'backUp',
   phase: 'afterwards',
-  concerns: (runbookState) => namesOf(runbookState.having('healthy').filter((each) => each.lastVerifiedBackup === undefined)),
+  concerns: (runbookState) =>
+    namesOf(runbookState.having('healthy').filter((each) => each.lastVerifiedBackup === undefined)),
   settled: whenSaved,
   describe: (names) => ({
     text: `Back up ${named(names)}.`,

@@ -1,7 +1,7 @@
 import { originsOf } from '../../../config/names/feeds';
 import { evaluateRestore } from '../../../config/verdict/evaluateConfiguration';
 import { checkMaxWaitingCrash } from '../../../config/verdict/server/serverCrashRules';
-import type { FieldChange } from '../../../configurationResults';
+import type { FieldChange } from '../../../results/configurationResults';
 import { BackupError } from '../../../errors';
 import type { ConsumerConfig } from '../../../model';
 import { EventLoopYielder } from '../../../util/eventLoopYielder';
@@ -31,7 +31,8 @@ export async function checkConfiguration(stream: StreamToRestore, server: Target
   // Consumers that are created separately need only this check, because any other problem fails just that consumer.
   for (const { name, config } of stream.missingConsumers) {
     const ends = checkMaxWaitingCrash(config, validationContext.version);
-    if (ends !== undefined) throw consumerRejectedError(`Consumer ${name} of stream ${stream.config.name}`, ends.reason);
+    if (ends !== undefined)
+      throw consumerRejectedError(`Consumer ${name} of stream ${stream.config.name}`, ends.reason);
   }
   return warnings;
 }

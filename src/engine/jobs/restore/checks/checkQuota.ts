@@ -19,7 +19,8 @@ export function checkQuota(stream: StreamToRestore, server: TargetServer): void 
     storage === 'memory'
       ? (['memory', 10028, account.limits.maxMemory, account.memory + planned.memory, needed.memory] as const)
       : (['file storage', 10047, account.limits.maxStorage, account.storage + planned.file, needed.file] as const);
-  const createRejection = (text: string) => new BackupError('serverError', `Stream ${name} ${text}`, { serverCode: code });
+  const createRejection = (text: string) =>
+    new BackupError('serverError', `Stream ${name} ${text}`, { serverCode: code });
   const limit = Number(maxBytes);
   if (limit < 0) return;
   if (limit === 0) throw createRejection(`needs ${what}, and the account has no ${what}. Raise its limit.`);

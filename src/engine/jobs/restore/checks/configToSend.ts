@@ -48,7 +48,8 @@ function raiseConsumerLimit(
   server: Pick<TargetServer, 'rules' | 'clustered' | 'account' | 'streams'>,
 ): string[] {
   const validationContext = { ...server, version: server.rules.version, stream: known };
-  if (server.clustered || defaultConsumerLimitWarning(validationContext, 0, consumers.length - 1) === undefined) return [];
+  if (server.clustered || defaultConsumerLimitWarning(validationContext, 0, consumers.length - 1) === undefined)
+    return [];
   known['max_consumers'] = effectivelyUnlimitedConsumers;
   return [
     `The stream is restored with max_consumers ${groupDigits(effectivelyUnlimitedConsumers)}, because it has ` +

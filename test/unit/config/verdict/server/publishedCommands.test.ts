@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { findConsumerCommand, findStreamCommand } from '../../../../../src/engine/config/verdict/server/publishedCommands';
+import {
+  findConsumerCommand,
+  findStreamCommand,
+} from '../../../../../src/engine/config/verdict/server/publishedCommands';
 import type { JsonObject } from '../../../../../src/engine/model';
 
 const victim = '$JS.API.STREAM.DELETE.VICTIM';

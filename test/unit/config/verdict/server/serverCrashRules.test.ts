@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import { checkZeroPartitionCrash, checkMaxWaitingCrash } from '../../../../../src/engine/config/verdict/server/serverCrashRules';
+import {
+  checkZeroPartitionCrash,
+  checkMaxWaitingCrash,
+} from '../../../../../src/engine/config/verdict/server/serverCrashRules';
 
 describe('configurations that crash the server', () => {
   it('detects a max_waiting that exhausts memory on servers up to 2.10.12', () => {

@@ -1,0 +1,71 @@
+import { isPartial } from '../../backupSet/manifest/isPartial';
+import { removeSet } from '../../backupSet/write/removeSet';
+import type { Observation } from '../../catalog/historyLog';
+import { recordObservations } from '../../catalog/recordObservations';
+import { BackupError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { SafetyReason } from '../../results/recoveryResults';
+import { backup } from '../backup/backup';
+import type { RestoreRequest } from '../restore/plan/restorePlan';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { unusableSafetyBackupError } from './rollback';
+import type { Target } from './withApi';
+
+/** Options for the safety backup that precedes a deletion. */
+export interface SafetyBackupRequest extends Target, Pick<RestoreRequest, 'parallel' | 'workerFile'> {
+  /** Absolute path of the folder that receives the safety backup. */
+  safetyFolder: string;
+  /** Absolute paths of further backup locations that must learn of the change, so that they do not report it as a reset. */
+  otherLocations?: readonly string[];
+  toolVersion: string;
+}
+
+/** Records the state of streams that an operation changed in the catalog of every known location. Never throws. */
+export async function recordChanges(
+  request: Omit<SafetyBackupRequest, 'server'>,
+  observations: Observation[],
+): Promise<void> {
+  const { safetyFolder, otherLocations = [], settings } = request;
+  await recordObservations([safetyFolder, ...otherLocations], settings.context, observations);
+}
+
+type Emit = (event: RunEvent<never>) => void;
+
+/**
+ * Creates and verifies a safety backup of a stream, and returns its folder.
+ *
+ * @throws BackupError if the backup is incomplete or its completeness cannot be confirmed.
+ */
+export async function createSafetyBackup(
+  request: SafetyBackupRequest,
+  stream: string,
+  safety: SafetyReason,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<string> {
+  const { settings, safetyFolder: backupFolder, parallel, workerFile, toolVersion } = request;
+  const fullBackupOptions = { data: true, consumers: true, checkMessages: false, keepPartial: false };
+  const backupRequest = {
+    settings,
+    streams: [stream],
+    backupFolder,
+    parallel,
+    workerFile,
+    toolVersion,
+    safety,
+    ...fullBackupOptions,
+  };
+  const { directory, streams } = await forwardRunEvents(backup(backupRequest, signal), emit);
+  const [saved] = streams;
+  if (directory !== undefined && saved?.error !== undefined && isPartial(saved)) {
+    await removeSet(directory).catch(() => undefined);
+    const { code, message } = saved.error;
+    throw new BackupError(code, `The safety backup of stream ${stream} is incomplete. ${message}`, saved.error);
+  }
+  if (saved?.error !== undefined) throw new BackupError(saved.error.code, saved.error.message, saved.error);
+  if (saved?.compared === 'notCompared')
+    throw unusableSafetyBackupError(stream, 'was not compared with the server', saved.notComparedBecause);
+  if (directory !== undefined && saved?.outcome === 'backedUp' && saved.verified) return directory;
+  const text = `Stream ${stream} is unchanged, because its messages cannot be backed up.`;
+  throw new BackupError('notSupported', text);
+}

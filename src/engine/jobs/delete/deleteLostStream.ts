@@ -1,0 +1,86 @@
+import { BackupError, toBackupError } from '../../errors';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { throwIfAborted } from '../../util/abort';
+import { retryRequest } from '../restore/upload/retryRequest';
+import { keptOfflineError, notKnownLostError } from '../restore/plan/lostStreams';
+import {
+  awaitStreamLeader,
+  readAvailability,
+  type LossEvidence,
+  type StreamAvailability,
+} from '../restore/plan/streamAvailability';
+import { DeletionUnknown } from './deletionErrors';
+
+/**
+ * The justification for deleting a stream without a safety backup. By default the cluster must report the stream as
+ * lost.
+ */
+export interface LossBasis {
+  /** Evidence of the loss that the plan found after waiting for an election, and that the user accepted. */
+  lossEvidence?: LossEvidence;
+  /** Whether the user agreed to treat the stream as lost if it still has no leader after the wait. */
+  isAssumedLost?: boolean;
+}
+
+/**
+ * Deletes a lost stream without a safety backup, after checking again that it is lost. The cluster removes the
+ * assignment immediately, but the server that would reply is offline (measured on 2.9.10 and 2.14.9), so the deletion
+ * is confirmed by polling the stream names. Cancellation is ignored once the request is sent.
+ *
+ * @throws BackupError before anything is deleted: `changedMeanwhile` if the stream is available again, `streamExists`
+ * if its server keeps it offline, `confirmationRequired` if the evidence is weaker than the user accepted, or
+ * `cancelled`.
+ * @throws DeletionUnknown if the request was sent and its effect could not be confirmed.
+ */
+export async function deleteLostStream(
+  api: JetStreamApi,
+  stream: string,
+  signal: AbortSignal,
+  basis: LossBasis = {},
+): Promise<void> {
+  const found = await recheckAvailability(api, stream, basis, signal);
+  if (found.kind === 'deleted') return;
+  assertLost(stream, found, basis);
+  throwIfAborted(signal, `Deleting stream ${stream}`);
+  void api.deleteStream(stream).catch(() => undefined);
+  await retryRequest(api.connection, `Deleting stream ${stream}`, new AbortController().signal, async () => {
+    if (!(await api.streamNames()).includes(stream)) return;
+    throw new BackupError('timeout', `The cluster still lists stream ${stream} after the request to delete it.`);
+  }).catch((thrown: unknown) => {
+    const { code, message } = toBackupError(thrown);
+    throw new DeletionUnknown(code, `Stream ${stream} may have been deleted. ${message}`, { cause: thrown });
+  });
+}
+
+/**
+ * Returns the stream's availability. Waits for an election first, unless planning already waited and the cluster still
+ * reports all peers offline.
+ */
+async function recheckAvailability(
+  api: JetStreamApi,
+  stream: string,
+  { lossEvidence }: LossBasis,
+  signal: AbortSignal,
+): Promise<StreamAvailability> {
+  const found = lossEvidence === undefined ? undefined : await readAvailability(api, stream);
+  return found?.kind === 'peersOffline' ? found : await awaitStreamLeader(api, stream, signal);
+}
+
+function assertLost(
+  stream: string,
+  found: Exclude<StreamAvailability, { kind: 'deleted' }>,
+  { lossEvidence, isAssumedLost }: LossBasis,
+): void {
+  if (found.kind === 'keptOffline') throw keptOfflineError(stream, found.reason);
+  if (found.kind === 'available') {
+    throw new BackupError(
+      'changedMeanwhile',
+      `Stream ${stream} is available again and was not deleted. Check it first.`,
+    );
+  }
+  if (found.kind === 'peersOffline' || found.kind === lossEvidence) return;
+  if (found.kind !== 'unlisted' && (lossEvidence === 'noQuorum' || isAssumedLost === true)) return;
+  if (lossEvidence === undefined) throw notKnownLostError(stream, found);
+  const text = `Stream ${stream} was not deleted, because one of its servers may have returned since the plan was created. Plan the restore again.`;
+  throw new BackupError('changedMeanwhile', text);
+}

@@ -1,0 +1,35 @@
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
+import { inParallel } from '../../util/inParallel';
+import { knownServer, type KnownServer } from '../run/knownServer';
+import { planIntakeWarnings } from './intake/intakeWarnings';
+import { findOperationWarnings } from '../operations/record/operationWarnings';
+import type { RemoveRequest } from './removeFromStreams';
+
+export interface RemovalPlan {
+  /**
+   * The server that the plan applies to. Pass it to `removeFromStreams` so that nothing is deleted on any other server.
+   */
+  server: KnownServer;
+  /** Warnings by stream name. */
+  warnings: Map<string, string[]>;
+}
+
+/** Returns the warnings that the user must see before confirming a deletion. Changes nothing. */
+export async function planRemoval(
+  api: JetStreamApi,
+  request: Pick<RemoveRequest, 'streams' | 'removal' | 'backUpFirst' | 'safetyFolder'>,
+): Promise<RemovalPlan> {
+  const { streams, removal, backUpFirst, safetyFolder } = request;
+  const unfinished = await findOperationWarnings(safetyFolder, api.connection.settings.context);
+  // A stream that cannot be read fails separately when the plan runs, without stopping the others.
+  const found = await inParallel(streams, maxConcurrentApiRequests, (name) =>
+    api.streamInfo(name).catch(() => undefined),
+  );
+  const live = found.filter((info) => info !== undefined);
+  const pausesIntake = removal.kind === 'stream' && backUpFirst;
+  const warnings = await inParallel(live, maxConcurrentApiRequests, async ({ config }): Promise<[string, string[]]> => {
+    const intake = pausesIntake ? await planIntakeWarnings(api, config, 'delete') : [];
+    return [config.name, [...(unfinished.get(config.name) ?? []), ...intake]];
+  });
+  return { server: knownServer(api, live), warnings: new Map(warnings) };
+}

@@ -1,0 +1,99 @@
+import { toPlainError, type ErrorCode } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { RemovedFrom, RemoveResult } from '../../results/runResults';
+import { throwIfAborted } from '../../util/abort';
+import { assertSameStream, knownServer } from '../run/knownServer';
+import { runEvents } from '../run/runEvents';
+import { afterFirstWrite, deleteStream, withDeleteLock } from './deleteUnchanged';
+import { DeletionUnknown } from './deletionErrors';
+import { removeWithin, type RemovalWithin } from './removeWithin';
+import { SafeDeletion } from './safeDeletion';
+import { recordChanges, type SafetyBackupRequest } from './createSafetyBackup';
+import { withApi } from './withApi';
+import { confirmedChange } from '../../catalog/recordObservations';
+import type { StreamInfo } from '../../model';
+
+/** The data to delete: an entire stream, its messages, a single message, or a consumer. */
+export type Removal = { kind: 'stream' } | RemovalWithin;
+
+export interface RemoveRequest extends SafetyBackupRequest {
+  streams: string[];
+  removal: Removal;
+  /**
+   * Whether to create a verified backup of each stream first. If the backup fails, nothing is deleted from that stream.
+   */
+  backUpFirst: boolean;
+}
+
+type Emit = (event: RunEvent<never>) => void;
+
+/**
+ * Deletes streams, or data in them, one stream at a time. Keeps messages that arrive after the safety backup, and keeps
+ * a stream that changes during every backup attempt. A failure in one stream does not stop the others.
+ */
+export function removeFromStreams(
+  request: RemoveRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<RemoveResult>, void> {
+  return runEvents(async (emit) => {
+    const begin = performance.now();
+    const streams: RemovedFrom[] = [];
+    let target = request;
+    for (const name of request.streams) {
+      const result = await removeOne(target, name, emit, signal);
+      streams.push(result);
+      if (request.removal.kind === 'stream' && result.outcome === 'removed') target = afterFirstWrite(target, name);
+    }
+    return { streams, seconds: (performance.now() - begin) / 1000 };
+  });
+}
+
+async function removeOne(request: RemoveRequest, name: string, emit: Emit, signal: AbortSignal): Promise<RemovedFrom> {
+  const { removal, backUpFirst } = request;
+  let saved: { savedIn?: string } = {};
+  let deletion: SafeDeletion | undefined;
+  const recordDeletion = (original: StreamInfo | undefined) => recordChanges(request, confirmedChange(name, original));
+  try {
+    throwIfAborted(signal, `Deleting from stream ${name}`);
+    if (removal.kind !== 'stream') {
+      const onSaved = (savedIn: string) => (saved = { savedIn });
+      const removed = await removeWithin({ ...request, removal }, name, onSaved, emit, signal);
+      return { name, outcome: 'removed', ...removed, ...saved };
+    }
+    if (!backUpFirst) {
+      await withDeleteLock(request, name, emit, signal, async (api) => {
+        // This request also prevents a nonexistent stream from being reported as deleted.
+        const info = await api.streamInfo(name);
+        if (request.server !== undefined) assertSameStream(request.server, info);
+        await deleteStream(api, request, name, emit);
+        await recordDeletion(info);
+      });
+      return { name, outcome: 'removed' };
+    }
+    const server =
+      request.server ?? (await withApi(request, signal, async (api) => knownServer(api, [await api.streamInfo(name)])));
+    deletion = new SafeDeletion({ ...request, server }, name, undefined, emit, signal);
+    await deletion.backUpAndDelete();
+    await deletion.end();
+    await recordDeletion(deletion.original);
+    return { name, outcome: 'removed', ...deletion.report };
+  } catch (thrown) {
+    const isKnown = !(thrown instanceof DeletionUnknown);
+    const plainError = toPlainError(thrown);
+    const error = isKnown
+      ? { ...plainError, message: `${plainError.message} ${describeNothingDeleted(name, plainError.code)}` }
+      : plainError;
+    emit({ kind: 'message', level: 'error', text: error.message });
+    const outcome = !isKnown ? 'unknown' : error.code === 'cancelled' ? 'cancelled' : 'failed';
+    return { name, outcome, error, ...saved, ...deletion?.report };
+  }
+}
+
+/**
+ * Returns a note that nothing was deleted. If the stream cannot be backed up, suggests deleting it without a backup.
+ */
+function describeNothingDeleted(stream: string, code: ErrorCode): string {
+  if (code === 'streamNotFound') return 'Nothing was deleted.';
+  const next = code === 'notSupported' ? ' If you do not need the data, delete it without a backup.' : '';
+  return `Nothing was deleted from ${stream}.${next}`;
+}

@@ -1,0 +1,48 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { toBackupError, type ErrorCode } from '../../errors';
+import { serverCodes } from '../../nats/api/apiRequest';
+import type { RunEvent } from '../../progress';
+import type { RestoreRequest } from '../restore/plan/restorePlan';
+
+/** Time to wait for a server to restart, including one that has a lot of data to recover. */
+const defaultRestartTimeoutMs = 60_000;
+const retryDelayMs = 500;
+
+/** Error codes caused by a server that is unreachable or has just started. */
+const transientCodes = new Set<ErrorCode>([
+  'connectionRefused',
+  'connectionLost',
+  'timeout',
+  'stalled',
+  'jetStreamNotEnabled',
+]);
+
+/**
+ * Runs an essential operation, and retries it while the server is temporarily unavailable.
+ *
+ * @param what Description of the operation, phrased so that "as soon as the server responds" completes the sentence.
+ * @throws BackupError from the last attempt.
+ */
+export async function retryWhileUnavailable<T>(
+  { serverAwayMs = defaultRestartTimeoutMs }: Pick<RestoreRequest, 'serverAwayMs'>,
+  what: string,
+  emit: (event: RunEvent<never>) => void,
+  work: () => Promise<T>,
+): Promise<T> {
+  let firstFailureAt: number | undefined;
+  for (;;) {
+    try {
+      return await work();
+    } catch (thrown) {
+      const error = toBackupError(thrown);
+      const now = performance.now();
+      const isTransient = transientCodes.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
+      if (!isTransient || now - (firstFailureAt ?? now) > serverAwayMs) throw error;
+      if (firstFailureAt === undefined) {
+        emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server responds. ${error.message}` });
+      }
+      firstFailureAt ??= now;
+      await delay(retryDelayMs);
+    }
+  }
+}

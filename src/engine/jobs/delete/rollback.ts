@@ -1,0 +1,73 @@
+import { BackupError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import { planRestore } from '../restore/plan/planRestore';
+import { uploadStreams } from '../restore/upload/uploadStreams';
+import type { RestoreRequest } from '../restore/plan/restorePlan';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { retryWhileUnavailable } from './retryWhileUnavailable';
+import type { Target } from './withApi';
+
+/** Connection and upload options for a rollback. */
+type RollbackRequest = Target & Pick<RestoreRequest, 'parallel' | 'workerFile'>;
+
+type Emit = (event: RunEvent<never>) => void;
+
+/**
+ * Checks that the safety backup can be restored. A server can reject even an intact archive, and that must be detected
+ * while the stream still exists.
+ *
+ * @throws BackupError if the restore would fail.
+ */
+export async function assertRollbackPossible(
+  request: RollbackRequest,
+  savedIn: string,
+  stream: string,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<void> {
+  const rollback = { ...buildRollbackRequest(request, savedIn, stream), existing: 'replace' as const };
+  const [planned] = (await forwardRunEvents(planRestore(rollback, signal), emit)).streams;
+  if (planned?.error !== undefined)
+    throw unusableSafetyBackupError(stream, 'would fail to restore', planned.error.message);
+}
+
+export function unusableSafetyBackupError(stream: string, why: string, because = ''): BackupError {
+  const text = `Stream ${stream} is unchanged, because its safety backup ${why}. ${because}`;
+  return new BackupError('notSupported', text.trimEnd());
+}
+
+/**
+ * Restores a deleted stream from its safety backup. Ignores cancellation, so that the user is not left without the
+ * stream, and waits for an unreachable server to return.
+ */
+export async function rollBackStream(
+  request: RollbackRequest,
+  source: string,
+  stream: string,
+  emit: Emit,
+): Promise<void> {
+  const neverAborted = new AbortController().signal;
+  const restoreRequest = buildRollbackRequest(request, source, stream);
+  await retryWhileUnavailable(request, `Stream ${stream} will be rolled back`, emit, async () => {
+    const plan = await forwardRunEvents(planRestore(restoreRequest, neverAborted), emit);
+    const [result] = (
+      await forwardRunEvents(
+        uploadStreams(restoreRequest, { ...plan, server: request.server ?? plan.server }, neverAborted),
+        emit,
+      )
+    ).streams;
+    if (result?.outcome === 'restored') return;
+    const { code = 'internal', message = `Stream ${stream} was not restored.` } = result?.error ?? {};
+    throw new BackupError(code, message, result?.error);
+  });
+}
+
+/** Returns a request that restores a stream from its safety backup without overrides. */
+export function buildRollbackRequest(
+  { settings, parallel, workerFile }: RollbackRequest,
+  source: string,
+  stream: string,
+): RestoreRequest {
+  const options = { settings, parallel, workerFile, askServer: false };
+  return { ...options, source, streams: [stream], existing: 'fail', overrides: {}, cleanUp: [stream] };
+}

@@ -1,0 +1,199 @@
+import { removeSet } from '../../backupSet/write/removeSet';
+import { isPaused, pausedStreamError } from '../../config/names/pausedSubject';
+import { BackupError, toBackupError, toPlainError } from '../../errors';
+import type { StreamInfo } from '../../model';
+import type { RunEvent } from '../../progress';
+import type { ReplacedStream, ReplacementStep } from '../../results/runResults';
+import { throwIfAborted } from '../../util/abort';
+import { assertSameServer, assertSameStream, type KnownServer } from '../run/knownServer';
+import { afterFirstWrite, deleteUnchanged, withDeleteLock } from './deleteUnchanged';
+import { DeletionPending, DeletionUnknown } from './deletionErrors';
+import { deleteLostStream, type LossBasis } from './deleteLostStream';
+import { IntakePause, resumeIntake } from './intake/intakePause';
+import type { OriginalStream, Replacement } from '../operations/record/operationRecord';
+import { RecordedOperation } from '../operations/record/recordedOperation';
+import { createSafetyBackup, type SafetyBackupRequest } from './createSafetyBackup';
+import { readFingerprint, type StreamFingerprint } from './streamFingerprint';
+import { retryWhileUnavailable } from './retryWhileUnavailable';
+import { assertRollbackPossible } from './rollback';
+import { withApi } from './withApi';
+
+/** Maximum number of safety backups of a stream that keeps changing. */
+const maxAttempts = 3;
+
+/**
+ * Deletes one stream so that the deletion can be rolled back, even after the process is killed. If a delete method
+ * succeeds, the caller must call {@link end} or {@link interrupt}. If it throws, it has already done so.
+ */
+export class SafeDeletion {
+  readonly steps: ReplacementStep[] = [];
+  /** The fields that the deletion contributes to the operation's result. */
+  readonly report: Pick<ReplacedStream, 'savedIn' | 'warnings' | 'unfinished'> = {};
+  /** The stream as it was last read. Undefined for a lost stream. */
+  original: StreamInfo | undefined;
+  private operation: RecordedOperation | undefined;
+
+  /** @param replacement The backup that is restored afterward, if any. */
+  constructor(
+    private readonly request: SafetyBackupRequest & { server: KnownServer },
+    private readonly stream: string,
+    private readonly replacement: Replacement | undefined,
+    private readonly emit: (event: RunEvent<never>) => void,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Creates a safety backup, pauses intake and deletes the stream. Retries if the stream changed after the backup. */
+  async backUpAndDelete(): Promise<void> {
+    const { request, stream, emit, signal } = this;
+    for (let attempt = 1; ; attempt += 1) {
+      throwIfAborted(signal, `Deleting stream ${stream}`);
+      const before = await withApi(request, signal, (api) => readFingerprint(api, stream));
+      // Check only unreplicated streams. The replicas of a restored stream report different creation times (2.15.2),
+      // and the safety backup protects against deleting the wrong stream.
+      if ((before.info.config.num_replicas ?? 1) === 1) assertSameStream(request.server, before.info);
+      if (isPaused(before.info.config)) throw pausedStreamError(stream);
+      const savedIn = await this.step('backUp', async () => {
+        const set = await createSafetyBackup(
+          request,
+          stream,
+          this.replacement === undefined ? 'delete' : 'replace',
+          emit,
+          signal,
+        );
+        this.report.savedIn = set;
+        await assertRollbackPossible(request, set, stream, emit, signal);
+        return set;
+      });
+      this.original = before.info;
+      if (await this.step('delete', () => this.deleteBackedUp(before, savedIn))) return;
+      // Remove the outdated backup, because a busy stream would otherwise leave several behind.
+      await removeSet(savedIn).catch(() => undefined);
+      delete this.report.savedIn;
+      if (attempt === maxAttempts) throw keepsChangingError(stream);
+      emit({ kind: 'message', level: 'info', text: `Stream ${stream} changed during its safety backup. Retrying.` });
+    }
+  }
+
+  /** Deletes a stream whose servers are lost. It cannot be backed up. */
+  async deleteLost(basis: LossBasis): Promise<void> {
+    const { request, stream, emit, signal } = this;
+    await this.step('delete', () =>
+      withDeleteLock(request, stream, emit, signal, async (api) => {
+        await this.begin();
+        try {
+          await deleteLostStream(api, stream, signal, basis);
+        } catch (thrown) {
+          await (thrown instanceof DeletionUnknown ? this.interrupt() : this.end());
+          throw thrown;
+        }
+        await this.operation?.markDeleted();
+      }),
+    );
+  }
+
+  /** Runs `work` and adds its outcome to {@link steps}. */
+  async step<T>(step: ReplacementStep['step'], work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work();
+      this.steps.push({ step });
+      return result;
+    } catch (thrown) {
+      this.steps.push({ step, error: toPlainError(thrown) });
+      throw thrown;
+    }
+  }
+
+  /** Removes the record of an operation that is finished or rolled back. */
+  async end(): Promise<void> {
+    await this.operation?.end();
+  }
+
+  /** Keeps the record of an operation that the user must finish or roll back. */
+  async interrupt(): Promise<void> {
+    this.report.unfinished = true;
+    await this.operation?.interrupt();
+  }
+
+  private async begin(original?: OriginalStream): Promise<void> {
+    const { stream, replacement } = this;
+    const { safetyFolder, settings, server } = this.request;
+    this.operation = await RecordedOperation.begin(safetyFolder, {
+      ...{ kind: replacement === undefined ? 'delete' : 'replace', context: settings.context, stream, server },
+      ...(original && { original }),
+      ...(replacement && { replacement }),
+    });
+  }
+
+  private async deleteBackedUp(before: StreamFingerprint, savedIn: string): Promise<boolean> {
+    const { created, config } = before.info;
+    const pause = new IntakePause(config);
+    await this.begin({ created, config, savedIn, pausedSubject: pause.subject });
+    let isDeleted: boolean;
+    try {
+      isDeleted = await deleteUnchanged(this.request, before, pause, this.emit, this.signal);
+    } catch (thrown) {
+      // A server that has been unreachable for a minute cannot restore the subjects either.
+      const isUnreachable = thrown instanceof DeletionUnknown && !(thrown instanceof DeletionPending);
+      await (isUnreachable ? this.interrupt() : this.rollBack(pause, toBackupError(thrown)));
+      throw thrown;
+    }
+    if (!isDeleted) {
+      await this.rollBack(pause);
+      return false;
+    }
+    await this.operation?.markDeleted();
+    if (pause.warnings.length > 0) this.report.warnings = pause.warnings;
+    for (const text of pause.warnings) this.emit({ kind: 'message', level: 'warning', text });
+    return true;
+  }
+
+  /**
+   * Restores the subjects, even after cancellation.
+   *
+   * @param failure The error that prevented the deletion.
+   */
+  private async rollBack(pause: IntakePause, failure?: BackupError): Promise<void> {
+    const isDeletePending = failure instanceof DeletionPending;
+    if (pause.state === 'open') return await (isDeletePending ? this.interrupt() : this.end());
+    const { stream } = this;
+    const target = afterFirstWrite(this.request, stream);
+    const neverAborted = new AbortController().signal;
+    const { server, ...anyServer } = target;
+    const resume = () =>
+      withApi(anyServer, neverAborted, async (api) => {
+        // If the unique subject is present, it identifies the server. Its absence is meaningful only on the planned
+        // server, so verify the server in that case.
+        if (await resumeIntake(api, pause.original, pause.subject)) return true;
+        await assertSameServer({ server }, api);
+        return false;
+      });
+    try {
+      const wasPaused = await retryWhileUnavailable(
+        target,
+        `The subjects of stream ${stream} will be restored`,
+        this.emit,
+        resume,
+      );
+      // A request without a reply may still be in flight. If it arrives, the record is needed to undo it.
+      const isSettled = !isDeletePending && (wasPaused || pause.state === 'paused');
+      await (isSettled ? this.end() : this.interrupt());
+    } catch (thrown) {
+      await this.interrupt();
+      const { code, message } = toBackupError(thrown);
+      const text = [
+        `Stream ${stream} may reject publishers, because its subjects could not be restored.`,
+        `Roll back the unfinished operation, or set the subjects to ${pause.original.subjects?.join(', ')}.`,
+        message,
+        ...(failure === undefined ? [] : [failure.message]),
+      ];
+      throw new BackupError(code, text.join(' '), { cause: thrown });
+    }
+  }
+}
+
+function keepsChangingError(stream: string): BackupError {
+  const text =
+    `The messages, configuration or consumers of stream ${stream} changed during each of ${maxAttempts} safety backups. ` +
+    `Stop the clients that publish to it or change it, then try again.`;
+  return new BackupError('changedMeanwhile', text);
+}

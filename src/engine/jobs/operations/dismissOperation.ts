@@ -1,0 +1,22 @@
+import { pausedStreamError } from '../../config/names/pausedSubject';
+import type { ConnectionSettings } from '../../model';
+import { readInterrupted } from './record/findOperations';
+import { removeRecord } from './record/recordedOperation';
+import { withApi } from '../delete/withApi';
+
+/**
+ * Removes the record of an interrupted operation without changing the server. Succeeds even if the server is
+ * unreachable, because the server may no longer exist.
+ *
+ * @param settings Undefined if the operation's context no longer exists.
+ * @throws BackupError if the operation is still running, or if the stream's subjects are still swapped.
+ */
+export async function dismissOperation(folder: string, settings: ConnectionSettings | undefined): Promise<void> {
+  const { stream, original } = await readInterrupted(folder);
+  if (settings !== undefined && original !== undefined) {
+    const neverAborted = new AbortController().signal;
+    const live = await withApi({ settings }, neverAborted, (api) => api.findStream(stream)).catch(() => undefined);
+    if (live?.config.subjects?.includes(original.pausedSubject) === true) throw pausedStreamError(stream);
+  }
+  await removeRecord(folder);
+}

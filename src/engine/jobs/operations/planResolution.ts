@@ -1,0 +1,112 @@
+import { isPaused as hasPausedSubject, pausedStreamError } from '../../config/names/pausedSubject';
+import { BackupError } from '../../errors';
+import type { StreamConfig } from '../../model';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { RunEvent } from '../../progress';
+import { planRestore } from '../restore/plan/planRestore';
+import type { RestorePlan, RestoreRequest } from '../restore/plan/restorePlan';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { assertSameServer, knownServer, withoutStream, type KnownServer } from '../run/knownServer';
+import { runEvents } from '../run/runEvents';
+import { findStreamWithLeader } from '../delete/intake/intakePause';
+import { planIntakeWarnings } from '../delete/intake/intakeWarnings';
+import { readInterrupted, type UnfinishedOperation } from './record/findOperations';
+import type { SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { describeLeftover } from './uploadLeftover';
+import { buildRollbackRequest } from '../delete/rollback';
+import { withApi } from '../delete/withApi';
+
+export type Resolution = 'finish' | 'rollBack';
+
+export interface ResolutionRequest extends Omit<SafetyBackupRequest, 'server'> {
+  /** Absolute path of the operation's folder. */
+  folder: string;
+  resolution: Resolution;
+}
+
+/** The steps needed to finish or roll back an operation, given the current state of its stream. */
+export interface ResolutionPlan {
+  operation: UnfinishedOperation;
+  /** Present if the original stream still exists. Its subjects are restored first if they are swapped. */
+  original?: { server: KnownServer; isPaused: boolean };
+  /** The restore to run, if any. `plan` is undefined if a leftover of the interrupted upload must be deleted first. */
+  restore?: { request: RestoreRequest; plan?: RestorePlan };
+  /** True if the resolution deletes the existing stream, which requires confirmation. */
+  deletesStream: boolean;
+  warnings: string[];
+}
+
+/** Returns the choices for an operation. A lost stream has no safety backup to roll back to. */
+export function resolutionsOf({ original }: UnfinishedOperation): Resolution[] {
+  return original === undefined ? ['finish'] : ['rollBack', 'finish'];
+}
+
+/**
+ * Plans how to resolve an unfinished operation. Changes nothing.
+ *
+ * @throws BackupError if the operation is still running, the context connects to a different server, or the restore is
+ * rejected.
+ */
+export function planResolution(
+  request: ResolutionRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<ResolutionPlan>, void> {
+  return runEvents(async (emit) => {
+    const { resolution } = request;
+    const operation = await readInterrupted(request.folder);
+    if (!resolutionsOf(operation).includes(resolution)) {
+      const text = `Cannot roll back: stream ${operation.stream} was lost and has no safety backup. Finish the replace.`;
+      throw new BackupError('notSupported', text);
+    }
+    const found = await withApi(request, signal, (api) => findOriginal(api, operation));
+    const kept = found && { original: { server: found.server, isPaused: found.isPaused } };
+    if (found !== undefined && resolution === 'rollBack')
+      return { operation, ...kept, deletesStream: false, warnings: [] };
+    const warnings = found?.warnings ?? [];
+    const restore = restoreRequestOf(request, operation);
+    if (restore === undefined) return { operation, ...kept, deletesStream: found !== undefined, warnings };
+    const leftover = operation.isDeleted ? await describeLeftover(request, operation.stream, signal) : undefined;
+    if (leftover !== undefined)
+      return { operation, restore: { request: restore }, deletesStream: true, warnings: [leftover] };
+    const plan = await forwardRunEvents(planRestore(restore, signal), emit);
+    const [planned] = plan.streams;
+    if (planned?.error !== undefined) throw new BackupError(planned.error.code, planned.error.message, planned.error);
+    return {
+      ...{ operation, ...kept, restore: { request: restore, plan } },
+      ...{ deletesStream: planned?.action === 'replace', warnings: [...(planned?.warnings ?? []), ...warnings] },
+    };
+  });
+}
+
+/** Verifies the server's identity, and returns the original stream if the operation did not delete it. */
+async function findOriginal(api: JetStreamApi, { kind, stream, server, original, isDeleted }: UnfinishedOperation) {
+  const live = original === undefined || isDeleted ? undefined : await findStreamWithLeader(api, stream);
+  const isPaused = original !== undefined && live?.config.subjects?.includes(original.pausedSubject) === true;
+  // The unique subject identifies the server, even if all its other streams have been recreated.
+  if (!isPaused) await assertSameServer({ server: withoutStream(server, stream) }, api);
+  // Another operation has swapped the subjects, and has to be resolved first.
+  if (!isPaused && live !== undefined && hasPausedSubject(live.config)) throw pausedStreamError(stream);
+  if (original === undefined || live === undefined || (!isPaused && live.created !== original.created))
+    return undefined;
+  const config: StreamConfig = isPaused ? { ...live.config, subjects: original.config.subjects ?? [] } : live.config;
+  return { server: knownServer(api, [live]), isPaused, warnings: await planIntakeWarnings(api, config, kind) };
+}
+
+/** Returns the restore that a resolution needs. Finishing a deletion needs none. */
+function restoreRequestOf(request: ResolutionRequest, operation: UnfinishedOperation): RestoreRequest | undefined {
+  const { stream, original, replacement } = operation;
+  if (request.resolution === 'rollBack' && original !== undefined) {
+    return { ...buildRollbackRequest(request, original.savedIn, stream), existing: 'replace' };
+  }
+  if (replacement === undefined) return undefined;
+  return {
+    ...buildRollbackRequest(request, replacement.source, replacement.stream),
+    ...{
+      existing: 'replace',
+      overrides: replacement.overrides,
+      inactive: replacement.inactive === true,
+      cleanUp: [stream],
+    },
+    ...(replacement.stream === stream ? {} : { renameTo: stream }),
+  };
+}

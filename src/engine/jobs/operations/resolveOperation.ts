@@ -1,0 +1,66 @@
+import { BackupError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { RemoveResult, RestoreResult } from '../../results/runResults';
+import { planRestore } from '../restore/plan/planRestore';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { withoutStream } from '../run/knownServer';
+import { runEvents } from '../run/runEvents';
+import { resumeIntake } from '../delete/intake/intakePause';
+import type { ResolutionPlan, ResolutionRequest } from './planResolution';
+import { readInterrupted } from './record/findOperations';
+import { removeRecord } from './record/recordedOperation';
+import { removeFromStreams } from '../delete/removeFromStreams';
+import { restore } from '../restore/restore';
+import { deleteLeftover } from './uploadLeftover';
+import { withApi } from '../delete/withApi';
+
+export interface ResolutionResult {
+  /** False if the restore or the deletion failed. The record is then kept. */
+  isResolved: boolean;
+  restore?: RestoreResult;
+  removal?: RemoveResult;
+}
+
+/**
+ * Finishes or rolls back an operation as planned, and removes its record. An existing stream of the same name is
+ * replaced or deleted like any other, with its own safety backup.
+ *
+ * @param request.confirmed Must contain the stream's name if the plan deletes it.
+ * @throws BackupError `confirmationRequired`, or the error that prevented restoring the subjects.
+ */
+export function resolveOperation(
+  request: Omit<ResolutionRequest, 'folder' | 'resolution'> & { confirmed: readonly string[] },
+  plan: ResolutionPlan,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<ResolutionResult>, void> {
+  return runEvents(async (emit) => {
+    // Fails if another window has resolved the operation since it was planned.
+    const { stream, server, original, folder } = await readInterrupted(plan.operation.folder);
+    if (plan.deletesStream && !request.confirmed.includes(stream)) {
+      const text = `Resolving this operation deletes stream ${stream}, which must be confirmed with its name.`;
+      throw new BackupError('confirmationRequired', text, { option: 'confirm' });
+    }
+    const target = { ...request, ...(plan.original && { server: plan.original.server }) };
+    if (plan.original !== undefined && original !== undefined) {
+      await withApi(target, signal, (api) => resumeIntake(api, original.config, original.pausedSubject));
+    }
+    let result: ResolutionResult = { isResolved: true };
+    if (plan.restore !== undefined) {
+      const replace = { ...request, ...plan.restore.request, settings: request.settings };
+      let restorePlan = plan.restore.plan;
+      if (restorePlan === undefined) {
+        await deleteLeftover({ ...request, server: withoutStream(server, stream) }, stream, signal);
+        // The user confirmed the deletion of the leftover only, not of a stream that has taken its name since.
+        restorePlan = await forwardRunEvents(planRestore({ ...plan.restore.request, existing: 'fail' }, signal), emit);
+      }
+      const restored = await forwardRunEvents(restore(replace, restorePlan, signal), emit);
+      result = { isResolved: restored.streams.every(({ outcome }) => outcome === 'restored'), restore: restored };
+    } else if (plan.deletesStream) {
+      const remove = { ...target, streams: [stream], removal: { kind: 'stream' as const }, backUpFirst: true };
+      const removal = await forwardRunEvents(removeFromStreams(remove, signal), emit);
+      result = { isResolved: removal.streams.every(({ outcome }) => outcome === 'removed'), removal };
+    }
+    if (result.isResolved) await removeRecord(folder);
+    return result;
+  });
+}

@@ -1,0 +1,37 @@
+/**
+ * An interrupted upload can leave a name or a partial stream in a cluster. Neither can be backed up (2.15.2 reports
+ * "stream assignment not present in clustered mode"), so an ordinary replace cannot remove it.
+ */
+import { fromPlainError, toBackupError } from '../../errors';
+import { cleanUpRestore } from '../recovery/cleanUpRestore';
+import { describeLeftByRestore } from '../recovery/leftByRestores';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { withApi, type Target } from '../delete/withApi';
+
+/** Returns the plan's warning if a stream is the leftover of an interrupted upload. Changes nothing. */
+export async function describeLeftover(
+  target: Target,
+  stream: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    const left = (await cleanUp(target, stream, [], signal))?.left;
+    const warning = `The data left by the interrupted upload will be deleted without a safety backup.`;
+    return left && `${warning} ${describeLeftByRestore(stream, left)}`;
+  } catch (error) {
+    // Without permission to subscribe to uploads, a leftover cannot be distinguished from a restore in progress.
+    if (toBackupError(error).code === 'permissionDenied') return undefined;
+    throw error;
+  }
+}
+
+/** Deletes a stream if it is still the leftover of an interrupted upload. */
+export async function deleteLeftover(target: Target, stream: string, signal: AbortSignal): Promise<void> {
+  const result = await withApi(target, signal, () => cleanUp(target, stream, [stream], signal));
+  if (result?.error !== undefined) throw fromPlainError(result.error);
+}
+
+async function cleanUp({ settings }: Target, stream: string, confirmed: string[], signal: AbortSignal) {
+  const run = cleanUpRestore({ settings, streams: [stream], confirmed }, signal);
+  return (await forwardRunEvents(run, () => undefined)).streams[0];
+}

@@ -1,0 +1,86 @@
+import { inferSubjects } from '../../config/names/inferSubjects';
+import { AccountStreams } from '../../config/verdict/server/accountStreams';
+import { BackupError } from '../../errors';
+import type { ConnectionSettings, StreamListing } from '../../model';
+import { JetStreamApi } from '../../nats/api/jetstreamApi';
+import { readMirror } from '../../nats/api/mirrorState';
+import { textOf } from '../../nats/api/replies';
+import type { RunEvent } from '../../progress';
+import type { SeenMirror } from '../../results/recoveryResults';
+import { knownServer, type KnownServer } from '../run/knownServer';
+import { runEvents } from '../run/runEvents';
+import { ServerWatch } from '../run/serverWatch';
+import { assignedStreamsOf } from '../run/streamAvailability';
+
+export interface MirrorRequest {
+  settings: ConnectionSettings;
+  /** Name of the mirror. */
+  stream: string;
+}
+
+/** A mirror, and the server on which it was inspected. */
+export type MirrorOnServer = SeenMirror & { server?: KnownServer };
+
+/**
+ * Collects the information needed to promote a mirror. Changes nothing.
+ *
+ * @throws BackupError `invalidOption` if the stream is not a mirror, or the error that prevented reading it.
+ */
+export function inspectMirror(
+  request: MirrorRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<MirrorOnServer>, void> {
+  return runEvents(async () => {
+    const watch = await ServerWatch.connect(request, signal);
+    try {
+      const api = await JetStreamApi.open(watch.connection);
+      const listing = await api.listStreams();
+      return {
+        ...(await readMirrorStatus(api, request.stream, listing)),
+        server: knownServer(api, assignedStreamsOf(listing)),
+      };
+    } finally {
+      await watch.close();
+    }
+  });
+}
+
+/** Collects the information needed to promote a mirror, using an existing connection and stream listing. */
+export async function readMirrorStatus(api: JetStreamApi, stream: string, listing: StreamListing): Promise<SeenMirror> {
+  const { info, lag, hearsOrigin, subjects: messageSubjects } = await readMirror(api, stream);
+  const { mirror } = info.config;
+  if (mirror === undefined) {
+    const text = `Stream ${stream} is not a mirror. Specify a mirror of the lost stream.`;
+    throw new BackupError('invalidOption', text, { option: 'stream' });
+  }
+  const origin = textOf(mirror['name']);
+  const isExternal = mirror['external'] !== undefined;
+  // An origin that is kept offline because its server is too old for it has not lost any data.
+  const isKeptOffline = !isExternal && listing.keptOffline?.[origin] !== undefined;
+  const isLost = !isExternal && !isKeptOffline && listing.missing.includes(origin);
+  // The listing can include the configuration of a stream even if none of its servers responds.
+  const live = isExternal ? undefined : assignedStreamsOf(listing).find(({ config }) => config.name === origin);
+  const others = await accountStreamsExcept(listing, isExternal ? [] : [origin]);
+  const isSubjectInUse = (subject: string) => others.overlapWith({ name: stream, subjects: [subject] }) !== undefined;
+  const known = live?.config.subjects ?? [];
+  return {
+    name: stream,
+    serverVersion: api.rules.version,
+    origin,
+    originIs: isExternal ? 'elsewhere' : isLost ? 'lost' : isKeptOffline || live !== undefined ? 'there' : 'gone',
+    ...(isExternal ? { hearsOrigin } : {}),
+    lag,
+    lastSeq: String(info.state.lastSeq),
+    mirror,
+    isDirect: info.config['mirror_direct'] === true,
+    subjects: known.length > 0 ? known : await inferSubjects(messageSubjects, isSubjectInUse),
+    subjectsAreKnown: known.length > 0,
+  };
+}
+
+/** Returns the account's streams, excluding those in `names`. */
+export async function accountStreamsExcept(listing: StreamListing, names: readonly string[]): Promise<AccountStreams> {
+  return await AccountStreams.ofMany(
+    assignedStreamsOf(listing).flatMap(({ config }) => (names.includes(config.name) ? [] : [config])),
+  );
+}

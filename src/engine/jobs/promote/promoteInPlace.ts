@@ -1,0 +1,104 @@
+import { withoutServerMetadata } from '../../config/text/canonicalJson';
+import { BackupError, toBackupError } from '../../errors';
+import type { StreamConfig, StreamInfo } from '../../model';
+import { dryRunStream } from '../../nats/api/dryRun';
+import type { JetStreamApi } from '../../nats/api/jetstreamApi';
+import type { RunEvent } from '../../progress';
+import type { RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import { withOverrides } from '../configuration/plan/overrides';
+import { runEvents } from '../run/runEvents';
+import { figuresOfState } from '../verify/archiveFigures';
+import { deleteLostStream, type LossBasis } from '../delete/deleteLostStream';
+import { readMirrorStatus, accountStreamsExcept, type MirrorRequest } from './inspectMirror';
+import { decidePromotion, buildPromotionOverrides, type MirrorPromotionOptions } from './promotion';
+import { withApi, type Target } from '../delete/withApi';
+
+type PromoteRequest = MirrorRequest & MirrorPromotionOptions & Target;
+
+/**
+ * Promotes a mirror by updating it into a regular stream that listens on its origin's subjects (2.12+). Repeats all
+ * checks first. A lost origin is deleted, because it would otherwise keep its subjects.
+ *
+ * @throws BackupError as `decidePromotion`, or the server's rejection. The mirror is then unchanged.
+ */
+export function promoteInPlace(
+  request: PromoteRequest,
+  signal: AbortSignal,
+): AsyncGenerator<RunEvent<RestoreResult>, void> {
+  return runEvents(() => withApi(request, signal, (api) => promote(api, request, signal)));
+}
+
+async function promote(api: JetStreamApi, request: PromoteRequest, signal: AbortSignal): Promise<RestoreResult> {
+  const begin = performance.now();
+  const { stream } = request;
+  const listing = await api.listStreams();
+  const seen = await readMirrorStatus(api, stream, listing);
+  const promotion = decidePromotion(seen, request);
+  if (promotion.way !== 'update')
+    throw new BackupError('internal', `Mirror ${stream} must be promoted by copying, not by an update.`);
+  const isLost = seen.originIs === 'lost';
+  const before = await api.streamInfo(stream);
+  const config = withoutServerMetadata(
+    withOverrides(before.config, { config: buildPromotionOverrides(seen, promotion.subjects) }),
+  );
+  const others = await accountStreamsExcept(listing, isLost ? [seen.origin] : []);
+  const overlap = others.overlapWith(config);
+  if (overlap !== undefined) throw taken(stream, overlap);
+  await assertServerAccepts(api, config);
+  const basis = { isAssumedLost: request.assumeLost?.includes(seen.origin) === true };
+  const after = isLost ? await replaceLost(api, seen.origin, config, basis, signal) : await api.updateStream(config);
+  const result: StreamRestoreResult = {
+    name: stream,
+    restoredAs: stream,
+    outcome: 'updated',
+    expected: figuresOfState(before.state),
+    actual: figuresOfState(after.state),
+    compared: 'notCompared',
+    notComparedBecause: 'The stream was updated in place, and its messages are unchanged.',
+    differences: [],
+    explained: [],
+    leftBehind: 'nothing',
+  };
+  return { streams: [result], seconds: (performance.now() - begin) / 1000 };
+}
+
+/**
+ * Deletes the lost origin, then updates the mirror. Ignores cancellation between the two steps, because clients could
+ * not publish while the origin is deleted and the mirror is not yet promoted.
+ */
+async function replaceLost(
+  api: JetStreamApi,
+  origin: string,
+  config: StreamConfig,
+  basis: LossBasis,
+  signal: AbortSignal,
+): Promise<StreamInfo> {
+  await deleteLostStream(api, origin, signal, basis);
+  try {
+    return await api.updateStream(config);
+  } catch (thrown) {
+    const { code, message } = toBackupError(thrown);
+    const text = `${origin} was deleted, but ${config.name} may still be a mirror. Try again. ${message}`;
+    // Change the error code, because the error of a canceled run is not shown to the user.
+    throw new BackupError(code === 'cancelled' ? 'connectionLost' : code, text, { cause: thrown });
+  }
+}
+
+/**
+ * Checks that the server accepts the new configuration, so that the update is not rejected after the origin is deleted.
+ *
+ * @throws BackupError `serverError`
+ */
+async function assertServerAccepts(api: JetStreamApi, config: StreamConfig): Promise<void> {
+  const answer = await dryRunStream(api, config);
+  if (answer.valid) return;
+  const text =
+    `${config.name} was not promoted, because nats-server ${api.rules.version} rejects its new configuration: ` +
+    `${answer.text} (${answer.code}).`;
+  throw new BackupError('serverError', text, { serverCode: answer.code, option: 'subjects' });
+}
+
+function taken(stream: string, { subject, taken, stream: other }: { subject: string; taken: string; stream: string }) {
+  const text = `${stream} cannot use subject ${subject}, which overlaps ${taken} of stream ${other}. Specify other subjects.`;
+  return new BackupError('serverError', text, { option: 'subjects', serverCode: 10065 });
+}

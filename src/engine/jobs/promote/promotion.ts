@@ -1,0 +1,114 @@
+import { BackupError } from '../../errors';
+import type { JsonObject } from '../../model';
+import { serverRules } from '../../nats/api/serverRules';
+import type { SeenMirror } from '../../results/recoveryResults';
+import type { PlannedStream, RestoreRequest } from '../restore/plan/restorePlan';
+import { groupDigits } from '../../util/groupDigits';
+
+/** Options for promoting a mirror. */
+export interface MirrorPromotionOptions {
+  /** Name of the promoted stream: either the origin's name or the mirror's own. */
+  as: string;
+  /** Subjects of the promoted stream. Default: the origin's subjects, as far as they can be determined. */
+  subjects?: string[];
+  /** Stream names that the user confirmed: the lost origin if it is deleted, and the mirror if it is changed. */
+  confirmed: string[];
+  /** Streams that may be deleted although the cluster does not report them as lost. */
+  assumeLost?: string[];
+}
+
+/** How a mirror replaces its origin. */
+export type Promotion =
+  /** The mirror is updated in place and immediately becomes a regular stream. */
+  | { way: 'update'; subjects: string[] }
+  /** The mirror is backed up, then restored with these options. */
+  | { way: 'copy'; restore: CopyRestoreOptions };
+
+type CopyRestoreOptions = Pick<RestoreRequest, 'renameTo' | 'overrides' | 'cleanUp' | 'assumeLost'> & {
+  existing: 'fail' | 'replace';
+};
+
+/** Returns the names that the promoted stream can have. The first is the least disruptive for clients. */
+export function promotedNameChoices({ name, origin, originIs, serverVersion }: SeenMirror): string[] {
+  const canKeepName = originIs !== 'lost' || serverRules(serverVersion).supportsMirrorPromotion;
+  return [...new Set([origin, ...(canKeepName ? [name] : [])])];
+}
+
+/**
+ * Decides how to promote a mirror, based on its inspected state. Sends no requests.
+ *
+ * @throws BackupError if the origin is not lost or the promotion would lose messages; `confirmationRequired` if a name
+ * is not confirmed.
+ */
+export function decidePromotion(seen: SeenMirror, options: MirrorPromotionOptions): Promotion {
+  const { name, origin, originIs, serverVersion: version } = seen;
+  const { as, confirmed } = options;
+  const subjects = options.subjects ?? seen.subjects;
+  assertPromotable(seen);
+  if (subjects.length === 0) {
+    const text = `Cannot infer the subjects of ${origin} because mirror ${name} is empty. Specify the subjects.`;
+    throw new BackupError('invalidOption', text, { option: 'subjects' });
+  }
+  const keepsName = as === name;
+  if (!keepsName && as !== origin) {
+    const text = `The option "as" must be ${origin} (to replace the origin with a copy) or ${name} (to promote the mirror itself).`;
+    throw new BackupError('invalidOption', text, { option: 'as' });
+  }
+  if (!promotedNameChoices(seen).includes(as)) {
+    const text = `nats-server ${version} cannot convert mirror ${name} to a regular stream. Promote it under the name ${origin}.`;
+    throw new BackupError('notSupported', text, { option: 'as' });
+  }
+  const affected = [...(originIs === 'lost' ? [origin] : []), ...(keepsName ? [name] : [])];
+  for (const each of affected) if (!confirmed.includes(each)) throw notConfirmedError(seen, each);
+  if (keepsName && serverRules(version).supportsMirrorPromotion) return { way: 'update', subjects };
+  const isReplaced = keepsName || originIs === 'lost';
+  return {
+    way: 'copy',
+    restore: {
+      ...(keepsName ? {} : { renameTo: { [name]: as } }),
+      existing: isReplaced ? 'replace' : 'fail',
+      overrides: { config: buildPromotionOverrides(seen, subjects) },
+      cleanUp: [as],
+      ...(options.assumeLost && { assumeLost: options.assumeLost }),
+    },
+  };
+}
+
+/**
+ * Checks that the origin is still lost. Call this on a copy's restore plan if the plan runs without review.
+ *
+ * @throws BackupError `changedMeanwhile` if the origin is available again and would be replaced like any other stream.
+ */
+export function assertStillLost({ originIs, origin }: SeenMirror, planned: readonly PlannedStream[]): void {
+  const isOriginAvailable = planned.some(
+    ({ name, action, unanswered }) => name === origin && action === 'replace' && !unanswered,
+  );
+  if (originIs !== 'lost' || !isOriginAvailable) return;
+  throw new BackupError('changedMeanwhile', `Stream ${origin} is available again and is unchanged. Check it first.`);
+}
+
+/** Returns the configuration overrides that turn a mirror into a regular stream. A null value removes the field. */
+export function buildPromotionOverrides({ isDirect, origin }: SeenMirror, subjects: string[]): JsonObject {
+  return {
+    ...{ mirror: null, mirror_direct: null, subjects },
+    ...(isDirect ? { allow_direct: true } : {}),
+    // Bucket clients purge with a rollup header, which a mirror does not necessarily allow.
+    ...(/^(KV|OBJ)_/.test(origin) ? { allow_rollup_hdrs: true } : {}),
+  };
+}
+
+function assertPromotable({ name, origin, originIs, hearsOrigin, lag }: SeenMirror): void {
+  if (originIs === 'there') {
+    const text = `Stream ${origin} is not lost, so its mirror ${name} does not need to be promoted.`;
+    throw new BackupError('streamExists', text, { option: 'stream' });
+  }
+  if (hearsOrigin !== true || lag === 0) return;
+  const text = `${name} is still mirroring ${origin} and is missing ${groupDigits(lag)} of its messages. Wait until it has caught up.`;
+  throw new BackupError('changedMeanwhile', text);
+}
+
+function notConfirmedError({ name }: SeenMirror, stream: string): BackupError {
+  const what = stream === name ? `permanently stops its mirroring` : `deletes stream ${stream} without a safety backup`;
+  const text = `Promoting mirror ${name} ${what}. Specify ${stream} in the option "confirm".`;
+  return new BackupError('confirmationRequired', text, { option: 'confirm' });
+}

@@ -1,0 +1,146 @@
+import { BackupError, toPlainError, type PlainError } from '../../errors';
+import type { RunEvent } from '../../progress';
+import type { ReplacedStream, RestoreResult, StreamRestoreResult } from '../../results/runResults';
+import { isInside } from '../../util/isInside';
+import { probePlacement } from '../restore/plan/probePlacement';
+import { uploadStreams } from '../restore/upload/uploadStreams';
+import {
+  notRestoredResult,
+  type PlannedStream,
+  type RestorePlan,
+  type RestoreRequest,
+} from '../restore/plan/restorePlan';
+import { forwardRunEvents } from '../run/forwardRunEvents';
+import { ServerMismatch } from '../run/knownServer';
+import { afterFirstWrite } from '../delete/deleteUnchanged';
+import type { Replacement } from '../operations/record/operationRecord';
+import { SafeDeletion } from '../delete/safeDeletion';
+import { recordChanges, type SafetyBackupRequest } from '../delete/createSafetyBackup';
+import { rollBackStream } from '../delete/rollback';
+import { withApi } from '../delete/withApi';
+import type { Observation } from '../../catalog/historyLog';
+import { confirmedChange } from '../../catalog/recordObservations';
+import { encodeArchiveSample } from '../../catalog/streamSample';
+
+export type ReplaceRequest = RestoreRequest & Omit<SafetyBackupRequest, 'server'>;
+
+type Emit = (event: RunEvent<RestoreResult>) => void;
+
+/** Replaces one stream: backs it up, deletes it, restores it from the plan, and rolls it back if that fails. */
+export async function replaceStream(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  planned: PlannedStream,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<StreamRestoreResult> {
+  const { name } = planned;
+  const target = { ...request, server: plan.server };
+  const deletion = new SafeDeletion(target, name, replacementOf(plan, planned), emit, signal);
+  const replaced = (now: ReplacedStream['now']) => ({ steps: deletion.steps, now, ...deletion.report });
+  try {
+    if (!request.cleanUp.includes(name)) throw notConfirmedError(name);
+    if (planned.needsPlacementProbe === true) await withApi(target, signal, (api) => probePlacement(api, planned));
+    if (planned.unanswered === true) await deletion.deleteLost(planned);
+    else await deletion.backUpAndDelete();
+  } catch (thrown) {
+    const error = toPlainError(thrown);
+    const isUnchanged = deletion.report.unfinished === undefined;
+    const text = isUnchanged ? `${error.message} Stream ${name} is unchanged.` : error.message;
+    emit({ kind: 'message', level: 'error', text });
+    const outcome = outcomeOf(error);
+    return { ...notRestoredResult(planned), outcome, error, replaced: replaced(isUnchanged ? 'asItWas' : 'unknown') };
+  }
+  const deleted = confirmedChange(name, deletion.original);
+  const time = Date.now();
+  const emptied = afterFirstWrite(target, name);
+  const singleStreamPlan = { ...plan, server: emptied.server, streams: [{ ...planned, action: 'restore' as const }] };
+  const [result = notRestoredResult(planned)] = await tryRestore(request, singleStreamPlan, emit, signal);
+  deletion.steps.push({ step: 'restore', ...(result.error === undefined ? {} : { error: result.error }) });
+  // A stream that the server accepted is kept even if it differs from the backup. The result reports the differences.
+  if (result.outcome === 'restored' || result.actual !== undefined) {
+    await deletion.end();
+    await recordChanges(request, [...deleted, ...observeRestored([planned], [result], time)]);
+    return { ...result, replaced: replaced('replaced') };
+  }
+  const { savedIn } = deletion.report;
+  if (savedIn !== undefined) {
+    try {
+      await deletion.step('putBack', () => rollBackStream(emptied, savedIn, name, emit));
+      await deletion.end();
+      emit({ kind: 'message', level: 'warning', text: `Stream ${name} was rolled back to its safety backup.` });
+      return { ...result, leftBehind: 'nothing', replaced: replaced('putBack') };
+    } catch (thrown) {
+      const text = `The original stream ${name} was deleted and could not be rolled back. Restore it from ${savedIn}.`;
+      emit({ kind: 'message', level: 'error', text: `${text} ${toPlainError(thrown).message}` });
+    }
+  }
+  await deletion.interrupt();
+  // A lost stream has no safety backup, so its only copy is the backup that was to be restored.
+  return { ...result, replaced: { savedIn: plan.source, ...replaced('onlyInBackup') } };
+}
+
+/**
+ * Returns the details needed to plan the restore of this stream again. A plan can combine streams from several sources.
+ */
+function replacementOf({ source }: RestorePlan, planned: PlannedStream): Replacement {
+  const { name, renamedFrom = name, upload } = planned;
+  if (upload === undefined) return { source, stream: renamedFrom, overrides: {} };
+  const removed = Object.fromEntries(Object.keys(upload.source.config).map((field) => [field, null]));
+  return {
+    source: isInside(source, upload.source.archivePath) ? source : upload.source.folder,
+    stream: renamedFrom,
+    overrides: { config: { ...removed, ...upload.config } },
+    inactive: planned.outputs === 'inactive',
+  };
+}
+
+async function tryRestore(
+  request: ReplaceRequest,
+  plan: RestorePlan,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<StreamRestoreResult[]> {
+  try {
+    return (await forwardRunEvents(uploadStreams(request, plan, signal), emit)).streams;
+  } catch (thrown) {
+    const error = toPlainError(thrown instanceof ServerMismatch ? changedAfterDeleteError(thrown) : thrown);
+    return plan.streams.map((planned) => ({ ...notRestoredResult(planned), outcome: outcomeOf(error), error }));
+  }
+}
+
+function changedAfterDeleteError({ difference }: ServerMismatch): BackupError {
+  const text = `The stream was deleted but not restored, because the context now connects to a different server: ${difference}.`;
+  return new BackupError('changedMeanwhile', text);
+}
+
+/** Returns the state of each restored stream. It lets the catalog close a reset, and detect a new one before the next backup. */
+export function observeRestored(
+  streams: readonly PlannedStream[],
+  results: readonly StreamRestoreResult[],
+  time: number,
+): Observation[] {
+  const tryRestore = new Set(
+    results.filter(({ outcome }) => outcome === 'restored').map(({ restoredAs }) => restoredAs),
+  );
+  return streams.flatMap(({ name: stream, upload }) => {
+    if (upload === undefined || !tryRestore.has(stream)) return [];
+    return [
+      {
+        stream,
+        time,
+        sample: encodeArchiveSample(upload.config, upload.source.state, upload.summary),
+        isConfirmed: false,
+      },
+    ];
+  });
+}
+
+function outcomeOf({ code }: PlainError): 'cancelled' | 'failed' {
+  return code === 'cancelled' ? 'cancelled' : 'failed';
+}
+
+function notConfirmedError(stream: string): BackupError {
+  const text = `Replacing stream ${stream} deletes it first. To confirm, specify its name in the option "confirm".`;
+  return new BackupError('confirmationRequired', text, { option: 'confirm' });
+}

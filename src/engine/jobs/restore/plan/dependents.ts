@@ -1,0 +1,159 @@
+import { originsOf } from '../../../config/names/feeds';
+import { effectiveSubjects } from '../../../config/names/subjects';
+import type { JsonObject, StreamInfo } from '../../../model';
+import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { bigintOf } from '../../../nats/api/replies';
+import type { ServerRules } from '../../../nats/api/serverRules';
+import { readSourcePosition } from '../../../nats/api/sourcePosition';
+import { inParallel } from '../../../util/inParallel';
+import type { PlannedStream, PlannedUpload } from './restorePlan';
+import {
+  describeFullRecopy,
+  adviseRecreatingReader,
+  describeSkippedMessages,
+  adviseResettingSource,
+  adviseStartSequence,
+  describeUnknownPosition,
+  adviseWaitingForReader,
+} from './dependentTexts';
+import { unrestoredOriginWarnings, restoredReaderWarnings, readsFromOrigin, sourcesFrom } from './restoredReaders';
+import { countOf } from '../../../util/countOf';
+import { EventLoopYielder } from '../../../util/eventLoopYielder';
+
+/** Maximum number of mirrors and sourcing streams that are reported individually. The rest are only counted. */
+const maxReportedReaders = 5;
+
+/**
+ * Adds warnings about how a restore affects the streams that mirror or source the restored streams. These readers
+ * resume after the last sequence they read, whatever the origin contains by then, so they silently miss new messages up
+ * to that sequence. Readers in other accounts and domains are not visible.
+ *
+ * @param before Streams from other backups that are restored in the same run.
+ * @param live The streams that exist on the server.
+ * @returns The planned streams with the warnings added.
+ */
+export async function warnOfDependents(
+  api: JetStreamApi,
+  planned: readonly PlannedStream[],
+  before: readonly PlannedStream[],
+  live: readonly StreamInfo[],
+): Promise<PlannedStream[]> {
+  const [earlier, now] = [uploadsOf(before), uploadsOf(planned)];
+  // Filter once, because few streams are readers and each reader is checked against every origin.
+  const [restoredReaders, liveReaders] = [readersOf([...earlier, ...now]), readersOf(live)];
+  const knownNames = new Set([...earlier, ...now, ...live].map(({ config }) => config.name));
+  const yielder = new EventLoopYielder();
+  return await inParallel(planned, maxConcurrentApiRequests, async (stream) => {
+    await yielder.yieldIfDue();
+    const [upload] = uploadsOf([stream]);
+    if (upload === undefined) return stream;
+    const warnings = [
+      ...(await liveReaderWarnings(api, upload, liveReaders)),
+      ...restoredReaders.flatMap((reader) => restoredReaderWarnings(api.rules, upload, reader)),
+      ...earlier.flatMap((origin) => restoredReaderWarnings(api.rules, origin, upload)),
+      ...unrestoredOriginWarnings(api.rules, upload, knownNames),
+    ];
+    return { ...stream, warnings: [...stream.warnings, ...warnings] };
+  });
+}
+
+function readersOf<T extends Pick<StreamInfo, 'config'>>(streams: readonly T[]): T[] {
+  return streams.filter(({ config }) => originsOf(config).length > 0);
+}
+
+function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
+  return planned.flatMap(({ action, upload }) => (action === 'restore' && upload !== undefined ? [upload] : []));
+}
+
+async function liveReaderWarnings(
+  api: JetStreamApi,
+  origin: PlannedUpload,
+  liveReaders: readonly StreamInfo[],
+): Promise<string[]> {
+  const readers = liveReaders.filter(({ config }) => readsFromOrigin(config, origin));
+  const readerWarnings = await inParallel(readers.slice(0, maxReportedReaders), 1, async (reader) =>
+    reader.config.mirror === undefined
+      ? await liveSourceWarnings(api, origin, reader)
+      : liveMirrorWarnings(api.rules, origin, reader),
+  );
+  const more = readers.length - maxReportedReaders;
+  return [
+    ...readerWarnings.flat(),
+    ...(more > 0
+      ? [`${origin.config.name} is read by ${countOf(more, 'more stream')}, which you should also check.`]
+      : []),
+  ];
+}
+
+function liveMirrorWarnings(rules: ServerRules, { config, summary }: PlannedUpload, mirror: StreamInfo): string[] {
+  const pair = { origin: config.name, reader: mirror.config.name, end: summary.lastSeq };
+  const { lastSeq } = mirror.state;
+  return lastSeq <= pair.end
+    ? []
+    : [`${describeSkippedMessages(pair, lastSeq, rules.mirrorsKeepTheirPlace)} ${adviseRecreatingReader(pair)}`];
+}
+
+async function liveSourceWarnings(api: JetStreamApi, origin: PlannedUpload, reader: StreamInfo): Promise<string[]> {
+  const subjects = effectiveSubjects(origin.config);
+  const warnings = await inParallel(sourcesFrom(reader.config, origin), 1, async (source) =>
+    sourceWarnings(
+      api.rules,
+      origin,
+      reader.config.name,
+      source,
+      await tryReadSourcePosition(api, reader, source, subjects),
+    ),
+  );
+  return [...new Set(warnings.flat())];
+}
+
+/**
+ * Returns how far a reader has read a source, or undefined if that cannot be determined. A reader without a leader, or
+ * a missing permission to read its messages, must not prevent planning.
+ */
+async function tryReadSourcePosition(api: JetStreamApi, ...args: [StreamInfo, JsonObject, readonly string[]]) {
+  try {
+    return await readSourcePosition(api, ...args);
+  } catch (error) {
+    if (api.connection.lost !== undefined) throw error;
+    return undefined;
+  }
+}
+
+/**
+ * Returns the warnings for one source of an existing reader. On 2.15, readers treat an origin restored from a V1
+ * archive as the same stream, unless it was recreated after the backup.
+ */
+function sourceWarnings(
+  rules: ServerRules,
+  { config, summary }: PlannedUpload,
+  reader: string,
+  source: JsonObject,
+  position: bigint | undefined,
+): string[] {
+  const pair = { origin: config.name, reader, end: summary.lastSeq };
+  if (getsNewIdentity(rules, summary)) {
+    const next = (position === undefined || position > pair.end ? pair.end : position) + 1n;
+    const given = bigintOf(source['opt_start_seq']);
+    if (position === 0n || given === next) return [];
+    const what =
+      given > next ? describeSkippedMessages(pair, given - 1n, true) : describeFullRecopy(pair, rules.version);
+    return [`${what} ${adviseStartSequence(pair, next)}`];
+  }
+  if (position === undefined) {
+    return [
+      `${describeUnknownPosition(pair)} ${rules.identifiesSourcesByFilter ? adviseResettingSource(pair) : adviseRecreatingReader(pair)}`,
+    ];
+  }
+  if (position <= pair.end) return [];
+  if (!rules.sourcesSkipReadSequences) return [adviseWaitingForReader(pair, position)];
+  return [`${describeSkippedMessages(pair, position, true)} ${adviseResettingSource(pair)}`];
+}
+
+/** Returns whether readers treat the origin as a different stream after its restore. */
+function getsNewIdentity(
+  { identifiesSourcesByCreationTime: sourcesAreKnownByAge }: ServerRules,
+  { format }: PlannedUpload['summary'],
+): boolean {
+  return sourcesAreKnownByAge && format === 'v2';
+}

@@ -1,0 +1,82 @@
+import { BackupError } from '../../../errors';
+import { serverCodes } from '../../../nats/api/apiRequest';
+import { countOf } from '../../../util/countOf';
+import { checkPlacement } from '../checks/checkPlacement';
+import type { TargetServer } from '../checks/targetServer';
+import type { ListedAccount } from './listAfterElections';
+import { refusePlanned, type PlannedStream, type RestoreRequest } from './restorePlan';
+import type { UnreachableStream } from './streamAvailability';
+
+/**
+ * Plans the restore of a stream whose name is listed under `missing`. The name remains in use until the existing stream
+ * is deleted, and that stream cannot be backed up first.
+ */
+export function planOverMissingStream(
+  planned: PlannedStream,
+  { assumeLost = [] }: Pick<RestoreRequest, 'assumeLost'>,
+  { listing, unreachable }: ListedAccount,
+  server: TargetServer,
+): PlannedStream {
+  const { name, upload } = planned;
+  const refuse = (error: BackupError) => refusePlanned(planned, error);
+  const reason = Object.entries(listing.keptOffline ?? {}).find(([stream]) => stream === name)?.[1];
+  if (reason !== undefined) return refuse(keptOfflineError(name, reason));
+  const found = unreachable.get(name);
+  if (found === undefined) return refuse(nameTakenError(name));
+  if (planned.action !== 'restore' || upload === undefined) return { ...planned, exists: true };
+  if (found.kind !== 'peersOffline' && !assumeLost.includes(name)) return refuse(notKnownLostError(name, found));
+  const [placementWarning] = checkPlacement(upload.config, server);
+  if (placementWarning !== undefined) {
+    const text = `Stream ${name} will not be deleted for a restore that may fail. ${placementWarning}`;
+    return refuse(new BackupError('serverError', text, { option: 'tags', serverCode: serverCodes.noPeers }));
+  }
+  const loss =
+    `The existing stream will be deleted without a safety backup. ${describeEvidence(found)} ` +
+    `Messages that are not in the backup are lost permanently, even if its servers return.`;
+  return {
+    ...planned,
+    action: 'replace',
+    exists: true,
+    unanswered: true,
+    lossEvidence: found.kind,
+    ...((upload.config.num_replicas ?? 1) > 1 ? { needsPlacementProbe: true } : {}),
+    warnings: [loss, ...planned.warnings],
+  };
+}
+
+/** Returns the error for a stream whose data is intact on a server that does not load it. */
+export function keptOfflineError(stream: string, reason: string): BackupError {
+  const text =
+    `Stream ${stream} cannot be replaced, because its server keeps it offline: ${reason}. Its data is still on that server. ` +
+    `Upgrade the server, or restore under a new name.`;
+  return new BackupError('streamExists', text, { serverCode: serverCodes.keptOffline });
+}
+
+/** Returns the error for a stream that has no leader, but that the cluster does not report as lost. */
+export function notKnownLostError(stream: string, found: UnreachableStream): BackupError {
+  const text =
+    `Stream ${stream} was not deleted, because it may still hold messages and cannot be backed up. ` +
+    `${describeEvidence(found)} Start its servers and try again. If their data is lost, specify the stream in the option ` +
+    `"assumeLost" to delete it without a safety backup.`;
+  return new BackupError('confirmationRequired', text, { option: 'assumeLost' });
+}
+
+function nameTakenError(stream: string): BackupError {
+  const text =
+    `Stream ${stream} exists, but none of its servers replied. Start its servers, or wait for its leader election. ` +
+    `If their data is lost, replace the stream.`;
+  return new BackupError('streamExists', text, { option: 'existing' });
+}
+
+function describeEvidence(found: UnreachableStream): string {
+  switch (found.kind) {
+    case 'peersOffline':
+      return 'The cluster reports all its servers offline (10118).';
+    case 'noReply':
+      return 'It does not reply, but the cluster does not report its servers offline, which takes up to 4 minutes after a crash.';
+    case 'unlisted':
+      return `It holds ${countOf(found.info.state.messages, 'message')} but is missing from the cluster's listing, as after a failed restore.`;
+    case 'noQuorum':
+      return `It has no leader, but a running replica still holds ${countOf(found.info.state.messages, 'message')}.`;
+  }
+}

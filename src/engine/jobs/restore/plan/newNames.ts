@@ -1,0 +1,88 @@
+import type { SourceStream } from '../../../backupSet/read/source';
+import { originsOf, relatedStreamName } from '../../../config/names/feeds';
+import { entityNameProblem } from '../../../config/names/entityName';
+import { BackupError } from '../../../errors';
+import type { StreamConfig } from '../../../model';
+import type { RestoreRequest } from './restorePlan';
+
+/** New stream names, keyed by the name in the backup. */
+export type NewNames = ReadonlyMap<string, string>;
+
+/**
+ * Resolves the `renameTo` option to a map of new names.
+ *
+ * @throws BackupError `invalidOption` if a new name is invalid or duplicated, or applies to a stream that is not
+ * restored.
+ */
+export function resolveNewNames(
+  { renameTo, existing }: Pick<RestoreRequest, 'renameTo' | 'existing'>,
+  chosen: readonly SourceStream[],
+): NewNames {
+  if (renameTo === undefined) return new Map();
+  if (existing === 'update') throw invalidRenameError('cannot be used together with "existing": "update"');
+  const names = new Map(typeof renameTo === 'string' ? renameSingleStream(renameTo, chosen) : Object.entries(renameTo));
+  for (const [from, to] of names) {
+    const problem = entityNameProblem(to);
+    if (problem !== undefined)
+      throw invalidRenameError(
+        `renames stream ${from} to ${JSON.stringify(to)}, which is not a valid stream name because it ${problem}`,
+      );
+    if (!chosen.some(({ name }) => name === from))
+      throw invalidRenameError(`refers to stream ${from}, which is not being restored`);
+  }
+  const given = chosen.map(({ name }) => names.get(name) ?? name);
+  const duplicate = given.find((name, index) => given.indexOf(name) !== index);
+  if (duplicate !== undefined) throw invalidRenameError(`results in two streams named ${duplicate}`);
+  return names;
+}
+
+function renameSingleStream(to: string, chosen: readonly SourceStream[]): [string, string][] {
+  const [only, ...others] = chosen;
+  if (only !== undefined && others.length === 0) return [[only.name, to]];
+  throw invalidRenameError(
+    `specifies one name for ${chosen.length} streams. Use an object that maps each stream to its new name`,
+  );
+}
+
+function invalidRenameError(what: string): BackupError {
+  return new BackupError('invalidOption', `The option "renameTo" ${what}.`, { option: 'renameTo' });
+}
+
+/**
+ * Returns warnings about the effects of renaming streams.
+ *
+ * @param before The configuration in the backup.
+ */
+export function renameWarnings(before: StreamConfig, config: StreamConfig, names: NewNames): string[] {
+  // A mirror's messages have the subjects of its origin.
+  const from = relatedStreamName({ kind: 'stream', config: before }) ?? before.name;
+  return [
+    ...(names.has(before.name) ? renamedBucketWarnings(from, config) : []),
+    ...renamedOriginWarnings(config, names),
+  ];
+}
+
+/** Returns a warning for each renamed origin, because a mirror or sourcing stream keeps reading the old name. */
+function renamedOriginWarnings(config: StreamConfig, names: NewNames): string[] {
+  return [...new Set(originsOf(config))].flatMap((origin) => {
+    const now = names.get(origin) ?? origin;
+    // A copy that is configured to mirror the original stream is meant to read the old name.
+    if (now === origin || now === config.name) return [];
+    const field = config.mirror === undefined ? 'sources' : 'mirror';
+    return [
+      `${origin} is restored as ${now}, but ${config.name} still reads ${origin}. To read ${now} instead, restore ` +
+        `${config.name} separately with a different "${field}" in its configuration.`,
+    ];
+  });
+}
+
+function renamedBucketWarnings(from: string, { name }: StreamConfig): string[] {
+  if (name === from) return [];
+  const [, kind] = /^(KV|OBJ)_/.exec(from) ?? [];
+  if (kind === undefined) return [];
+  const what = kind === 'KV' ? 'keys' : 'objects';
+  return [
+    `The messages keep the subjects of bucket ${from.slice(kind.length + 1)}, so clients will find no ${what} in the renamed ` +
+      `bucket. Read them as stream messages, or restore the bucket under its original name to another account.`,
+  ];
+}

@@ -1,0 +1,105 @@
+import { republishedTo } from '../../../config/verdict/server/publishedCommands';
+import type { ConsumerSnapshot, JsonObject, StreamConfig } from '../../../model';
+import { inactiveSubject } from '../../../util/inactiveSubject';
+import { foldName } from '../../../util/json/repeatedName';
+import type { TargetServer } from '../checks/targetServer';
+import { describeConsumingFeed, findConsumingFeeds, originOf, withoutFeeds } from './consumingFeeds';
+import type { PlannedStream, PlannedUpload, RestoreRequest } from './restorePlan';
+
+/** How a plan handles the outputs of a stream: its push consumers, `republish` and message schedules. */
+export interface PlannedOutputs extends Pick<PlannedStream, 'outputs' | 'warnings'> {
+  upload: PlannedUpload;
+}
+
+/** Maximum number of push consumers that the warning about an inactive copy names. */
+const maxNamed = 5;
+
+/**
+ * Disables the outputs of a stream if the request specifies that. Otherwise warns about each output of a copy, because
+ * it would affect the applications of the original stream.
+ *
+ * @param isFromTargetContext Whether the backup was created from the context that it is restored into.
+ */
+export function planOutputs(
+  upload: PlannedUpload,
+  { inactive = false }: Pick<RestoreRequest, 'inactive'>,
+  server: Pick<TargetServer, 'present' | 'streams'>,
+  isFromTargetContext: boolean,
+): PlannedOutputs {
+  const { config, source } = upload;
+  const isCopy = config.name !== source.name;
+  const isSameAccount = isFromTargetContext || server.present.has(source.name);
+  const isInactive = inactive === 'copiesInSameAccount' ? isCopy && isSameAccount : inactive;
+  if (!isCopy && !isInactive) return { upload, warnings: [] };
+  const feeds = findConsumingFeeds(config, server);
+  const active = [...describeActiveOutputs(upload), ...feeds.map((feed) => describeConsumingFeed(config, feed))];
+  if (active.length === 0) return { upload, warnings: [] };
+  if (!isInactive) return { upload, outputs: 'active', warnings: active };
+  const inactiveUpload = deactivate({ ...upload, config: withoutFeeds(config, feeds) });
+  return { upload: inactiveUpload, outputs: 'inactive', warnings: [describeDisabledOutputs(upload, feeds)] };
+}
+
+/**
+ * Disables `republish` and schedules, and redirects push consumers. Redirecting instead of omitting the consumers keeps
+ * their positions, and keeps an interest stream from dropping messages that no other consumer needs.
+ */
+function deactivate(upload: PlannedUpload): PlannedUpload {
+  const { config, summary, source } = upload;
+  const redirect = (consumer: ConsumerSnapshot): ConsumerSnapshot => {
+    const subject = inactiveSubject(config.name, consumer.config);
+    return subject === undefined ? consumer : { ...consumer, config: { ...consumer.config, deliver_subject: subject } };
+  };
+  const kept = Object.entries(config).filter(
+    ([field]) => !['republish', 'allow_msg_schedules'].includes(foldName(field)),
+  );
+  return {
+    ...upload,
+    config: { ...Object.fromEntries(kept), name: config.name },
+    summary: { ...summary, consumers: summary.consumers.map(redirect) },
+    source: { ...source, missingConsumers: source.missingConsumers.map(redirect) },
+    ...(pushConsumersOf(summary.consumers).length > 0 ? { redirectsConsumers: true } : {}),
+  };
+}
+
+function describeActiveOutputs({ config, summary, source }: PlannedUpload): string[] {
+  const destination = republishedTo(config);
+  const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]).map(
+    ({ name, subject }) =>
+      `Push consumer ${name} of ${config.name} still delivers to ${subject}. Subscribers will receive messages that they ` +
+      `may have processed already, and their acknowledgments apply to ${config.name}.`,
+  );
+  return [
+    ...consumers,
+    ...(destination === undefined ? [] : [`${config.name} still republishes new messages to ${destination}.`]),
+    ...(hasSchedules(config)
+      ? [`Message schedules in ${config.name} will fire, even if they fired after the backup.`]
+      : []),
+  ];
+}
+
+function describeDisabledOutputs({ config, summary, source }: PlannedUpload, feeds: readonly JsonObject[]): string {
+  const consumers = pushConsumersOf([...summary.consumers, ...source.missingConsumers]);
+  const named = consumers
+    .slice(0, maxNamed)
+    .map(({ name, subject }) => `push consumer ${name} does not deliver to ${subject}`);
+  const disabled = [
+    ...named,
+    ...(consumers.length > maxNamed
+      ? [`the other push consumers (${consumers.length - maxNamed}) do not deliver`]
+      : []),
+    ...(republishedTo(config) === undefined ? [] : ['republish is removed']),
+    ...(hasSchedules(config) ? ['message schedules are off'] : []),
+    ...feeds.map((feed) => `it no longer reads from ${originOf(feed)}`),
+  ];
+  return `${config.name} is restored inactive: ${disabled.join(', ')}.`;
+}
+
+function pushConsumersOf(consumers: readonly ConsumerSnapshot[]): { name: string; subject: string }[] {
+  return consumers.flatMap(({ name, config: { deliver_subject: subject } }) =>
+    typeof subject === 'string' && subject !== '' ? [{ name, subject }] : [],
+  );
+}
+
+function hasSchedules(config: StreamConfig): boolean {
+  return config['allow_msg_schedules'] === true;
+}

@@ -1,0 +1,258 @@
+import { BackupError, toBackupError } from '../../../errors';
+import { withReadLock } from '../../../backupSet/manifest/readLocks';
+import type { SourceStream } from '../../../backupSet/read/source';
+import { AccountStreams } from '../../../config/verdict/server/accountStreams';
+import { sortOriginsFirst } from '../../../config/names/feeds';
+import { connectServer } from '../../../nats/connection/connect';
+import { assertOwnAccount } from '../../../nats/api/importedApi';
+import { JetStreamApi, maxConcurrentApiRequests } from '../../../nats/api/jetstreamApi';
+import { inParallel } from '../../../util/inParallel';
+import { mapYielding, EventLoopYielder } from '../../../util/eventLoopYielder';
+import { toStreamState } from '../../../nats/api/replies';
+import {
+  validateAllOnServer,
+  canValidateOnServer,
+  type ServerValidations,
+} from '../../configuration/plan/validateOnServer';
+import { assertSpelling } from '../../configuration/plan/overrides';
+import { findOperationWarnings } from '../../operations/record/operationWarnings';
+import { checkAgainstServer } from '../checks/checkAgainstServer';
+import { replicasByPlacement } from '../checks/checkPlacement';
+import { configToSend } from '../checks/configToSend';
+import { storedBytes, sumOfBytes } from '../checks/storedBytes';
+import type { StoredBytes, TargetServer } from '../checks/targetServer';
+import { warnOfDependents } from './dependents';
+import { interestRetentionWarnings } from './interest';
+import { resolveNewNames, renameWarnings, type NewNames } from './newNames';
+import { accountWithout, asReplacement, partitionReplacedStreams } from './replacement';
+import { listAfterElections } from './listAfterElections';
+import { planOverMissingStream } from './lostStreams';
+import { planOutputs } from './outputs';
+import {
+  chooseStreams,
+  refusedStream,
+  type PlanEvent,
+  type PlannedStream,
+  type PlannedUpload,
+  type RestorePlan,
+  type RestoreRequest,
+} from './restorePlan';
+import { verifySources, type Verified } from './verifySources';
+import { withWorkers, type WorkerPool } from '../../../transfer/threads/workerPool';
+import type { RunProgress } from '../../../progress';
+import { runEvents } from '../../run/runEvents';
+import { knownServer } from '../../run/knownServer';
+import { planUpdates } from './updateExisting';
+import { figuresOf } from '../../verify/archiveFigures';
+import { assignedStreamsOf } from '../../run/streamAvailability';
+
+/**
+ * Plans a restore: verifies each selected archive to its last record and checks whether the server would accept it.
+ * Uploads nothing.
+ *
+ * @throws BackupError if no plan can be created: the source is not a backup, the connection fails, or the run is
+ * canceled.
+ */
+export function planRestore(request: RestoreRequest, signal: AbortSignal): AsyncGenerator<PlanEvent, void> {
+  return runEvents((emit) => withReadLock(request.source, () => createPlan(request, emit, signal), signal));
+}
+
+/**
+ * Warning for standalone servers. It concerns other clients, because `ServerLock` already serializes the runs on this
+ * machine.
+ */
+const restoresAlone = 'Do not create or delete streams during the restore. Doing so can crash a standalone server.';
+
+type Emit = (event: PlanEvent) => void;
+
+async function createPlan(request: RestoreRequest, emit: Emit, signal: AbortSignal): Promise<RestorePlan> {
+  assertSpelling('config', request.overrides.config);
+  return await withWorkers(request.workerFile, 'verify', (pool) => planWith(pool, request, emit, signal));
+}
+
+async function planWith(
+  pool: WorkerPool,
+  request: RestoreRequest,
+  emit: Emit,
+  signal: AbortSignal,
+): Promise<RestorePlan> {
+  const { chosen, absent, warnings, context } = await chooseStreams(request);
+  const names = resolveNewNames(request, chosen);
+  const newName = ({ name }: SourceStream) => names.get(name) ?? name;
+  const connection = await connectServer(request.settings, { purpose: 'shared', signal });
+  try {
+    const api = await JetStreamApi.open(connection);
+    const toReplace = new Set(request.existing === 'replace' ? chosen.map(newName) : []);
+    const found = await listAfterElections(api, toReplace, signal);
+    const { account, listing } = found;
+    await api.detectLeaderVersions(listing.streams);
+    const { going, staying } = partitionReplacedStreams(toReplace, listing.streams);
+    const listed = new Set(staying.map(({ config }) => config.name));
+    const updates = request.existing === 'update' ? chosen.filter(({ name }) => listed.has(name)) : [];
+    const report = (progress: RunProgress) => emit({ kind: 'progress', progress });
+    const update = updates.length === 0 ? undefined : await planUpdates(request, updates, report, signal);
+    const toVerify = chosen.filter((source) => !updates.includes(source));
+    if (toVerify.some((source) => !listed.has(newName(source)))) await assertOwnAccount(connection);
+    const verified = await verifySources(toVerify, request, pool, emit, signal);
+    const before = uploadsOf(request.before ?? []);
+    const server: TargetServer = {
+      rules: api.rules,
+      apiPrefix: request.settings.apiPrefix,
+      clustered: api.clustered,
+      ...(api.isHandledLocally ? { maxPayload: api.server.maxPayload } : {}),
+      account: accountWithout(account, going),
+      // Includes the streams to be replaced, because each one exists until its own replacement starts.
+      streams: new AccountStreams([...assignedStreamsOf(listing), ...before].map(({ config }) => config)),
+      present: new Set([...listed, ...listing.missing]),
+      unanswered: new Set(listing.missing),
+      placements: replicasByPlacement(listing.streams.map(({ config }) => config)),
+      answers: new Map(),
+      planned: before.map(bytesOf).reduce(sumOfBytes, { file: 0, memory: 0 }),
+      now: new Date(),
+    };
+    const isOwnBackup = context === request.settings.context;
+    const toSend = await mapYielding(verified, (each) => prepare(each, names, request, server, isOwnBackup));
+    const answers = request.askServer === false ? server.answers : await askServer(api, toSend, server, signal);
+    const checked = await planStreams(toSend, request, { ...server, answers });
+    const warned = await warnOfDependents(api, checked, request.before ?? [], staying);
+    const replaced = new Map(going.map((live) => [live.config.name, live]));
+    const planned = await inParallel(warned, maxConcurrentApiRequests, async (stream) => {
+      const live = replaced.get(stream.name);
+      if (server.unanswered.has(stream.name)) return planOverMissingStream(stream, request, found, server);
+      return live === undefined ? stream : await asReplacement(api, stream, live, listing.streams, request);
+    });
+    const streams = planned.map((stream) => ({ ...stream, warnings: [...warnings, ...stream.warnings] }));
+    return {
+      context: request.settings.context,
+      server: knownServer(api, listing.streams),
+      source: request.source,
+      streams: await withOperationWarnings([...streams, ...(update?.planned ?? []), ...absent], request),
+      ...(api.restoresAlone && uploadsOf(streams).length > 0 ? { caution: restoresAlone } : {}),
+      ...(update === undefined ? {} : { configuration: update.configuration }),
+    };
+  } finally {
+    await connection.close();
+  }
+}
+
+/** Adds a warning to each stream that has an unfinished replace or delete. */
+async function withOperationWarnings(
+  streams: PlannedStream[],
+  { safetyFolder, settings }: RestoreRequest,
+): Promise<PlannedStream[]> {
+  const found = await findOperationWarnings(safetyFolder, settings.context);
+  return streams.map((stream) => {
+    const unfinished = found.get(stream.name);
+    return unfinished === undefined ? stream : { ...stream, unfinished, warnings: [...unfinished, ...stream.warnings] };
+  });
+}
+
+function uploadsOf(planned: readonly PlannedStream[]): PlannedUpload[] {
+  return planned.flatMap(({ action, upload }) =>
+    (action === 'restore' || action === 'replace') && upload !== undefined ? [upload] : [],
+  );
+}
+
+function bytesOf({ summary, config, source }: PlannedUpload): StoredBytes {
+  return storedBytes({ config, summary, state: toStreamState(source.state) });
+}
+
+/** A stream and the upload that is prepared for it. */
+interface Sendable extends Pick<PlannedStream, 'outputs'> {
+  name: string;
+  renamedFrom?: string;
+  upload: PlannedUpload;
+  warnings: string[];
+}
+
+/** A stream that is ready to upload, or the error that prevents its upload. */
+type Prepared = Sendable | (Pick<Sendable, 'name' | 'renamedFrom'> & { error: BackupError });
+
+function prepare(
+  verified: Verified,
+  names: NewNames,
+  request: RestoreRequest,
+  server: TargetServer,
+  isOwnBackup: boolean,
+): Prepared {
+  const from = 'error' in verified ? verified.name : verified.source.name;
+  const name = names.get(from) ?? from;
+  const renamed = name === from ? {} : { renamedFrom: from };
+  if ('error' in verified) return { name, ...renamed, error: verified.error };
+  const { source, found } = verified;
+  const { summary, sha256, identity } = found;
+  const { config, warnings } = configToSend({ ...source.config, name }, summary, request.overrides, server);
+  const planned = planOutputs({ source, summary, sha256, identity, config }, request, server, isOwnBackup);
+  const all = [...planned.warnings, ...renameWarnings(source.config, config, names), ...warnings];
+  return { name, ...renamed, ...planned, warnings: all };
+}
+
+/** Has the server validate the configurations of the streams that do not exist yet. Creates nothing. */
+async function askServer(
+  api: JetStreamApi,
+  toSend: readonly Prepared[],
+  { present }: TargetServer,
+  signal: AbortSignal,
+): Promise<ServerValidations> {
+  const newConfigs = toSend.flatMap((each) =>
+    'upload' in each && !present.has(each.name) ? [each.upload.config] : [],
+  );
+  const questions = await mapYielding(newConfigs, (config) => {
+    const question = { kind: 'stream' as const, stream: config.name, wanted: config, changed: [] };
+    return canValidateOnServer(api, 'stream', config) ? [question] : [];
+  });
+  return (await validateAllOnServer(api, questions.flat(), signal)).answers;
+}
+
+/** Plans the streams in restore order, so that each is checked against those restored before it. */
+async function planStreams(
+  toSend: readonly Prepared[],
+  request: RestoreRequest,
+  server: TargetServer,
+): Promise<PlannedStream[]> {
+  let { planned: bytes } = server;
+  const ordered = sortOriginsFirst(toSend, (each) =>
+    'upload' in each ? each.upload.source.config : { name: each.name },
+  );
+  const streams: PlannedStream[] = [];
+  const yielder = new EventLoopYielder();
+  for (const each of ordered) {
+    await yielder.yieldIfDue();
+    const planned =
+      'error' in each
+        ? { ...each, ...refusedStream(each.name, each.error) }
+        : await planStream(each, request, { ...server, planned: bytes });
+    streams.push(planned);
+    if (planned.action !== 'restore' || planned.upload === undefined) continue;
+    server.streams.set(planned.upload.config);
+    bytes = sumOfBytes(bytes, bytesOf(planned.upload));
+  }
+  return streams;
+}
+
+async function planStream(
+  { warnings, ...stream }: Sendable,
+  request: RestoreRequest,
+  server: TargetServer,
+): Promise<PlannedStream> {
+  const { name, upload } = stream;
+  const { summary, source, config } = upload;
+  const { missingConsumers } = source;
+  const isRestoredBefore = uploadsOf(request.before ?? []).some((each) => each.config.name === name);
+  const exists = isRestoredBefore || (server.present.has(name) && !server.unanswered.has(name));
+  const base = { ...stream, exists, trimmed: false, expected: figuresOf(summary, missingConsumers.length) };
+  if (exists && request.existing === 'skip') return { ...base, action: 'skip', warnings };
+  try {
+    if (exists) throw new BackupError('streamExists', `Stream ${name} already exists`, { serverCode: 10058 });
+    const toRestore = { config, summary, state: toStreamState(source.state), missingConsumers };
+    const check = await checkAgainstServer(toRestore, server);
+    const gap = source.manifestEntry?.error?.message;
+    const incompleteWarnings =
+      gap === undefined ? [] : [`This backup is incomplete. It was saved with this error: ${gap}`];
+    const atRisk = [incompleteWarnings, interestRetentionWarnings(upload)].flat();
+    return { ...base, ...check, action: 'restore', warnings: [...warnings, ...atRisk, ...check.warnings] };
+  } catch (error) {
+    const refused = refusedStream(name, toBackupError(error));
+    return { ...base, ...refused, exists, expected: base.expected, upload, warnings };
+  }
+}

@@ -1,0 +1,262 @@
+import type { FileIdentity } from '../../../disk/archiveFile';
+import { inspectSource } from '../../../backupSet/read/inspectSource';
+import type { SourceStream } from '../../../backupSet/read/source';
+import { sortOriginsFirst } from '../../../config/names/feeds';
+import { BackupError, toPlainError, type PlainError } from '../../../errors';
+import type { ArchiveSummary, ConnectionSettings, JsonObject, StreamConfig } from '../../../model';
+import type { RunEvent } from '../../../progress';
+import type { StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import type { ConfigurationPlan } from '../../configuration/plan/plan';
+import type { RestoreOverrides } from '../../configuration/plan/overrides';
+import type { KnownServer } from '../../run/knownServer';
+import { noFigures } from '../../verify/archiveFigures';
+import type { LossEvidence } from './streamAvailability';
+
+export interface RestoreRequest {
+  settings: ConnectionSettings;
+  /** Absolute path of a backup set, a stream's folder, or an account backup folder of the NATS CLI. */
+  source: string;
+  /** Names of the streams to restore. Default: all streams of the source. */
+  streams?: string[];
+  /**
+   * Streams of other plans that run together with this one, from other sources. The streams that they restore are
+   * treated as existing.
+   */
+  before?: readonly PlannedStream[];
+  /**
+   * How to handle an existing stream. `update` applies the backup's configuration and sends no messages. `replace`
+   * backs up the stream, deletes it and restores the backup; use `restore` to run such a plan.
+   */
+  existing: 'fail' | 'skip' | 'update' | 'replace';
+  overrides: RestoreOverrides;
+  /** New name of the only restored stream, or new names keyed by the names in the backup. */
+  renameTo?: string | Record<string, string>;
+  /**
+   * Streams for which the user confirmed deletions: cleaning up after a failed restore, and configuration updates that
+   * delete messages.
+   */
+  cleanUp: string[];
+  /** Streams that `replace` may delete without a safety backup although the cluster does not report them as lost. */
+  assumeLost?: string[];
+  /**
+   * Whether streams are restored with their push consumers, `republish` and message schedules disabled.
+   * `copiesInSameAccount` applies this only to streams that are restored under a new name in their original account.
+   * Default: false.
+   */
+  inactive?: boolean | 'copiesInSameAccount';
+  /** Absolute path of the folder in which the configuration is saved before an update. Required for `update`. */
+  undoFolder?: string;
+  /** Absolute path of the folder with safety backups. A plan reports the unfinished operations that are recorded there. */
+  safetyFolder?: string;
+  /** Whether the server validates configurations before they are sent. Default: true. */
+  askServer?: boolean;
+  /** Number of streams that are restored concurrently. At least 1. */
+  parallel: number;
+  workerFile: string;
+  /**
+   * Time in milliseconds that the server may be unresponsive during an upload. Default: 30 seconds. Intended for tests.
+   */
+  idleTimeoutMs?: number;
+  /**
+   * Time in milliseconds that the server may be unresponsive before the run treats it as lost. Default: 20 seconds.
+   * Intended for tests.
+   */
+  serverAwayMs?: number;
+}
+
+/** One stream of a plan, verified and checked against the server before anything is sent. */
+export interface PlannedStream {
+  /** Name that the stream is restored under. */
+  name: string;
+  /** Name of the stream in the backup, if it differs from `name`. */
+  renamedFrom?: string;
+  action: 'restore' | 'replace' | 'update' | 'skip' | 'refused';
+  /** Whether the server has a stream of this name. */
+  exists: boolean;
+  /** Set if the existing stream has no leader, so that replacing it deletes it without a safety backup. */
+  unanswered?: true;
+  /** Evidence that the existing stream is lost. Present if `unanswered` is set. */
+  lossEvidence?: LossEvidence;
+  /**
+   * Set if it is unknown whether the cluster can place the stream. `probePlacement` must then run before the deletion.
+   */
+  needsPlacementProbe?: true;
+  /** Set if a replace deletes messages that the backup lacks, or moves or deletes a consumer. */
+  hasCosts?: true;
+  /** State of the outputs of a copy or an inactive stream. Absent if it has no push consumer, `republish` or schedules. */
+  outputs?: 'active' | 'inactive';
+  expected: StreamFigures;
+  /** Warnings that the user should see before the restore. */
+  warnings: string[];
+  /** The entries of `warnings` that report an unfinished replace or delete. They apply regardless of the action. */
+  unfinished?: string[];
+  /** Whether the stream's limits remove messages of the backup as soon as they are restored. */
+  trimmed: boolean;
+  /** The reason why the stream was rejected. */
+  error?: PlainError;
+  /** The data to upload. Undefined if the source could not be read. */
+  upload?: PlannedUpload;
+}
+
+/** A source stream with the archive, configuration and state that a restore requires. */
+export type ReadableSource = SourceStream & Required<Pick<SourceStream, 'archivePath' | 'config' | 'state'>>;
+
+export interface PlannedUpload {
+  source: ReadableSource;
+  summary: ArchiveSummary;
+  sha256: string;
+  identity: FileIdentity;
+  config: StreamConfig;
+  /**
+   * Set if the archive's push consumers get different deliver subjects during the upload. `summary` already contains
+   * the new subjects.
+   */
+  redirectsConsumers?: true;
+}
+
+export interface RestorePlan {
+  context: string;
+  /** Identity of the server that the plan was created for. See `ConfigurationPlan.server`. */
+  server: KnownServer;
+  source: string;
+  /** The planned streams, with origins before the streams that mirror or source them. */
+  streams: PlannedStream[];
+  /** Warning for everyone who uses the server, to be shown before the restore starts. */
+  caution?: string;
+  /** Configuration plan for the streams whose action is `update`. */
+  configuration?: ConfigurationPlan;
+}
+
+/**
+ * Completes a source stream for a restore. For a standalone archive, the stream's name, configuration and state are
+ * taken from the archive.
+ *
+ * @throws BackupError `notABackup` if neither the archive nor a file next to it contains a configuration.
+ */
+export function toReadableSource(source: SourceStream, summary: ArchiveSummary): ReadableSource {
+  const { archivePath = '' } = source;
+  const config = source.config ?? summary.config;
+  if (config === undefined) {
+    const next = `Save the configuration next to the archive as stream_${source.name}.json.`;
+    const text = `${archivePath} was created by nats-server 2.15 or later and does not contain the stream's configuration. ${next}`;
+    throw new BackupError('notABackup', text);
+  }
+  return { ...source, name: config.name, archivePath, config, state: source.state ?? stateOf(summary) };
+}
+
+/** Builds the stream state that a server would have reported for the archive. */
+function stateOf({ messages, bytes, firstSeq, lastSeq, consumers, firstTime, lastTime }: ArchiveSummary): JsonObject {
+  const none = '0001-01-01T00:00:00Z';
+  return {
+    messages,
+    bytes,
+    first_seq: firstSeq,
+    first_ts: firstTime ?? none,
+    last_seq: lastSeq,
+    last_ts: lastTime ?? none,
+    consumer_count: consumers.length,
+  };
+}
+
+export type PlanEvent = RunEvent<RestorePlan>;
+
+export interface ChosenStreams {
+  /** The selected streams, with origins before the streams that read them. */
+  chosen: SourceStream[];
+  /** A rejected entry for each requested stream that the source has no data for. */
+  absent: PlannedStream[];
+  /** Warnings that apply to every selected stream. */
+  warnings: string[];
+  /** The context that the backup was created from. Undefined without a manifest. */
+  context: string | undefined;
+}
+
+/** Selects the requested streams from the source. */
+export async function chooseStreams(request: Pick<RestoreRequest, 'source' | 'streams'>): Promise<ChosenStreams> {
+  const source = await inspectSource(request.source);
+  const warnings = [
+    ...(source.problem === undefined ? [] : [missingManifestWarning(source.problem)]),
+    ...missingDataWarnings(source.configurationOnly ?? []),
+  ];
+  const context = source.manifest?.context;
+  if (request.streams === undefined && source.streams.length === 0) {
+    const text = `${request.source} has no messages to restore. Restore its configuration, or choose another backup.`;
+    throw source.problem ?? new BackupError('notABackup', text);
+  }
+  if (request.streams === undefined) return { chosen: inOrder(source.streams), absent: [], warnings, context };
+  const requested = new Set(request.streams);
+  const found = source.streams.filter((stream) => requested.has(stream.name));
+  for (const stream of found) requested.delete(stream.name);
+  const absent = [...requested].map((name) => {
+    const availableNames = source.streams.map((stream) => stream.name).join(', ') || 'none';
+    if (source.configurationOnly?.includes(name) === true) {
+      const next = 'Restore its configuration instead.';
+      const text = `${request.source} contains only the configuration of stream ${name}, and no data. ${next}`;
+      return refusedStream(name, new BackupError('notABackup', text));
+    }
+    const text = `Stream ${name} is not in ${request.source}. Available streams: ${availableNames}.`;
+    return refusedStream(name, new BackupError('streamNotFound', text));
+  });
+  return { chosen: inOrder(found), absent, warnings, context };
+}
+
+/**
+ * Returns the warning for an unreadable manifest. Archives can still be verified on their own, but the information that
+ * only the manifest holds is lost.
+ */
+function missingManifestWarning(problem: BackupError): string {
+  return (
+    `The backup set's manifest cannot be read. Any consumers that the snapshot omitted will not be created, and the ` +
+    `archive's expected SHA-256 is unknown: ${problem.message}`
+  );
+}
+
+/**
+ * Returns the warning for streams that have no data. `nats backup` wrote the data of all streams to the same file, so
+ * only the last stream's data remains.
+ */
+function missingDataWarnings(streams: readonly string[]): string[] {
+  if (streams.length === 0) return [];
+  const named =
+    streams.length > 10 ? `${streams.slice(0, 10).join(', ')} and ${streams.length - 10} more` : streams.join(', ');
+  return [
+    `The backup contains only the configuration of ${named}, without data. Restore the configuration separately.`,
+  ];
+}
+
+export function refusedStream(name: string, error: BackupError): PlannedStream {
+  return {
+    name,
+    action: 'refused',
+    exists: false,
+    trimmed: false,
+    expected: noFigures,
+    warnings: [],
+    error: toPlainError(error),
+  };
+}
+
+/** Rejects a planned stream because of an existing stream with the same name. */
+export function refusePlanned(planned: PlannedStream, error: BackupError): PlannedStream {
+  return { ...planned, exists: true, action: 'refused', error: toPlainError(error) };
+}
+
+/** Returns the initial result of a planned stream, before anything is restored. */
+export function notRestoredResult(planned: PlannedStream): StreamRestoreResult {
+  return {
+    name: planned.renamedFrom ?? planned.name,
+    restoredAs: planned.name,
+    outcome: planned.action === 'skip' ? 'skipped' : 'failed',
+    expected: planned.expected,
+    compared: 'notCompared',
+    notComparedBecause: 'Nothing was restored.',
+    differences: [],
+    explained: [],
+    leftBehind: 'nothing',
+    ...(planned.error === undefined ? {} : { error: planned.error }),
+  };
+}
+
+function inOrder(streams: readonly SourceStream[]): SourceStream[] {
+  return sortOriginsFirst(streams, (stream) => stream.config ?? { name: stream.name });
+}

@@ -1,0 +1,101 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { toBackupError } from '../../../errors';
+import type { StreamInfo } from '../../../model';
+import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { toStreamInfo } from '../../../nats/api/replies';
+import { untilAborted } from '../../../util/abort';
+import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
+
+/** Time to wait for a leader. An election takes up to 9 s, and a replica without a leader replies only after 10 s. */
+export const electionTimeoutMs = 12_000;
+const replyTimeoutMs = 2000;
+const pollIntervalMs = 500;
+
+/**
+ * The reason why a stream cannot be backed up. Only `peersOffline` (10118) shows that the stream is lost. `noReply` can
+ * also be caused by an election, a network partition or a crash in the last four minutes. `noQuorum` means that a
+ * replica is still running. An `unlisted` stream replies but cannot be backed up, and is a partial stream left by a
+ * failed restore (2.15+).
+ */
+export type LossEvidence = 'peersOffline' | 'noReply' | 'noQuorum' | 'unlisted';
+
+/** A stream that cannot be backed up, and that may be lost. */
+export type UnreachableStream =
+  { kind: 'peersOffline' | 'noReply' } | { kind: 'noQuorum' | 'unlisted'; info: StreamInfo };
+
+/** Whether a stream can be read, and if not, why. */
+export type StreamAvailability =
+  | { kind: 'available'; info: StreamInfo }
+  | { kind: 'deleted' }
+  | { kind: 'keptOffline'; reason: string }
+  | UnreachableStream;
+
+/**
+ * Polls a stream until it has a leader or an election would have ended, and returns the last result.
+ *
+ * @param deadline End of the wait, on the `performance.now()` clock. The stream is queried at least once.
+ * @throws BackupError `cancelled`, or an error of `apiRequest` that is unrelated to the stream's availability.
+ */
+export async function awaitStreamLeader(
+  api: JetStreamApi,
+  stream: string,
+  signal: AbortSignal,
+  deadline = performance.now() + electionTimeoutMs,
+): Promise<StreamAvailability> {
+  const what = `Waiting for stream ${stream}`;
+  for (;;) {
+    const found = await untilAborted(readAvailability(api, stream), signal, what);
+    if (found.kind === 'available' && (await untilAborted(isUnlisted(api, found.info), signal, what))) {
+      return { kind: 'unlisted', info: found.info };
+    }
+    if (!isUnreachable(found) || performance.now() >= deadline) return found;
+    await untilAborted(delay(pollIntervalMs), signal, what);
+  }
+}
+
+export function isUnreachable(found: StreamAvailability): found is UnreachableStream {
+  return found.kind !== 'available' && found.kind !== 'deleted' && found.kind !== 'keptOffline';
+}
+
+/**
+ * Queries a stream's availability once.
+ *
+ * @throws BackupError from `apiRequest`, if the error is unrelated to the stream's availability.
+ */
+export async function readAvailability(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
+  try {
+    const tokens = ['STREAM', 'INFO', stream];
+    const reply = await apiRequest(api.connection, tokens, `Reading stream ${stream}`, undefined, replyTimeoutMs);
+    const info = toStreamInfo(reply);
+    return { kind: leaderlessStreamError(info) === undefined ? 'available' : 'noQuorum', info };
+  } catch (thrown) {
+    const { code, serverCode, message } = toBackupError(thrown);
+    if (serverCode === serverCodes.allPeersOffline) return { kind: 'peersOffline' };
+    if (serverCode === serverCodes.keptOffline) return { kind: 'keptOffline', reason: reasonIn(message) };
+    if (isMetaLeaderMissing(thrown)) return { kind: 'noReply' };
+    if (code !== 'streamNotFound') throw thrown;
+    return await readAssignment(api, stream);
+  }
+}
+
+/**
+ * Returns whether a stream is the partial leftover of a failed restore. Such a stream has a leader but no other
+ * replicas, and is always listed under `missing`.
+ */
+async function isUnlisted(api: JetStreamApi, { config, cluster }: StreamInfo): Promise<boolean> {
+  if (!api.rules.failedRestoreLeavesPartialStream || cluster?.replicas.length !== 0) return false;
+  return (await api.listStreams()).missing.includes(config.name);
+}
+
+/**
+ * Checks the stream names to distinguish a deleted stream from an unresponsive one. A server also replies "not found"
+ * for an assigned stream that it is still loading or cannot open.
+ */
+async function readAssignment(api: JetStreamApi, stream: string): Promise<StreamAvailability> {
+  return { kind: (await api.streamNames()).includes(stream) ? 'noReply' : 'deleted' };
+}
+
+function reasonIn(message: string): string {
+  return /stream is offline: (.*) \(\d+\)\.$/s.exec(message)?.[1] ?? message;
+}

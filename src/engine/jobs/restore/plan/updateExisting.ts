@@ -1,0 +1,71 @@
+import { toStreamState } from '../../../nats/api/replies';
+import type { SourceStream } from '../../../backupSet/read/source';
+import type { RestoreConfigurationResult } from '../../../results/configurationResults';
+import type { RunProgress } from '../../../progress';
+import type { StreamRestoreResult } from '../../../results/runResults';
+import type { ConfigurationPlan } from '../../configuration/plan/plan';
+import { createConfigurationPlan } from '../../configuration/plan/planSource';
+import { type PlannedStream, type RestoreRequest } from './restorePlan';
+import { figuresOfState, noFigures } from '../../verify/archiveFigures';
+
+/**
+ * Plans configuration-only restores of existing streams. The result is the same as a configuration restore plan with
+ * `updateStreams` enabled.
+ */
+export async function planUpdates(
+  request: RestoreRequest,
+  streams: readonly SourceStream[],
+  report: (progress: RunProgress) => void,
+  signal: AbortSignal,
+): Promise<{ configuration: ConfigurationPlan; planned: PlannedStream[] }> {
+  const { settings, source, overrides, workerFile, askServer = true } = request;
+  const names = streams.map(({ name }) => name);
+  const planRequest = { settings, source, streams: names, overrides, workerFile, askServer, updateStreams: true };
+  const configuration = await createConfigurationPlan(planRequest, report, signal);
+  return { configuration, planned: streams.map((stream) => plannedUpdate(stream, configuration)) };
+}
+
+function plannedUpdate({ name, state }: SourceStream, { items }: ConfigurationPlan): PlannedStream {
+  const own = items.map(({ change }) => change).filter(({ stream }) => stream === name);
+  const refused = own.find(({ action }) => action === 'refused');
+  const changed = own.filter(({ action }) => action === 'create' || action === 'update');
+  const warnings = own.flatMap(({ deletes }) => (deletes === undefined ? [] : [`deletes messages: ${deletes.reason}`]));
+  const isUnchanged = changed.length === 0 && refused === undefined;
+  return {
+    name,
+    action: isUnchanged ? 'skip' : 'update',
+    exists: true,
+    trimmed: false,
+    expected: state === undefined ? noFigures : figuresOfState(toStreamState(state)),
+    warnings: isUnchanged ? ['its configuration already matches the backup'] : warnings,
+  };
+}
+
+/** Returns the restore result of a stream whose configuration was to be updated. */
+export function updatedResult(planned: PlannedStream, done: RestoreConfigurationResult): StreamRestoreResult {
+  const { name, expected } = planned;
+  const applied = done.applied.filter(({ stream }) => stream === name);
+  const failed = done.failed.filter(({ stream }) => stream === name);
+  const [first] = failed;
+  const differences = applied.flatMap((change) =>
+    change.differences.map(({ field, sent, returned }) => ({
+      what: change.consumer === undefined ? field : `consumer ${change.consumer}: ${field}`,
+      expected: JSON.stringify(sent),
+      actual: JSON.stringify(returned),
+    })),
+  );
+  const cancelled = first?.error.code === 'cancelled' && applied.length === 0;
+  return {
+    name,
+    restoredAs: name,
+    outcome: first === undefined ? 'updated' : cancelled ? 'cancelled' : 'failed',
+    expected,
+    ...(applied.length === 0
+      ? { compared: 'notCompared' as const, notComparedBecause: 'Nothing was changed.' }
+      : { compared: differences.length === 0 ? ('equal' as const) : ('differs' as const) }),
+    differences,
+    explained: [],
+    leftBehind: 'nothing',
+    ...(first === undefined ? {} : { error: first.error }),
+  };
+}

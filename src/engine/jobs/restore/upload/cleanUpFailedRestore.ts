@@ -1,0 +1,83 @@
+import { toBackupError } from '../../../errors';
+import type { StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { LeftBehind } from '../../../results/runResults';
+import { retryRequest } from './retryRequest';
+import type { PlannedUpload } from '../plan/restorePlan';
+import { couldBeFromArchive, type PossibleLeftover } from './classifyLeftover';
+
+/**
+ * Checks what a failed restore left on the server, and deletes it if the user confirmed the cleanup. A V2 archive
+ * leaves a partial stream that goes live, and a cluster may keep the name assigned although no server responds for it.
+ * Deleting the stream removes either leftover. A stream that cannot be attributed to this restore is never deleted.
+ *
+ * @param left The leftover that the failure can have caused.
+ * @param signal Aborts the requests. The result is then `unknown`.
+ */
+export async function cleanUpFailedRestore(
+  api: JetStreamApi,
+  upload: PlannedUpload,
+  left: PossibleLeftover,
+  confirmed: boolean,
+  signal: AbortSignal,
+): Promise<LeftBehind> {
+  if (left === 'nothing') return left;
+  const stream = upload.config.name;
+  const checkAndCleanUp = async (): Promise<LeftBehind> => {
+    const found = await findLeftover(api, stream);
+    if (found === undefined) return left === 'all' ? 'unknown' : 'nothing';
+    const isFromThisRestore = left === 'part' && (found === 'name' || couldBeFromArchive(found.state, upload));
+    if (!isFromThisRestore) return 'unknown';
+    if (!confirmed) return found === 'name' ? 'name' : 'partial';
+    await deleteIfExists(api, stream);
+    return 'nothing';
+  };
+  try {
+    // For a confirmed cleanup, keep waiting for an unreachable server until the run closes the connection.
+    const unreachableTimeoutMs = confirmed ? Infinity : undefined;
+    return await retryRequest(
+      api.connection,
+      `Checking stream ${stream}`,
+      signal,
+      checkAndCleanUp,
+      unreachableTimeoutMs,
+    );
+  } catch {
+    return 'unknown';
+  }
+}
+
+/**
+ * Returns the stream's info, `name` if a cluster has the name assigned but no server responds for it, or undefined if
+ * the stream does not exist.
+ */
+async function findLeftover(api: JetStreamApi, stream: string): Promise<StreamInfo | 'name' | undefined> {
+  const info = await api.findStream(stream);
+  if (info !== undefined || !api.clustered) return info;
+  return (await api.streamNames()).includes(stream) ? 'name' : undefined;
+}
+
+async function deleteIfExists(api: JetStreamApi, stream: string): Promise<void> {
+  try {
+    await api.deleteStream(stream);
+  } catch (error) {
+    if (toBackupError(error).code !== 'streamNotFound') throw error;
+  }
+}
+
+/** Describes a leftover for the user, in sentences that follow an error message. */
+export function describeLeftBehind(stream: string, left: LeftBehind): string {
+  switch (left) {
+    case 'nothing':
+      return 'This restore left nothing on the server.';
+    case 'partial':
+      return `The server has an incomplete copy of stream ${stream}. Delete it before you restore it again.`;
+    case 'name':
+      return `The name ${stream} is still assigned in the cluster. Delete that stream before you restore it again, even if it does not appear to exist.`;
+    case 'unknown':
+      return (
+        `It is unknown whether this restore left all or part of stream ${stream} on the server. Check the stream. If its ` +
+        `messages match the backup, it came from this restore. Otherwise, it belongs to another client and is never deleted automatically.`
+      );
+  }
+}

@@ -1,0 +1,142 @@
+import type { ArchiveSummary, ConsumerInfo, StreamState } from '../../../model';
+import type { StreamFigures } from '../../../results/runResults';
+import { removalsByLimits, type LimitedArchive, type LimitRemoval } from '../checks/limitRemovals';
+
+/** The details of a restored stream that can explain why it has fewer messages than its archive. */
+export interface RestoredStream extends LimitedArchive {
+  summary: LimitedArchive['summary'] & Pick<ArchiveSummary, 'format' | 'expiring' | 'firstSeq' | 'consumers'>;
+  consumers: readonly ConsumerInfo[];
+}
+
+/**
+ * Result of comparing a stream with its archive. `why` is undefined if the difference is unexplained, which means that
+ * messages were lost or deleted messages reappeared.
+ */
+export type MessageComparison = { same: true } | { same: false; why?: string };
+
+/** A reason why messages are removed, and the maximum number that it can account for. */
+interface Cause {
+  most: number;
+  cause: string;
+}
+
+/** Compares a stream's state with its archive, and explains a difference if possible. */
+export function explainMessageDifference(
+  stream: RestoredStream,
+  expected: StreamFigures,
+  state: StreamState,
+): MessageComparison {
+  const arrived = Number(state.lastSeq - BigInt(expected.lastSeq));
+  const removedCount = expected.messages + Math.max(0, arrived) - state.messages;
+  if (arrived === 0 && removedCount === 0) return { same: true };
+  const why = [
+    ...(arrived > 0 ? ['new messages have arrived'] : []),
+    ...(arrived < 0 ? [explainLowerSequence(stream)] : []),
+    ...(removedCount === 0
+      ? []
+      : [
+          removedCount > 0
+            ? explainFewerMessages(causesOf(stream, state, arrived), removedCount)
+            : explainExtraMessages(stream),
+        ]),
+  ];
+  return why.includes(undefined) ? { same: false } : { same: false, why: why.join('; ') };
+}
+
+/**
+ * Explains missing messages with the first cause that accounts for all of them, or otherwise with all causes combined.
+ * Returns undefined if even those are not enough.
+ */
+function explainFewerMessages(causes: readonly Cause[], removedCount: number): string | undefined {
+  const alone = causes.find(({ most }) => removedCount <= most);
+  if (alone !== undefined) return alone.cause;
+  const together = causes.filter(({ most }) => most > 0);
+  const most = together.reduce((sum, each) => sum + each.most, 0);
+  return removedCount <= most ? together.map(({ cause }) => cause).join('; ') : undefined;
+}
+
+/** Lists the possible causes of missing messages. Each cause can remove different messages, so their counts add up. */
+function causesOf(stream: RestoredStream, state: StreamState, arrived: number): Cause[] {
+  const { summary, sent } = stream;
+  const limits = removalsByLimits(stream).map((removal) => ({
+    removal,
+    cause: removal.cause,
+    most: removal.messages + countEvicted(removal, stream, state, arrived),
+  }));
+  const oldest = limits.filter(({ removal }) => removal.field !== 'max_msgs_per_subject');
+  const perSubject = limits.filter(({ removal }) => removal.field === 'max_msgs_per_subject');
+  // Restoring a V2 archive drops messages whose TTL has expired, regardless of the configuration (measured on 2.15.2).
+  const expires = sent['allow_msg_ttl'] === true || summary.format === 'v2';
+  return [
+    ...oldest.sort((a, b) => b.most - a.most).slice(0, 1),
+    ...perSubject,
+    consumerRemovals(stream),
+    // An overdue schedule fires during the restore, and the message that it stores replaces it.
+    { most: sent['allow_msg_schedules'] === true ? Math.max(0, arrived) : 0, cause: 'message schedules fired' },
+    {
+      most: expires ? (summary.expiring ?? 0) : 0,
+      cause: 'per-message TTLs have expired',
+    },
+  ];
+}
+
+/** Returns the maximum number of additional messages that a limit removes because new messages have arrived. */
+function countEvicted(
+  { field, messages }: LimitRemoval,
+  { summary, sent }: RestoredStream,
+  state: StreamState,
+  arrived: number,
+) {
+  if (arrived <= 0) return 0;
+  const all = summary.messages;
+  switch (field) {
+    case 'max_msgs':
+      return Math.max(0, all + arrived - Number(sent.max_msgs)) - messages;
+    case 'max_msgs_per_subject':
+      return arrived;
+    case 'max_age':
+      // New messages are younger than every archived message, so they can expire only if all archived messages have.
+      return messages === all ? arrived : 0;
+    case 'max_bytes': {
+      // The size of the new messages is unknown, but they evict older ones only if the stream is full.
+      const largest = Math.max(0, ...(summary.spread?.parts ?? []).map(({ bytes }) => bytes));
+      return state.bytes + largest > Number(sent.max_bytes) ? all + arrived - messages : 0;
+    }
+  }
+}
+
+/**
+ * Explains a last sequence that is lower than expected. Removing a message never lowers the last sequence. However, the
+ * index of a stream that was backed up while in use can record later sequences than the saved messages. Servers from
+ * 2.12 on discard those sequences if the stream is replicated or has `persist_mode: async`.
+ */
+function explainLowerSequence({ summary }: RestoredStream): string | undefined {
+  return summary.exact ? undefined : 'the archive lacks messages that arrived while it was created';
+}
+
+function explainExtraMessages({ summary }: RestoredStream): string | undefined {
+  return summary.exact ? undefined : 'the archive does not record all deletions';
+}
+
+/**
+ * Returns the maximum number of messages that consumers can have removed: those delivered since the backup, and those
+ * that were pending acknowledgment or before a consumer's position at backup time. If the stream was in use, consumers
+ * are saved last and may have acknowledged messages that the archive still contains. Other messages precede the start
+ * of every consumer.
+ */
+function consumerRemovals({ summary, sent, consumers }: RestoredStream): Cause {
+  const saved = new Map(summary.consumers.map(({ name, position }) => [name, position]));
+  let [since, before] = [0, 0];
+  if (sent.retention === 'workqueue' || sent.retention === 'interest') {
+    for (const { name, position } of consumers) {
+      const was = saved.get(name);
+      since += Number(position.delivered.consumer - (was?.delivered.consumer ?? 0n));
+      const passed = Math.max(0, Number((was?.delivered.stream ?? 0n) - summary.firstSeq) + 1);
+      before += Math.max(passed, was?.ackPending ?? 0);
+    }
+  }
+  // A server keeps some messages that no consumer needs until it restarts or restores the stream (measured on 2.14.9
+  // and 2.15.2).
+  const cause = since > 0 ? 'messages have been consumed since the backup' : 'no consumer needs the removed messages';
+  return { most: since + before, cause };
+}

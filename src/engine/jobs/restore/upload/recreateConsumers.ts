@@ -1,0 +1,115 @@
+import { withoutServerMetadata } from '../../../config/text/canonicalJson';
+import { messageOf } from '../../../errors';
+import type { ConsumerConfig, ConsumerSnapshot, JsonObject, JsonValue, StreamConfig } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+
+/**
+ * Deliver policies that start at the same message in a restored stream, and that are compatible with a consumer reset.
+ */
+const stableDeliverPolicies = new Set<JsonValue>(['all', 'by_start_sequence', 'by_start_time']);
+
+/**
+ * Creates the consumers that a snapshot omitted. Each resumes after its ack floor, so messages acknowledged above the
+ * floor are redelivered. If the server can reset a consumer to a sequence (2.14+), the consumer keeps its original
+ * configuration. Otherwise it gets a start sequence, which cannot be changed later. All consumers are created before
+ * any is reset, because an interest stream removes messages that no consumer needs.
+ *
+ * @returns Notes for the user about each consumer.
+ */
+export async function recreateConsumers(
+  api: JetStreamApi,
+  stream: StreamConfig,
+  missing: readonly ConsumerSnapshot[],
+): Promise<string[]> {
+  const notes: string[] = [];
+  const toMove: ConsumerSnapshot[] = [];
+  for (const consumer of missing) {
+    const which = `Consumer ${consumer.name} of ${stream.name} was not in the archive`;
+    const strategy = chooseStrategy(api, stream, consumer);
+    const [config, resumeText] = configFor(consumer, strategy);
+    try {
+      await api.createConsumer(stream.name, config);
+      if (strategy === 'move') toMove.push(consumer);
+      notes.push(`${which} and was recreated. It resumes ${resumeText}.`);
+    } catch (error) {
+      notes.push(`${which} and could not be created: ${messageOf(error)}`);
+    }
+  }
+  for (const consumer of toMove) {
+    try {
+      const { state } = await api.streamInfo(stream.name);
+      // No reset is needed if a limit removed the consumer's next messages, because it starts at the first message
+      // anyway.
+      if (startOf(consumer) > state.firstSeq) {
+        await api.resetConsumer(stream.name, consumer.name, startOf(consumer));
+      }
+    } catch (error) {
+      notes.push(
+        `Consumer ${consumer.name} of ${stream.name} could not be repositioned and starts at the first message: ${messageOf(error)}`,
+      );
+    }
+  }
+  return notes;
+}
+
+export function isWorkQueue({ retention }: StreamConfig): boolean {
+  return retention === 'workqueue';
+}
+
+type RecreationStrategy = 'workQueue' | 'asItWas' | 'move' | 'start';
+
+function chooseStrategy(
+  { rules }: JetStreamApi,
+  stream: StreamConfig,
+  { config, position }: ConsumerSnapshot,
+): RecreationStrategy {
+  if (isWorkQueue(stream)) return 'workQueue';
+  if (!stableDeliverPolicies.has(config['deliver_policy'] ?? 'all')) return 'start';
+  // The consumer was created after the stream was saved. It would skip messages published after the restore, up to its
+  // configured start.
+  if (configuredStartSequence(config) > position.delivered.stream + 1n) return 'start';
+  if (position.delivered.consumer === 0n) return 'asItWas';
+  // A push consumer would deliver all its messages before it could be reset.
+  return rules.consumerResets && config['deliver_subject'] === undefined ? 'move' : 'start';
+}
+
+/** Returns the configuration to create a consumer with, and a description of where it resumes. */
+function configFor(consumer: ConsumerSnapshot, strategy: RecreationStrategy): [ConsumerConfig, string] {
+  const config = withoutServerMetadata(consumer.config);
+  const start = startOf(consumer);
+  if (strategy === 'asItWas') return [config, 'at its original start position, because it had not been used'];
+  if (strategy === 'move') return [config, `at sequence ${start}`];
+  const rest: JsonObject = { ...config };
+  delete rest['opt_start_time'];
+  delete rest['opt_start_seq'];
+  // A work queue rejects a consumer with a start position (10101). It needs none, because acknowledged messages are
+  // already removed.
+  if (strategy === 'workQueue')
+    return [{ ...rest, deliver_policy: 'all' }, 'with the messages that remain in the work queue'];
+  return [{ ...rest, deliver_policy: 'by_start_sequence', opt_start_seq: start }, `at sequence ${start}`];
+}
+
+function startOf(consumer: ConsumerSnapshot): bigint {
+  return resumeAfterSequence(consumer) + 1n;
+}
+
+/**
+ * Returns the sequence after which a recreated consumer resumes. Unacknowledged messages above it are redelivered.
+ * nats-server 2.9.10 reports an ack floor of 0 until the first acknowledgment, so the configured start is used then, if
+ * it is known.
+ */
+export function resumeAfterSequence({ config, position }: ConsumerSnapshot): bigint {
+  const { delivered, ackFloor } = position;
+  const isUnused = delivered.consumer === 0n;
+  // An unused consumer with deliver policy `all` starts at the stream's current first message.
+  if (isUnused && (config['deliver_policy'] ?? 'all') === 'all') return 0n;
+  const beforeStart = configuredStartSequence(config) - 1n;
+  const done = beforeStart > ackFloor.stream ? beforeStart : ackFloor.stream;
+  return isUnused || done > delivered.stream ? delivered.stream : done;
+}
+
+/** Returns the start sequence of a consumer configuration, or 1 if it has none. */
+export function configuredStartSequence({ deliver_policy: policy, opt_start_seq: start }: ConsumerConfig): bigint {
+  const hasStartSequence = policy === 'by_start_sequence' && (typeof start === 'number' || typeof start === 'bigint');
+  return hasStartSequence ? BigInt(start) : 1n;
+}

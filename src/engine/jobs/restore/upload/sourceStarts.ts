@@ -1,0 +1,87 @@
+import type { ArchiveSummary, JsonObject, StreamInfo } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import { bigintOf, textOf } from '../../../nats/api/replies';
+import { positionInArchive } from '../../../nats/api/sourcePosition';
+import { findFirstSequenceSince, streamIdentity } from '../../../nats/api/streamIdentity';
+import type { Explained, StreamRestoreResult } from '../../../results/runResults';
+import { mayRecopySource } from '../plan/restoredReaders';
+import type { PlannedStream, PlannedUpload } from '../plan/restorePlan';
+
+/**
+ * The origin sequence at which a restored stream starts reading each source, keyed by the source's index in the
+ * configuration.
+ */
+type SourceStarts = ReadonlyMap<number, bigint>;
+
+/**
+ * Restores a stream so that it resumes each source at its previous position. From 2.15 on, a server copies an origin
+ * from its first message again if the origin's identity has changed, as after a restore from a V2 archive, or if the
+ * restored stream has no messages that identify the origin. Setting the source's `opt_start_seq` prevents that. The
+ * value must remain until the stream has a message from the new origin. If it is removed earlier, the next server
+ * restart copies everything (measured on 2.15.2).
+ *
+ * Call this after the origins are restored.
+ *
+ * @throws BackupError if an origin exists but cannot be read. Nothing was sent in that case.
+ */
+export async function restoreWithSourceStarts(
+  api: JetStreamApi,
+  planned: PlannedStream,
+  restoreStream: (planned: PlannedStream) => Promise<StreamRestoreResult>,
+): Promise<StreamRestoreResult> {
+  const { upload } = planned;
+  const starts = upload === undefined ? new Map<number, bigint>() : await findSourceStarts(api, upload);
+  if (upload === undefined || starts.size === 0) return await restoreStream(planned);
+  const before = upload.config.sources ?? [];
+  const sources = before.map((source, index) => withStart(source, starts.get(index)));
+  const result = await restoreStream({ ...planned, upload: { ...upload, config: { ...upload.config, sources } } });
+  if (result.outcome !== 'restored') return result;
+  const explained = [...starts].map(([index, start]) => explain(before[index] ?? {}, start));
+  return { ...result, explained: [...result.explained, ...explained] };
+}
+
+async function findSourceStarts(api: JetStreamApi, { config, summary }: PlannedUpload): Promise<SourceStarts> {
+  const starts = new Map<number, bigint>();
+  for (const [index, source] of (config.sources ?? []).entries()) {
+    // Origins in another account or domain cannot be inspected.
+    if (source['external'] !== undefined || !mayRecopySource(api.rules, summary, source)) continue;
+    const origin = await api.findStream(textOf(source['name']));
+    const start = origin === undefined ? undefined : await findSourceStart(api, origin, source, summary);
+    const given = source['opt_start_seq'] === undefined ? 1n : bigintOf(source['opt_start_seq']);
+    if (start !== undefined && start !== given) starts.set(index, start);
+  }
+  return starts;
+}
+
+/** Returns the sequence at which to resume a source, or undefined if the server resumes correctly without one. */
+async function findSourceStart(
+  api: JetStreamApi,
+  origin: StreamInfo,
+  source: JsonObject,
+  summary: ArchiveSummary,
+): Promise<bigint | undefined> {
+  const position = positionInArchive(summary, source);
+  const lastTime = textOf(summary.declared?.['last_ts']);
+  // Start at the time of the stream's last message, as older servers do automatically.
+  if (position === undefined) return await findFirstSequenceSince(api, origin, lastTime);
+  const { seq, identity } = position;
+  if (identity === streamIdentity(origin.created)) return undefined;
+  if (identity === undefined && Date.parse(origin.created) < Date.parse(lastTime)) return seq + 1n;
+  // Messages stored after the origin was recreated are new, even if the origin's backup ends before the last sequence
+  // that was read.
+  const firstNew = await findFirstSequenceSince(api, origin, origin.created);
+  return firstNew <= seq ? firstNew : seq + 1n;
+}
+
+function withStart(source: JsonObject, start: bigint | undefined): JsonObject {
+  return start === undefined ? source : { ...source, opt_start_seq: start };
+}
+
+function explain(source: JsonObject, start: bigint): Explained {
+  const name = textOf(source['name']);
+  const because =
+    `the stream resumes reading ${name} at this sequence instead of copying all of it again; ` +
+    `you can remove the setting once the stream has a new message from ${name}`;
+  const expected = source['opt_start_seq'] === undefined ? 'none' : String(bigintOf(source['opt_start_seq']));
+  return { what: `source ${name}: opt_start_seq`, expected, actual: String(start), because };
+}

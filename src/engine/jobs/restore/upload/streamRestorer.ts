@@ -1,0 +1,249 @@
+import { BackupError, toBackupError, toPlainError, type PlainError } from '../../../errors';
+import type { StreamState } from '../../../model';
+import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
+import type { RunEvent } from '../../../progress';
+import type { RestoreResult, StreamFigures, StreamRestoreResult } from '../../../results/runResults';
+import { onAbort, throwIfAborted } from '../../../util/abort';
+import { formatBytes } from '../../../util/formatBytes';
+import { retryRequest } from './retryRequest';
+import { FinalStateDetector } from './finalStateDetector';
+import { describeLeftBehind, cleanUpFailedRestore } from './cleanUpFailedRestore';
+import { readBack, type RestoreSuccessReply } from './readBack';
+import { recreateConsumers } from './recreateConsumers';
+import { notRestoredResult, type PlannedStream, type PlannedUpload, type RestoreRequest } from '../plan/restorePlan';
+import { isSmall } from './restoreScheduler';
+import type { RunMeter } from '../../run/runMeter';
+import type { ServerLockHandle } from '../../run/serverLock';
+import type { RestoreTaskResult, RestoreTaskSuccess } from '../../../transfer/threads/transferTasks';
+import type { WorkerPool } from '../../../transfer/threads/workerPool';
+import { figuresOfState } from '../../verify/archiveFigures';
+import { couldBeFromArchive, classifyLeftover } from './classifyLeftover';
+import { countOf } from '../../../util/countOf';
+
+/** Maximum attempts to create a consumer if it starts at an earlier sequence than expected. */
+const maxConsumerAttempts = 5;
+/** Grace period after cancellation for querying the stream's state on the server. */
+const queryGraceMs = 1500;
+/** Grace period after cancellation for a cleanup that the user confirmed. */
+const cleanupGraceMs = 10_000;
+const cleanupAbortReplyTimeoutMs = 3000;
+
+/**
+ * Restores the individual streams of a run: uploads each archive, waits for the server to recover it, compares the
+ * result with the backup, and handles the leftovers of a failure.
+ */
+export class StreamRestorer {
+  private readonly querySignal: AbortSignal;
+  private readonly cleanupSignal: AbortSignal;
+
+  constructor(
+    private readonly api: JetStreamApi,
+    private readonly request: RestoreRequest,
+    private readonly pool: WorkerPool,
+    private readonly meter: RunMeter,
+    private readonly emit: (event: RunEvent<RestoreResult>) => void,
+    private readonly signal: AbortSignal,
+  ) {
+    this.querySignal = delaySignal(signal, queryGraceMs);
+    this.cleanupSignal = delaySignal(signal, cleanupGraceMs);
+  }
+
+  /**
+   * Restores one stream. Never throws: failures are reported in the result.
+   *
+   * @param lock The server lock. It is acquired when the upload starts and released here once the stream is restored.
+   * After a failure it is still held during the cleanup.
+   */
+  async restore(planned: PlannedStream, lock: ServerLockHandle): Promise<StreamRestoreResult> {
+    const { name, upload } = planned;
+    if (upload === undefined) return notRestoredResult(planned);
+    const sent = await this.send(planned, upload, lock);
+    if (sent.error === undefined) {
+      await lock.release();
+      this.reportUpload(name, sent);
+      return await this.compare(planned, upload, sent);
+    }
+    const left = classifyLeftover(sent, upload.summary.format, this.api.clustered);
+    const completedState = left === 'all' ? await this.awaitCompletedRestore(planned, upload) : undefined;
+    if (completedState !== undefined) {
+      const text = `${sent.error.message} However, the server had already received all of stream ${name} and restored it.`;
+      this.emit({ kind: 'message', level: 'warning', text });
+      await lock.release();
+      return await this.compare(planned, upload, { state: completedState, clockAhead: 0 });
+    }
+    const confirmed = this.request.cleanUp.includes(name);
+    const until = confirmed ? this.cleanupSignal : this.querySignal;
+    const leftBehind = await cleanUpFailedRestore(this.api, upload, left, confirmed, until);
+    const error = this.signal.aborted ? canceledError(name) : sent.error;
+    // Error messages from the server do not end with a period.
+    const why = /[.!?]$/.test(error.message) ? error.message : `${error.message}.`;
+    this.emit({ kind: 'message', level: 'error', text: `${why} ${describeLeftBehind(name, leftBehind)}` });
+    const outcome = error.code === 'cancelled' ? 'cancelled' : 'failed';
+    return { ...notRestoredResult(planned), outcome, leftBehind, error };
+  }
+
+  private async send(
+    planned: PlannedStream,
+    upload: PlannedUpload,
+    lock: ServerLockHandle,
+  ): Promise<RestoreTaskResult> {
+    const { name: stream } = planned;
+    const { source, config, sha256, identity, summary, redirectsConsumers } = upload;
+    const { archiveBytes, format, index, ahead } = summary;
+    const { archivePath, state } = source;
+    const { settings, idleTimeoutMs, cleanUp } = this.request;
+    const idle = idleTimeoutMs === undefined ? {} : { idleTimeoutMs };
+    const abortOptions = cleanUp.includes(stream) ? { farewellMs: cleanupAbortReplyTimeoutMs } : {};
+    const { rules, clustered } = this.api;
+    const to = { settings, serverVersion: rules.version, clustered, stream, config, state };
+    const changes = {
+      ...(index && { index }),
+      ...(ahead && { ahead }),
+      ...(redirectsConsumers && { redirectsConsumers }),
+    };
+    const renamed = format === 'v1' && source.name !== stream ? { renamed: true as const } : {};
+    const archive = { archivePath, format, sha256, identity, archiveBytes, changes, ...renamed };
+    const alone = this.api.restoresAlone;
+    const what = `The restore of stream ${stream}`;
+    try {
+      throwIfAborted(this.signal, what);
+      // The plan may be minutes old. A stream that was created since then must not be mistaken for the leftover of a
+      // failure.
+      const existing = await retryRequest(this.api.connection, what, this.signal, () => this.api.findStream(stream));
+      if (existing !== undefined) {
+        throw new BackupError('streamExists', `Stream ${stream} already exists`, { serverCode: 10058 });
+      }
+      throwIfAborted(this.signal, what);
+    } catch (error) {
+      return { error: toPlainError(error) };
+    }
+    let mayHaveSent = !alone;
+    try {
+      return await this.pool.run(
+        { kind: 'restore', ...to, ...archive, ...idle, ...abortOptions, alone, isSmall: alone || isSmall(planned) },
+        (progress) => this.emit({ kind: 'progress', progress: this.meter.report(progress) }),
+        this.signal,
+        async () => {
+          await lock.acquire();
+          mayHaveSent = true;
+        },
+      );
+    } catch (error) {
+      // The worker has exited, so it is unknown how far the upload got.
+      return { error: toPlainError(error), ...(mayHaveSent ? { step: 'last' as const } : {}) };
+    }
+  }
+
+  /**
+   * Waits to see whether the server completed the restore, and returns the stream's state if so. Once the server has
+   * the last chunk, it finishes the restore even if its reply never arrives.
+   */
+  private async awaitCompletedRestore(
+    { name, expected }: PlannedStream,
+    upload: PlannedUpload,
+  ): Promise<StreamState | undefined> {
+    const isComplete = (state: StreamState) =>
+      state.lastSeq >= BigInt(expected.lastSeq) && couldBeFromArchive(state, upload);
+    const answer = new FinalStateDetector(upload.summary);
+    try {
+      return await retryRequest(this.api.connection, `Checking stream ${name}`, this.querySignal, async () => {
+        const state = (await this.api.findStream(name))?.state;
+        if (state !== undefined && isComplete(state)) return state;
+        if (answer.isFinal(state)) return undefined;
+        throw new BackupError('timeout', `Stream ${name} is not complete yet.`);
+      });
+    } catch {
+      return undefined;
+    }
+  }
+
+  /**
+   * Recreates missing consumers and compares the restored stream with its backup. The server has already confirmed the
+   * restore, so an error during these steps is reported as `notCompared` instead of a failure.
+   */
+  private async compare(
+    planned: PlannedStream,
+    upload: PlannedUpload,
+    answer: RestoreSuccessReply,
+  ): Promise<StreamRestoreResult> {
+    const { name, renamedFrom = name, expected } = planned;
+    const to = {
+      name: renamedFrom,
+      restoredAs: name,
+      outcome: 'restored' as const,
+      expected,
+      leftBehind: 'nothing' as const,
+    };
+    const withRetries = <T>(what: string, sendRequest: () => Promise<T>) =>
+      retryRequest(this.api.connection, what, this.signal.aborted ? this.querySignal : this.signal, sendRequest);
+    try {
+      const notes = await withRetries(`Creating the consumers of stream ${name}`, () =>
+        recreateConsumers(this.api, upload.config, upload.source.missingConsumers),
+      );
+      for (const text of notes) this.emit({ kind: 'message', level: 'warning', text });
+      const found = await withRetries(`Comparing stream ${name}`, () => this.readBack(planned, upload, answer));
+      const { actual, differences, explained, lost } = found;
+      const compared = differences.length === 0 ? ('equal' as const) : ('differs' as const);
+      const result = { ...to, actual, compared, differences, explained };
+      if (!lost) return result;
+      const error = restoredDiffersError(name, answer.state, expected);
+      this.emit({ kind: 'message', level: 'error', text: error.message });
+      return { ...result, outcome: 'failed', leftBehind: 'partial', error };
+    } catch (thrown) {
+      const notComparedBecause = toBackupError(thrown).message;
+      const text = `Stream ${name} was restored, but not compared with the backup. ${notComparedBecause}`;
+      this.emit({ kind: 'message', level: 'warning', text });
+      const actual = figuresOfState(answer.state);
+      return { ...to, actual, compared: 'notCompared', notComparedBecause, differences: [], explained: [] };
+    }
+  }
+
+  /**
+   * Reads the stream back, and recreates unused consumers that start too early. If a cluster places a consumer on a
+   * replica that is still catching up, the consumer may start at the first message regardless of its configured start
+   * (seen on 2.9.10). On an interest stream the difference is only reported, because deleting the consumer would remove
+   * messages.
+   */
+  private async readBack({ name, expected }: PlannedStream, upload: PlannedUpload, answer: RestoreSuccessReply) {
+    const { config } = upload;
+    for (let attempt = 1; ; attempt += 1) {
+      const found = await readBack(this.api, expected, upload, answer);
+      if (found.early.length === 0 || config.retention === 'interest' || attempt === maxConsumerAttempts) return found;
+      for (const consumer of found.early) await this.api.deleteConsumer(name, consumer.name);
+      await recreateConsumers(this.api, config, found.early);
+    }
+  }
+
+  private reportUpload(
+    stream: string,
+    { chunks, archiveBytes, uploadSeconds, recoverSeconds }: RestoreTaskSuccess,
+  ): void {
+    const text =
+      `Sent ${formatBytes(archiveBytes)} of compressed data in ${chunks} chunks for stream "${stream}" in ` +
+      `${uploadSeconds.toFixed(1)} s; the server took ${recoverSeconds.toFixed(1)} s more to recover it`;
+    this.emit({ kind: 'message', level: 'info', text });
+  }
+}
+
+/** Returns a signal that is aborted `milliseconds` after `signal`. */
+function delaySignal(signal: AbortSignal, milliseconds: number): AbortSignal {
+  const late = new AbortController();
+  onAbort(signal, () => void setTimeout(() => late.abort(), milliseconds).unref());
+  return late.signal;
+}
+
+function canceledError(stream: string): PlainError {
+  return { code: 'cancelled', message: `The restore of stream ${stream} was canceled.` };
+}
+
+/**
+ * Returns the error for a stream that the server restored successfully but that differs from the archive. This does not
+ * justify deleting the stream.
+ */
+function restoredDiffersError(stream: string, { messages, lastSeq }: StreamState, expected: StreamFigures): PlainError {
+  const message =
+    `Stream ${stream} was restored with ${countOf(messages, 'message')} up to sequence ${lastSeq}, but the backup has ` +
+    `${expected.messages} up to ${expected.lastSeq}. Limits, message age and consumers do not explain the difference. ` +
+    `Compare the stream with the backup before you use it.`;
+  return { code: 'restoredDiffers', message };
+}

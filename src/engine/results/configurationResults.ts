@@ -1,0 +1,183 @@
+/**
+ * Kind of configuration. Like all results of configuration commands, it is plain JSON that can pass through VS Code's
+ * RPC. In these results, integers above 2^53 are decimal strings and absent values are null.
+ */
+import type { PlainError } from '../errors';
+
+export type ConfigurationKind = 'stream' | 'consumer';
+
+/** A configuration value as it appears in a result. */
+export type PlainValue = null | boolean | number | string | PlainValue[] | { [key: string]: PlainValue };
+
+/**
+ * How the connected server handles a changed field.
+ *
+ * `applies`: it accepts the change. `refused`: it rejects the entire request, so the change is not sent.
+ * `probablyRefused`: it is expected to reject the request, but the change is sent because the server is newer than the
+ * known versions or the plan removes the obstacle first. `ignored`: it reports success but does not store the change.
+ */
+export type Verdict = 'applies' | 'refused' | 'probablyRefused' | 'ignored';
+
+/**
+ * Source of the prediction for a stream or consumer: the `server` if it was queried, a built-in `rule` if it was not or
+ * could not be, or `unknown` if the outcome is not known until the change is sent.
+ */
+export type JudgedBy = 'server' | 'rule' | 'unknown';
+
+export interface FieldChange {
+  /** Path of the field: `max_age`, `placement.tags`, `metadata.owner`. */
+  field: string;
+  /** Current value on the server, or the server's default if the field is not set. */
+  from: PlainValue;
+  /** Desired value. */
+  to: PlainValue;
+  verdict: Verdict;
+  /** The rule behind the verdict. Absent if the change applies without caveats. */
+  reason?: string;
+}
+
+/**
+ * Planned action for one stream or consumer: `create` or `update` it, or do nothing because it is `unchanged`, because
+ * it `differs` but updates are disabled, or because the server would reject the change (`refused`).
+ */
+export type PlanAction = 'create' | 'update' | 'unchanged' | 'differs' | 'refused';
+
+/** Messages that a change removes from the server, immediately unless the reason states otherwise. */
+export interface MessagesAtStake {
+  messages: number;
+  /** Whether the count is exact. Otherwise it is an estimate, which the reason explains. */
+  exact: boolean;
+  /** Explanation, such as `max_msgs 1000 is below the 5,230 messages of the stream`. */
+  reason: string;
+}
+
+/** One stream or consumer of a plan. */
+export interface PlannedChange {
+  kind: ConfigurationKind;
+  stream: string;
+  consumer?: string;
+  action: PlanAction;
+  judgedBy: JudgedBy;
+  changes: FieldChange[];
+  /** Messages that the change removes. Such a change is sent only with a confirmation that names the stream. */
+  deletes?: MessagesAtStake;
+  /** Warnings to review before applying the change. */
+  warnings: string[];
+  /** Reason for the rejection, if no single field causes it. */
+  error?: PlainError;
+  /** Absolute path of the file that the configuration was read from. Absent if the change does not come from a file. */
+  file?: string;
+}
+
+/** A source file that could not be used. The other files are still processed. */
+export interface SourceProblem extends PlainError {
+  /** Absolute path of the file. */
+  file: string;
+  /** Line number, starting at 1, if known. */
+  line?: number;
+}
+
+/** A change that was applied. */
+export interface AppliedChange {
+  kind: ConfigurationKind;
+  stream: string;
+  consumer?: string;
+  action: 'create' | 'update';
+  /** Fields that the server silently dropped or changed, according to its response. */
+  differences: { field: string; sent: PlainValue; returned: PlainValue }[];
+}
+
+export interface FailedChange {
+  kind: ConfigurationKind;
+  stream: string;
+  consumer?: string;
+  action: PlanAction;
+  error: PlainError;
+}
+
+export interface RestoreConfigurationResult {
+  plan: PlannedChange[];
+  /** Files of the source that could not be read as a configuration. */
+  problems: SourceProblem[];
+  applied: AppliedChange[];
+  failed: FailedChange[];
+  /** Folder with the previous configurations of the affected streams and consumers. Applying it undoes the updates. */
+  saved?: string;
+}
+
+/** A file whose stream or consumer no longer exists, identified by its content at the time it was reported. */
+export interface GoneFile {
+  name: string;
+  /** SHA-256 of the file, in lowercase hex. */
+  sha256: string;
+}
+
+export interface BackupConfigurationResult {
+  /** Absolute path of the configuration folder. */
+  directory: string;
+  /** Sorted names of the files that were created or changed. */
+  written: string[];
+  unchanged: string[];
+  /** Names of the files that were removed, with confirmation, because their stream or consumer no longer exists. */
+  removed: string[];
+  /** Remaining files whose stream or consumer no longer exists. Pass them as `removeGone` to remove them. */
+  gone: GoneFile[];
+  /** Folder with the previous contents of overwritten or removed files. Absent if there were none. */
+  replaced?: string;
+  /**
+   * Streams and consumers that could not be read from the server or written to disk. The others were still processed.
+   */
+  failed: { stream: string; consumer?: string; error: PlainError }[];
+}
+
+/** A field that differs between two configurations, with defaults applied. */
+export interface ComparedField {
+  /** Path of the field: `max_age`, `placement.tags`, `metadata.owner`. */
+  field: string;
+  /** Left value, from the backup. */
+  from: PlainValue;
+  /** Right value, from the server or the other backup. */
+  to: PlainValue;
+}
+
+/** One stream or consumer of a comparison. */
+export interface ComparedConfiguration<State extends string> {
+  kind: ConfigurationKind;
+  stream: string;
+  consumer?: string;
+  state: State;
+  /** Differing fields. Empty unless `state` is `differs`. */
+  changes: ComparedField[];
+}
+
+/** An item that could not be compared. All other items were still compared. */
+export interface ComparisonProblem extends PlainError {
+  /** Absolute path of a file of a backup. */
+  file?: string;
+  /** Line number, starting at 1, if known. */
+  line?: number;
+  /** Name of a stream that the server did not report. */
+  stream?: string;
+}
+
+/** Result of a comparison with the server. `onlyInBackup`: missing on the server. `onlyLive`: missing in the backup. */
+export type LiveState = 'same' | 'differs' | 'onlyInBackup' | 'onlyLive';
+
+export interface CompareWithLiveResult {
+  /** Streams sorted by name, each followed by its consumers. */
+  compared: ComparedConfiguration<LiveState>[];
+  problems: ComparisonProblem[];
+}
+
+/**
+ * Result of comparing two backups. `onlyLeft`: deleted between the backups. `onlyRight`: created between them.
+ * `notInLeft` and `notInRight`: that backup has no information, because it covered other streams, excluded consumers or
+ * failed to save the item.
+ */
+export type BackupState = 'same' | 'differs' | 'onlyLeft' | 'onlyRight' | 'notInLeft' | 'notInRight';
+
+export interface CompareBackupsResult {
+  /** Streams sorted by name, each followed by its consumers. */
+  compared: ComparedConfiguration<BackupState>[];
+  problems: ComparisonProblem[];
+}

@@ -1,0 +1,356 @@
+/**
+ * Results of a recovery assessment: whether each stream of an account would survive, and whether it recovers
+ * automatically. Plain JSON, as in `results.ts`: sequences are decimal strings and times are RFC 3339.
+ */
+import type { JsonObject } from '../model';
+
+import type { PlainError } from '../errors';
+
+/** Current recovery status of a stream. */
+export type RecoveryVerdict =
+  /** Every replica is online and current. */
+  | 'healthy'
+  /** The stream is degraded but recovers without intervention. */
+  | 'healsByItself'
+  /** One of the stream's servers is offline. Another server takes over once that peer is removed. */
+  | 'waitsForPeerRemoval'
+  /** One of the stream's servers is offline, and no other server can take over. */
+  | 'noFreeServer'
+  /** The stream is unreachable, but it has a verified backup. */
+  | 'restoreFromBackup'
+  /** The stream is unreachable and has no backup, but another stream has copied its messages. */
+  | 'restoreFromMirror'
+  /** The stream is unreachable, and no other copy of its messages exists. */
+  | 'noWayBack'
+  /** The stream looks like the leftover of a failed restore. Clean it up or restore it again. */
+  | 'leftByRestore'
+  /**
+   * The stream responds normally but has lost messages that its last verified backup holds. For example, its
+   * application recreated it, or it started empty on another server after its own was removed.
+   */
+  | 'behindBackup'
+  /** The stream exists, but its server is too old for it and keeps it offline. No data is lost. */
+  | 'needsNewerServer';
+
+/** One replica of a stream, or one member of the meta group. */
+export interface RecoveryPeer {
+  server: string;
+  /** State of the peer. `offline` means that its server does not respond. */
+  state: 'current' | 'lagging' | 'offline';
+  /** Number of Raft log entries that the peer is behind. Present while it lags. */
+  lag?: number;
+  /** True if the peer lags because it does not participate in the group, although its server is online. */
+  silent?: true;
+  /** Time when the peer was last seen, if known. */
+  offlineSince?: string;
+  /** Messages held by this replica. Requires a system account. */
+  holds?: HeldMessages;
+}
+
+/** Start and end of a restore that may have left something on the server, by this machine's clock (RFC 3339). */
+export interface FailedRestore {
+  began: string;
+  ended: string;
+}
+
+/** The leftover of a failed restore in a cluster. It remains until it is deleted. */
+export type LeftByRestore = WhatIsLeft & {
+  /** Creation time of the stream, if it exists. */
+  created?: string;
+  /**
+   * The restore that caused the leftover, if known. Otherwise another client may have caused it, and a leftover of kind
+   * `name` may have a different cause.
+   */
+  restore?: FailedRestore;
+};
+
+type WhatIsLeft =
+  /**
+   * The name is assigned, but the assigned server has no such stream. This also occurs while a server unpacks a large
+   * restore, or if it cannot open the stream's files.
+   */
+  | { kind: 'name' }
+  /** A stream with part of the backup. It can be read but accepts no messages. */
+  | { kind: 'partial'; messages: number }
+  /**
+   * A stream that accepts messages but has never held one. `lacking` is a server that should have a replica but never
+   * created it. That server creates the replica when it restarts, after which only a record of the restore identifies
+   * the leftover.
+   */
+  | { kind: 'empty'; lacking?: string };
+
+/** Outcome of cleaning up after a failed restore of one stream. */
+export interface CleanedUpStream {
+  name: string;
+  /**
+   * `removed`: the leftover was deleted and the name is available. `found`: a leftover exists, but its deletion was not
+   * confirmed. `notFound`: there is no evidence of a leftover, and the stream was not changed.
+   */
+  outcome: 'removed' | 'found' | 'notFound' | 'failed' | 'cancelled';
+  left?: LeftByRestore;
+  error?: PlainError;
+}
+
+export interface CleanUpRestoreResult {
+  streams: CleanedUpStream[];
+}
+
+export interface HeldMessages {
+  messages: number;
+  firstSeq: string;
+  lastSeq: string;
+}
+
+/** The messages of a stream, with the times that identify them. */
+export interface MessageRange extends HeldMessages {
+  /** Time of the first message. Absent if it is unknown or there is none. */
+  firstTime?: string;
+  /** Time of the newest message when the snapshot began. Absent if it is unknown or there is none. */
+  lastTime?: string;
+  /** Sequence of the message at `lastTime`, if later messages arrived during the snapshot. */
+  lastTimeSeq?: string;
+}
+
+/** Contents of a stream, as reported by the server that responded for it. */
+export interface StreamExtent extends HeldMessages {
+  bytes: number;
+  /** Time of the first message. Absent if the stream is empty. */
+  firstTime?: string;
+}
+
+/** The operation before which a safety backup was taken. */
+export type SafetyReason = 'replace' | 'delete' | 'purge' | 'deleteMessage' | 'deleteConsumer' | 'copy';
+
+/** The restore point that recovers a stream: its latest good one or, while a reset is open, the last good one before that. */
+export interface VerifiedBackup extends MessageRange {
+  /** Absolute path of the set, to be used as the source of a restore. */
+  directory: string;
+  /** Start of the snapshot. */
+  takenAt: string;
+  /** Number of replicas in the stream's configuration. */
+  replicas: number;
+  /** Present if the backup was taken without consumers. */
+  withoutConsumers?: true;
+  /** Present if this is a safety backup, which is reported only if it is the stream's only copy. */
+  safety?: SafetyReason;
+  /** Present if the stream has since lost the messages of this backup, and the user has not accepted that. */
+  reset?: StreamReset;
+  /** The stream's last known state, if a restore, replace or purge changed it after this backup. */
+  baseline?: MessageRange;
+}
+
+/** A loss of messages that normal operation does not explain: the stream was recreated, rewound or purged. */
+export interface StreamReset {
+  /** The evidence, as a clause, such as "it ends at sequence 0, but it had reached 500". */
+  reason: string;
+  /** Time when the reset was first recorded. Absent if so far only the live stream shows it. */
+  seenAt?: string;
+  /** Number of open resets of the stream. This one is the oldest. */
+  count: number;
+  /** The latest good restore point after the reset, if there is one. */
+  latest?: VerifiedBackup;
+}
+
+export interface AcceptResetResult {
+  /** Names of the streams whose resets were accepted. */
+  streams: string[];
+}
+
+/** A stream that exists only in backups. */
+export interface SavedStream {
+  name: string;
+  lastVerifiedBackup: VerifiedBackup;
+}
+
+/** A condition for automatic recovery, with its state and the evidence for it. */
+export interface RecoveryCondition {
+  state: 'met' | 'notMet' | 'notKnown';
+  /** The evidence, in one sentence. */
+  seen: string;
+}
+
+/** Conditions for automatic recovery. A stream recovers from the loss of a server if all four are met. */
+export interface RecoveryConditions {
+  /** The stream has at least three replicas. */
+  replicas: RecoveryCondition;
+  /** A quorum of the replicas is reachable. */
+  quorum: RecoveryCondition;
+  /** A server without a replica of the stream can host one. */
+  freeServer: RecoveryCondition;
+  /** No offline server is still a peer. */
+  peersRemoved: RecoveryCondition;
+}
+
+/**
+ * The command recommended for a recovery status: its ID without the `jetstream.` prefix, and its options except for the
+ * context and confirmations.
+ */
+export type RecoveryCommand =
+  | { id: 'backupStream'; options: { streams: string[] } }
+  | { id: 'changeStreams'; options: { streams: string[]; change: JsonObject } }
+  /** Restores from configuration files or a backup that the user selects. */
+  | { id: 'restoreConfiguration'; options: { streams: string[]; updateStreams: true } }
+  | { id: 'restoreStream'; options: { source: string; streams: string[]; existing?: 'replace' } }
+  | { id: 'copyStream'; options: { streams: string[]; renameTo: string; existing?: 'replace'; config?: JsonObject } }
+  /**
+   * Replaces the origin with a copy of the mirror named `as`, or with the mirror itself if `as` is the mirror's name.
+   */
+  | { id: 'promoteMirror'; options: { stream: string; as: string } }
+  | { id: 'cleanUpRestore'; options: { streams: string[] } }
+  /** Without `stream`, removes the peer from the meta group, which requires a system account. */
+  | { id: 'removePeer'; options: { stream?: string; peer: string } };
+
+/** One step of an ordered procedure. */
+export interface GuidedStep {
+  /** The instruction, as a sentence. */
+  text: string;
+  /** Reason for the step, in one or two sentences. */
+  why?: string;
+  /** Command that performs the step. Absent if there is none. */
+  command?: RecoveryCommand;
+  /** Direction of a copy between two contexts: to or from the context of the mirror's origin. */
+  between?: 'toOrigin' | 'fromOrigin';
+}
+
+/** Observed state of a mirror that may need to be promoted. */
+export interface SeenMirror {
+  name: string;
+  /** Version of the server that hosts the mirror. */
+  serverVersion: string;
+  /** Name of the mirrored stream. */
+  origin: string;
+  /**
+   * State of the origin. `there`: it is available. `lost`: no server responds for it, but its name and subjects are
+   * still reserved. `gone`: the account has no such stream. `elsewhere`: it is in another account or domain and cannot
+   * be queried.
+   */
+  originIs: 'there' | 'lost' | 'gone' | 'elsewhere';
+  /** Whether the mirror is still in contact with the origin. Applies if `originIs` is `elsewhere`. */
+  hearsOrigin?: boolean;
+  /** Number of messages that the mirror is known to be behind. */
+  lag: number;
+  lastSeq: string;
+  /** The `mirror` field of the stream configuration. */
+  mirror: JsonObject;
+  /** Whether the mirror serves direct gets. A regular stream uses a different configuration field for this. */
+  isDirect: boolean;
+  /** Subjects of the origin, either known or inferred from the messages. Empty if they cannot be determined. */
+  subjects: string[];
+  /** Whether {@link subjects} are from the origin's configuration. */
+  subjectsAreKnown: boolean;
+}
+
+/** Observed state of a stream. */
+export interface SeenStream {
+  name: string;
+  /**
+   * Configured number of replicas. If no server reports it, the number in the last verified backup, or 1 without a
+   * backup.
+   */
+  replicas: number;
+  /** Name of the leader. Absent if there is none, and on a standalone server. */
+  leader?: string;
+  /** Replicas, including the leader. Empty if no server could report them. */
+  peers: RecoveryPeer[];
+  /** Status of a replica change in progress, as worded by the server (2.14.7+). */
+  change?: string;
+  /** Contents of the stream. Absent if no server responded for it. */
+  holds?: StreamExtent;
+  /** Creation time. Absent if unknown. */
+  created?: string;
+  /** Placement constraints. Only servers in this cluster that have all of these tags can host a replica. */
+  placement?: { cluster?: string; tags?: string[] };
+  /** Streams in this account that mirror the entire stream. Mirrors in other accounts and domains are not visible. */
+  mirrors: string[];
+  /** Streams in this account that copy part of the stream or use it as a source. */
+  sourcedBy: string[];
+  /** The stream in this account that this stream mirrors. */
+  mirrorOf?: string;
+  /**
+   * Servers whose replicas report that they are current but differ from the other replicas. A backup's contents then
+   * depend on which replica is the leader. Requires a system account. Absent if there are none.
+   */
+  differing?: string[];
+  leftByRestore?: LeftByRestore;
+  /** Reason why the server keeps the stream offline, as worded by the server. */
+  needsNewerServer?: string;
+  lastVerifiedBackup?: VerifiedBackup;
+}
+
+export interface StreamRecovery extends SeenStream {
+  /** Quorum: the minimum number of replicas that must be reachable. */
+  quorumNeeded: number;
+  /** Number of replicas that are current. */
+  current: number;
+  verdict: RecoveryVerdict;
+  /** Explanation of the status, in one or two sentences. */
+  why: string;
+  /** Recommended command. Absent if no action is needed or no command applies. */
+  command?: RecoveryCommand;
+  conditions: RecoveryConditions;
+}
+
+export interface RecoveryServer {
+  name: string;
+  online: boolean;
+  /** Time when the server was last seen, if known. */
+  offlineSince?: string;
+  /** Server version. This field and the following ones require a system account. */
+  version?: string;
+  cluster?: string;
+  tags?: string[];
+  /** File storage used by the server's streams, and its limit, in bytes. */
+  storage?: { used: number; limit: number };
+}
+
+/**
+ * State of the meta group, which manages stream assignments. Without its quorum, no stream can be created, deleted,
+ * restored or moved.
+ */
+export interface MetaQuorum {
+  /** Whether a meta leader responds, which implies a quorum. */
+  held: boolean;
+  /** Name of the group. This field and the following ones require a system account. */
+  name?: string;
+  leader?: string;
+  /** Number of members, including offline servers that have not been removed. */
+  size?: number;
+  needed?: number;
+  /** True if the group was forced to continue without a majority, which lasts for five minutes (2.15+). */
+  isRescued?: true;
+  peers?: RecoveryPeer[];
+  /** Other meta groups that respond on the same system account, such as those of leaf nodes. */
+  others?: string[];
+}
+
+/** Observed state of an account, from which every recovery status is derived. */
+export interface RecoveryPicture {
+  context: string;
+  /** Server-side name of the context's account. Absent if unknown. */
+  account?: string;
+  /** Time of the assessment. */
+  at: string;
+  /** Version of the server that handles the requests. */
+  serverVersion: string;
+  clustered: boolean;
+  /** State of the meta group. Absent on a standalone server. */
+  quorumOfMeta?: MetaQuorum;
+  /**
+   * All JetStream servers if a system account was used. Otherwise, only the servers that host a replica of a stream.
+   */
+  servers: RecoveryServer[];
+  /** Whether {@link servers} is complete. */
+  allServers: boolean;
+  /** Facts that could not be determined, each with the reason and how to find out. */
+  notKnown: string[];
+  /**
+   * Streams that have a verified backup but are not on the server, because they were lost or deleted. Absent if there
+   * are none.
+   */
+  onlyInBackups?: SavedStream[];
+}
+
+export interface RecoveryReport extends RecoveryPicture {
+  /** Streams, sorted by name. */
+  streams: StreamRecovery[];
+}

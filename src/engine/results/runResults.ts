@@ -1,0 +1,324 @@
+/**
+ * Results of runs. They are plain JSON, so they can be passed between threads and through VS Code's RPC. Sequences are
+ * decimal strings because they can exceed 2^53. Other quantities are numbers.
+ */
+import type { PlainError } from '../errors';
+import type { ArchiveFormat, ConsumerPosition, JsonObject } from '../model';
+
+/** Outcome of comparing a backup with the server. */
+export type Compared = 'equal' | 'differs' | 'notCompared';
+
+/** Comparison of an archive with the stream state that the server reported. */
+export interface ComparedArchive {
+  /** Number of messages in the stream when its snapshot began. */
+  announced: number;
+  compared: Compared;
+  /** Reason why the server could not be queried. The archive itself is still verified. */
+  notComparedBecause?: string;
+  /** Reason why the archive holds more or fewer messages than announced, if known. */
+  differsBecause?: string;
+}
+
+/** Outcome of the backup of one stream. */
+export type BackupOutcome = 'backedUp' | 'configurationOnly' | 'failed' | 'cancelled';
+
+export interface StreamBackupResult extends Partial<ComparedArchive> {
+  name: string;
+  /** Context name. Present in a backup of several accounts. */
+  context?: string;
+  outcome: BackupOutcome;
+  /** Archive format. Absent if no data was backed up. */
+  format?: ArchiveFormat;
+  messages: number;
+  /** Bytes of the messages in the server's store. */
+  bytes: number;
+  archiveBytes: number;
+  uncompressedBytes: number;
+  chunks: number;
+  /**
+   * Whether the archive was verified to its last record. `compared` shows whether it matches what the server announced.
+   */
+  verified: boolean;
+  /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
+  notRestorable?: string;
+  /**
+   * Start of the snapshot (RFC 3339, UTC), which differs for each stream of a backup. Absent if no data was backed up.
+   */
+  takenAt?: string;
+  /** Consumers that the server left out of the snapshot; the manifest holds their configuration and position. */
+  missingConsumers: string[];
+  /** Reason why the stream failed or, if its backup was kept, what that backup lacks. */
+  error?: PlainError;
+}
+
+/** Outcome for one account in a backup of several accounts. */
+export interface AccountBackup extends Pick<BackupResult, 'resets' | 'missingStreams'> {
+  context: string;
+  /** Folder of the backup set. Absent if nothing was kept. */
+  directory?: string;
+  /** Reason why the account's backup could not start. */
+  error?: PlainError;
+}
+
+/** A stream that no longer holds the messages of its previous backup. */
+export interface FoundReset {
+  stream: string;
+  /** The evidence, as a clause. */
+  reason: string;
+  /** Absolute path of the set with the last good backup before the reset. */
+  directory: string;
+  /** Number of messages in that backup. */
+  messages: number;
+}
+
+export interface BackupResult {
+  /** Folder of the backup set. Absent if nothing was kept, and in a backup of several accounts. */
+  directory?: string;
+  /** Outcome for each account, which has its own set. Present in a backup of several accounts. */
+  accounts?: AccountBackup[];
+  /**
+   * Reason why `streams` may omit a stream of the account. Absent if the listing is complete. Single-account backups
+   * only.
+   */
+  mayLackStreams?: string;
+  /** Resets first detected by this backup. They do not make the backup fail. Absent if there are none. */
+  resets?: FoundReset[];
+  /** Streams that have disappeared from the account since its previous backup. Absent if there are none. */
+  missingStreams?: string[];
+  streams: StreamBackupResult[];
+  seconds: number;
+}
+
+/** Statistics of a stream, either expected from a backup or reported by a server. */
+export interface StreamFigures {
+  messages: number;
+  bytes: number;
+  firstSeq: string;
+  lastSeq: string;
+  consumers: number;
+}
+
+export type RestoreOutcome = 'restored' | 'skipped' | 'updated' | 'failed' | 'cancelled';
+
+/**
+ * Leftover of a failed restore on the server: nothing, a partial stream, or a name without data. `unknown` if there is
+ * no proof that the stream with that name came from this restore, or if the server could not be queried.
+ */
+export type LeftBehind = 'nothing' | 'partial' | 'name' | 'unknown';
+
+/** A statistic or consumer position that differs from the backup. */
+export interface Difference {
+  /** Name of the value, such as `messages`, `lastSeq` or `consumer NEW: ack floor`. */
+  what: string;
+  expected: string;
+  actual: string;
+}
+
+/** A difference from the backup that has a known cause, such as messages consumed since the restore. */
+export interface Explained extends Difference {
+  because: string;
+}
+
+/**
+ * One step of replacing a stream. `error` is present if the step failed. A stream that changed concurrently is backed
+ * up again.
+ */
+export interface ReplacementStep {
+  step: 'backUp' | 'delete' | 'restore' | 'putBack';
+  error?: PlainError;
+}
+
+/** Outcome for the existing stream that a restore was to replace. */
+export interface ReplacedStream {
+  /**
+   * `asItWas`: the stream is unchanged. `replaced`: the restored stream replaced it. `putBack`: the restore failed and
+   * was rolled back. `onlyInBackup`: the stream is not on the server but is intact in `savedIn`. `unknown`: the server
+   * became unreachable during the deletion, so the stream is either unchanged or only in `savedIn`. Also `unknown` if
+   * its subjects were swapped and could not be restored.
+   */
+  now: 'asItWas' | 'replaced' | 'putBack' | 'onlyInBackup' | 'unknown';
+  /**
+   * Absolute path of the safety backup taken before the deletion. If no server responded for the stream, no safety
+   * backup was possible, and this is either the set being restored or absent.
+   */
+  savedIn?: string;
+  steps: ReplacementStep[];
+  /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
+  warnings?: string[];
+  /** True if the operation's record was kept, so that the user can finish it or roll it back. */
+  unfinished?: true;
+}
+
+/** Outcome of a delete or purge operation for one stream. */
+export interface RemovedFrom {
+  name: string;
+  /**
+   * `unknown`: the server became unreachable during the operation. With `failed` and `cancelled`, the stream is
+   * unchanged.
+   */
+  outcome: 'removed' | 'failed' | 'cancelled' | 'unknown';
+  /** Number of messages deleted, if the operation deletes messages. */
+  messages?: number;
+  /** Absolute path of the safety backup taken before the operation. */
+  savedIn?: string;
+  /** Reasons why a message that arrived just before the deletion may be lost. Absent if intake was stopped first. */
+  warnings?: string[];
+  /** True if the operation's record was kept, so that the user can finish it or roll it back. The stream may reject publishers. */
+  unfinished?: true;
+  error?: PlainError;
+}
+
+export interface RemoveResult {
+  /** Outcomes in the order in which the streams were requested. */
+  streams: RemovedFrom[];
+  seconds: number;
+}
+
+export interface StreamRestoreResult {
+  name: string;
+  restoredAs: string;
+  outcome: RestoreOutcome;
+  expected: StreamFigures;
+  /** Statistics of the restored stream. Absent unless the stream was read back. */
+  actual?: StreamFigures;
+  /** Outcome of the comparison. `equal` if the only differences are those in `explained`. */
+  compared: Compared;
+  /** Reason why the stream was not compared. Present if `compared` is `notCompared`. */
+  notComparedBecause?: string;
+  differences: Difference[];
+  explained: Explained[];
+  leftBehind: LeftBehind;
+  /** Outcome for the existing stream. Present if a stream with this name was to be replaced. */
+  replaced?: ReplacedStream;
+  /** Warnings of the plan for a stream that was restored, such as the active outputs of a copy. Absent if there are none. */
+  warnings?: string[];
+  error?: PlainError;
+}
+
+export interface RestoreResult {
+  streams: StreamRestoreResult[];
+  seconds: number;
+}
+
+/** Outcome of extracting or exporting the files of one stream. */
+export interface ExtractedStream {
+  name: string;
+  outcome: 'extracted' | 'failed' | 'cancelled';
+  /** Absolute path of the file or folder. Absent if none was written. */
+  path?: string;
+  /** Warnings to read before starting a server with these files. */
+  warnings: string[];
+  error?: PlainError;
+}
+
+export interface ExportTgzResult {
+  /** Absolute paths of the files written. */
+  files: string[];
+  streams: ExtractedStream[];
+  seconds: number;
+}
+
+export interface ExtractToStoreResult {
+  /** Absolute paths of the extracted stream folders. */
+  directories: string[];
+  streams: ExtractedStream[];
+  seconds: number;
+}
+
+export interface CopyBackupResult {
+  /** Absolute path of the copy. Every file in it was read back and verified. */
+  directory: string;
+  files: number;
+  bytes: number;
+  seconds: number;
+}
+
+export interface RenameBackupResult {
+  /** New absolute path of the set. */
+  directory: string;
+}
+
+/** Outcome of removing one backup set. */
+export interface RemovedSet {
+  /** Absolute path of the set. */
+  directory: string;
+  /** Outcome of the removal. `deleted` means permanently deleted. */
+  outcome: 'trashed' | 'deleted' | 'failed';
+  error?: PlainError;
+}
+
+export interface DeleteBackupResult {
+  sets: RemovedSet[];
+}
+
+/** Decision of the retention rule for one backup set. */
+export interface PrunedSet {
+  /** Absolute path of the set. */
+  directory: string;
+  context: string;
+  /** Start time from the manifest (RFC 3339, UTC). */
+  started: string;
+  /** Total size of the set's files. */
+  bytes: number;
+  action: 'keep' | 'remove';
+  /** Reason for the action, in one sentence. */
+  why: string;
+  /** Outcome of the removal. Absent if the set is kept or its removal was not confirmed. */
+  outcome?: RemovedSet['outcome'];
+  error?: PlainError;
+}
+
+export interface PruneBackupsResult {
+  /** Sets ordered by folder and context, newest first. */
+  sets: PrunedSet[];
+}
+
+/** A problem found in a backup, and its location. */
+export interface VerifyProblem {
+  /** Affected file or folder, relative to the backup's folder and with forward slashes. `.` is the backup's folder. */
+  file: string;
+  /** Error code. `cancelled` if the verification was canceled before it reached this file. */
+  code: PlainError['code'];
+  message: string;
+}
+
+export interface VerifiedArchive {
+  stream: string;
+  /** Absolute path of the archive, or of the stream's folder if there is no archive. */
+  path: string;
+  /**
+   * Archive format. The format and the statistics come from the archive and are known only if it was read to the end.
+   */
+  format?: ArchiveFormat;
+  messages: number;
+  bytes: number;
+  firstSeq: string;
+  lastSeq: string;
+  consumers: number;
+  /** Reason why no server can restore the intact archive as is, and the workaround. Absent if it is restorable. */
+  notRestorable?: string;
+  problems: VerifyProblem[];
+}
+
+export interface VerifyResult {
+  /** Whether the backup is intact: everything that it lists exists and passed verification. */
+  whole: boolean;
+  /** Absolute path of the verified backup. For a set, this is its folder even if only part of it was specified. */
+  source: string;
+  archives: VerifiedArchive[];
+  /** Problems outside the archives: in a configuration file, in the manifest, or a folder that contains no backup. */
+  problems: VerifyProblem[];
+  /** Streams that were requested but, according to the manifest, not backed up. They do not count as problems. */
+  notBackedUp: string[];
+  /**
+   * Sentences that describe other omissions or possible omissions that the backup recorded. Absent if there are none.
+   */
+  gaps?: string[];
+}
+
+/** A consumer that a snapshot omitted, as stored in the manifest. */
+export interface MissingConsumer {
+  name: string;
+  config: JsonObject;
+  position: ConsumerPosition;
+}
