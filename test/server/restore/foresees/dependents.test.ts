@@ -18,7 +18,7 @@ import { deleteStream, readStream, withClient } from '../../../support/streams/s
 
 const never = new AbortController().signal;
 
-eachServerTiered('the restore of a stream that is mirrored or sourced', (server, version) => {
+eachServerTiered('the restore of a stream that is mirrored or sourced @full', (server, version) => {
   const folder = useTempDir();
   const settings = () => plainSettings(server().url);
   /** Before 2.10, a stream can have only one source per name and no subject transforms. */

@@ -13,11 +13,12 @@ import {
 import { startNatsServer, type NatsServer } from '../../../support/servers/natsServer';
 import { natsServerVersions } from '../../../support/servers/tools';
 import { deleteStream, createSampleStreams, readStream, withClient } from '../../../support/streams/sampleStreams';
+import { fullTierUnlessNewest } from '../../../support/tiers';
 
 const never = new AbortController().signal;
 
 for (const version of natsServerVersions) {
-  describe(`a restore under a new name on nats-server ${version}`, () => {
+  describe(`a restore under a new name on nats-server ${version}${fullTierUnlessNewest(version)}`, () => {
     const temp = useSuiteTempDir();
     let server: NatsServer;
     let source: string;
