@@ -69,4 +69,4 @@ jobs:
       - run: npm run package
       - run: >-
           xvfb-run --auto-servernum npm test -- --host --vsix jetstream-backup.vsix
-          --grep '^(the extension is there|backup and restore by command)'
+          --grep '^(the extension is installed|the backup and restore commands)'

@@ -52,7 +52,7 @@ describe('backup and restore in the workbench', () => {
     await vscode.dialog(/Restore ORDERS into local\?/);
     await vscode.screenshot('restore-plan');
     await vscode.answerDialog('Restore');
-    await vscode.notification(/Read back and equal to the backup/);
+    await vscode.notification(/The restored state was read back and matches the backup/);
     await eventually(async () => assert.match(await vscode.editorText(), /Information for Stream ORDERS/));
     // Taking the focus would close an open palette and capture keys that are meant for a terminal.
     assert.equal(await vscode.page.locator('.monaco-editor.focused').count(), 0, 'the result editor took the focus');
@@ -68,7 +68,7 @@ describe('backup and restore in the workbench', () => {
     await vscode.answerDialog('Delete and Replace');
     await vscode.inputPrompt(/EVENTS will be deleted and replaced\. Type its name to confirm/);
     await vscode.typeInput('EVENTS');
-    await vscode.notification(/The EVENTS that was there is kept in jetstream-backups\//);
+    await vscode.notification(/The original stream EVENTS was backed up to jetstream-backups\//);
     await vscode.screenshot('replace-done');
     assert.deepEqual(await readStream(url, 'EVENTS'), events);
   });
@@ -88,7 +88,7 @@ describe('backup and restore in the workbench', () => {
       await vscode.pickMany([stream]);
     };
     const statusBarItem = (stream: string) =>
-      vscode.page.locator('.statusbar-item').filter({ hasText: new RegExp(`Backing up ${stream} of slow \\d+ %`) });
+      vscode.page.locator('.statusbar-item').filter({ hasText: new RegExp(`Backing up ${stream} from slow \\d+ %`) });
 
     await beginBackup('BIG');
     await beginBackup('OTHER');
@@ -96,9 +96,9 @@ describe('backup and restore in the workbench', () => {
     await statusBarItem('BIG').waitFor();
     await vscode.screenshot('backup-running-status-bar');
     await statusBarItem('OTHER').click();
-    await vscode.notification(/Nothing was kept\. OTHER was cancelled/);
+    await vscode.notification(/Nothing was saved\. OTHER was canceled/);
     await statusBarItem('BIG').click();
-    await vscode.notification(/Nothing was kept\. BIG was cancelled/);
+    await vscode.notification(/Nothing was saved\. BIG was canceled/);
     assert.deepEqual(readdirSync(backupFolder), ['local']);
 
     await beginBackup('BIG');
@@ -115,7 +115,7 @@ describe('backup and restore in the workbench', () => {
     await vscode.screenshot('backup-running');
     await progress.hover();
     await progress.getByRole('button', { name: 'Cancel' }).click();
-    await vscode.notification(/Nothing was kept\. BIG was cancelled/);
+    await vscode.notification(/Nothing was saved\. BIG was canceled/);
     await vscode.screenshot('backup-canceled');
     assert.deepEqual(readdirSync(backupFolder), ['local']);
   });

@@ -19,8 +19,8 @@ import { openWithContexts } from '../support/vscode/openWithContexts';
 import type { VscodePage } from '../support/vscode/vscodePage';
 import { newSet } from '../unit/backupSet/sampleSet';
 
-const dataMenu = ['Verify Backup…', 'Restore Streams…', 'Export as .tgz…', 'Extract into a Stopped Server…'];
-const configurationMenu = ['Compare with Live', 'Restore Configuration…', 'Compare Configuration of Two Backups…'];
+const dataMenu = ['Verify Backup…', 'Restore Streams…', 'Export as .tgz…', 'Extract to Server Data Directory…'];
+const configurationMenu = ['Compare with Server', 'Restore Configuration…', 'Compare Backup Configurations…'];
 const backupMenu = [...dataMenu, ...configurationMenu];
 const fileMenu = ['Reveal in Explorer View', 'Copy Path'];
 const setMenu = ['Copy Backup to…', 'Rename Backup…', 'Delete Backup…', 'Prune Backups…'];
@@ -94,10 +94,10 @@ describe('the Backups view in the workbench @full', () => {
     const folderInput = vscode.page.locator('input.input[placeholder="Folder path"]');
     await eventually(async () => assert.equal(await folderInput.inputValue(), `${temp('workspace')}/`));
     await vscode.chooseFolder(account);
-    assert.deepEqual(await menuOf(accountRow), [...backupMenu, 'Copy Path', 'Remove from List']);
+    assert.deepEqual(await menuOf(accountRow), [...backupMenu, 'Copy Path', 'Close Backup Folder']);
     await vscode.contextMenu('Backups', accountRow, 'Copy Path');
     await eventually(async () => assert.equal(await vscode.clipboard(), account));
-    await vscode.rowButton('Backups', accountRow, 'Remove from List');
+    await vscode.rowButton('Backups', accountRow, 'Close Backup Folder');
     await vscode.waitForTreeRowRemoval('Backups', accountRow);
     assert.ok(existsSync(account));
 
@@ -146,11 +146,11 @@ describe('the Backups view in the workbench @full', () => {
 
     await (await vscode.treeRow('Backups', damagedRow)).click();
     await vscode.page.keyboard.press('Delete');
-    await vscode.dialog(/Delete the backup of local of 2026-01/);
+    await vscode.dialog(/Delete the backup of local taken at 2026-01/);
     await vscode.screenshot('backups-delete');
     await vscode.answerDialog('Delete');
     // VS Code on a server has no trash.
-    await vscode.inputPrompt(/nothing brings back what is deleted\. Type delete to confirm/);
+    await vscode.inputPrompt(/so the deletion cannot be undone\. Type delete to confirm/);
     await vscode.typeInput('delete');
     await vscode.waitForTreeRowRemoval('Backups', damagedRow);
     assert.ok(!existsSync(damaged));
@@ -158,7 +158,7 @@ describe('the Backups view in the workbench @full', () => {
 
     await (await vscode.treeRow('Backups', keptRow)).click();
     await vscode.page.keyboard.press('F2');
-    await vscode.inputPrompt(/Its name from now on/);
+    await vscode.inputPrompt(/Enter a new name/);
     await vscode.typeInput('before-migration');
     await vscode.treeRow('Backups', /^before-migration.* · 2 of 3 streams/);
   });

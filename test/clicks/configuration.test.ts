@@ -25,12 +25,12 @@ describe('a draft of a stream change @full', () => {
   const maxMsgsLine = () => vscode.page.locator('.view-line').filter({ hasText: '"max_msgs"' });
 
   it('can still be planned after Save As and a window reload', async () => {
-    const planLens = lens('Plan the Change of 2 Streams of local');
+    const planLens = lens('Preview Changes to 2 Streams in local');
     const tab = vscode.page.locator('.tab').filter({ hasText: 'Other.jsonc' });
     await vscode.openContainer('JetStream');
     await vscode.expandTreeRow('Contexts', /^local/);
     await vscode.selectTreeRows('Contexts', [/^EVENTS/, /^ORDERS/]);
-    await vscode.contextMenu('Contexts', /^ORDERS/, 'Change Streams…');
+    await vscode.contextMenu('Contexts', /^ORDERS/, 'Edit Stream Configuration…');
     await planLens.waitFor();
     await vscode.screenshotInBothThemes('change-streams');
 
@@ -38,7 +38,7 @@ describe('a draft of a stream change @full', () => {
     await vscode.page.keyboard.press('Control+/');
     await vscode.runCommand('File: Save As...');
     const name = vscode.quickInput.locator('input.input');
-    await eventually(async () => assert.match(await name.inputValue(), /Change 2 streams of local/));
+    await eventually(async () => assert.match(await name.inputValue(), /Change 2 streams in local/));
     await vscode.typeInput('/JetStream drafts/Other.jsonc');
     await tab.waitFor();
     await planLens.waitFor();
@@ -68,13 +68,13 @@ describe('a draft of a stream change @full', () => {
     }
     await vscode.screenshot('no-folder');
 
-    await vscode.runCommand('JetStream: Change Streams…');
+    await vscode.runCommand('JetStream: Edit Stream Configuration…');
     await vscode.pickMany(['EVENTS', 'ORDERS']);
     await maxMsgsLine().click();
     await vscode.page.keyboard.press('Control+/');
     for (const key of ['End', 'ArrowLeft', 'Backspace', 'Backspace']) await vscode.page.keyboard.press(key);
     await vscode.page.keyboard.type('100000');
-    await lens('Plan the Change of 2 Streams of local').click();
+    await lens('Preview Changes to 2 Streams in local').click();
     await lens('Apply (2)').waitFor();
     await vscode.screenshotInBothThemes('change-streams-plan');
     await lens('Apply (2)').click();

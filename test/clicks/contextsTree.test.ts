@@ -49,26 +49,26 @@ describe('Contexts view in the workbench', () => {
     await vscode.treeRow('Contexts', /^wrong-usernot connected/);
     await vscode.screenshotInBothThemes('contexts-errors');
     await expectRejections(1);
-    await vscode.rowButton('Contexts', 'Not authorised', 'Retry');
+    await vscode.rowButton('Contexts', 'Not authorized', 'Retry');
     await expectRejections(2);
     // The title button refreshes all contexts, regardless of the focused row.
     await (await vscode.treeRow('Contexts', /^damaged/)).click();
     await vscode.titleButton('Contexts', 'Refresh');
     await expectRejections(3);
     await vscode.contextMenu('Contexts', /^wrong-user/, 'Test Connection');
-    await vscode.clickNotification(/the server refuses the user or the password/, 'Edit Context');
-    await vscode.inputPrompt(/Addresses of the servers/);
+    await vscode.clickNotification(/the server rejected the user name or password/, 'Edit Context');
+    await vscode.inputPrompt(/Server URLs/);
     await vscode.page.keyboard.press('Escape');
 
     await vscode.runCommand('JetStream: Add Context…');
     await vscode.typeInput('shop');
-    await vscode.inputPrompt(/^A context "shop" exists already\.$/);
+    await vscode.inputPrompt(/^Context "shop" already exists\.$/);
     await vscode.typeInput('a/b');
-    await vscode.inputPrompt(/^The name holds a slash/);
+    await vscode.inputPrompt(/^The name contains a slash/);
     await vscode.typeInput('clicked');
-    await vscode.inputPrompt(/Addresses of the servers/);
+    await vscode.inputPrompt(/Server URLs/);
     await vscode.typeInput('http://x');
-    await vscode.inputPrompt(/begins with something else than nats/);
+    await vscode.inputPrompt(/has a scheme other than nats/);
     await vscode.screenshot('contexts-add-url');
     await vscode.typeInput(server.url);
     await vscode.quickPickRow('Credentials file').waitFor();
@@ -79,7 +79,7 @@ describe('Contexts view in the workbench', () => {
     await vscode.quickPickRow('..').waitFor();
     await vscode.page.keyboard.press('Escape');
     // The file dialog replaces the form. Closing the dialog must restore the form with its input.
-    await vscode.inputPrompt(/^"creds" of context "clicked" cannot be used/);
+    await vscode.inputPrompt(/^"creds" in context "clicked" cannot be used/);
     assert.equal(await vscode.quickInput.locator('input.input').inputValue(), '/typed/so/far');
     await vscode.screenshotInBothThemes('contexts-add-file');
     await vscode.clickInTitle('Back');
@@ -92,20 +92,20 @@ describe('Contexts view in the workbench', () => {
     await vscode.pickQuickPick('In the context file');
     await vscode.quickPickRow('TLS handshake first').waitFor();
     await vscode.clickInTitle('Test Connection');
-    await vscode.notification(/Context "clicked" works as it is typed: nats-server/);
+    await vscode.notification(/Context "clicked" works with these settings: nats-server/);
     await vscode.screenshotInBothThemes('contexts-add-test');
     await vscode.pickMany(['Description']);
     await vscode.inputPrompt(/^Description/);
     await vscode.typeInput('By hand');
-    await vscode.clickNotification('Context "clicked" is saved.', 'Test Connection');
+    await vscode.clickNotification('Context "clicked" was saved.', 'Test Connection');
     await vscode.notification(/Context "clicked" works: nats-server/);
 
     const entries = [
       'Back Up Account…',
       'Restore Streams…',
       'Schedule Backups…',
-      'Back Up Configuration for Git…',
-      'Compare with Live',
+      'Back Up Configuration…',
+      'Compare with Server',
       'Assess Recovery…',
       'Open Runbook',
       'Select Context',
@@ -123,7 +123,7 @@ describe('Contexts view in the workbench', () => {
     assert.equal(readFileSync(temp('config', 'nats', 'context.txt'), 'utf8'), 'clicked');
 
     await vscode.contextMenu('Contexts', /^clicked/, 'Edit Context…');
-    await vscode.inputPrompt(/Addresses of the servers/);
+    await vscode.inputPrompt(/Server URLs/);
     await vscode.typeInput(other.url);
     await vscode.pickQuickPick('None');
     await vscode.quickPickRow('Description').waitFor();
@@ -151,8 +151,8 @@ describe('Contexts view in the workbench', () => {
     await vscode.treeRow('Contexts', /^DISPATCH/);
     await vscode.screenshotInBothThemes('contexts-streams');
     for (const [row, entry, title] of [
-      [/^ORDERS1/, 'Show Information', 'Information for Stream ORDERS'],
-      [/^DISPATCH/, 'Show Information', 'Information for Consumer DISPATCH of ORDERS'],
+      [/^ORDERS1/, 'Show Details', 'Information for Stream ORDERS'],
+      [/^DISPATCH/, 'Show Details', 'Information for Consumer DISPATCH of ORDERS'],
       [/^ORDERS1/, 'Show Configuration', 'stream_ORDERS.json'],
     ] as const) {
       await vscode.contextMenu('Contexts', row, entry);
@@ -170,26 +170,26 @@ describe('Contexts view in the workbench', () => {
     await lens('Go to Sequence or Time').click();
     await vscode.typeInput('7');
     await expectInEditor(/in shop\s+26 /);
-    await lens('Show Bytes').click();
+    await lens('Show Hex').click();
     await expectInEditor(/0000 {2}([0-9a-f]{2} )+/);
     await vscode.screenshotInBothThemes('messages-bytes');
     await lens('Subject: All').click();
     await vscode.typeInput('orders.none');
-    await expectInEditor(/Of subject orders\.none\s+There are none here/);
+    await expectInEditor(/Subject filter: orders\.none\s+No messages found/);
     await vscode.runCommand('View: Close All Editors');
 
     await vscode.contextMenu('Contexts', /^ORDERS1/, 'Show Messages');
     // The code lenses shift the lines when they appear.
     await lens('Subject: All').waitFor();
     await vscode.page.locator('.editor-instance .view-line').filter({ hasText: /^1199/ }).click();
-    await vscode.runCommand('JetStream: Delete a Message…');
+    await vscode.runCommand('JetStream: Delete Message…');
     await vscode.page.locator('.quick-input-list .monaco-list-row.focused').filter({ hasText: '1199' }).waitFor();
     await vscode.screenshot('delete-message-choice');
     await vscode.pickQuickPick('1199');
     await vscode.pickQuickPick('Back up first, then delete');
-    await vscode.inputPrompt(/This deletes message 1199 of ORDERS in shop\./);
+    await vscode.inputPrompt(/This deletes message 1199 from ORDERS in shop\./);
     await vscode.typeInput('ORDERS');
-    await vscode.notification(/Deleted message 1199 of ORDERS\./);
+    await vscode.notification(/Deleted message 1199 from ORDERS\./);
     await expectInEditor(/^(?![^]*\b1199 )[^]*1198 /);
     await vscode.runCommand('JetStream: Show Messages');
     await vscode.pickQuickPick('In a backup');
@@ -198,7 +198,7 @@ describe('Contexts view in the workbench', () => {
     await eventually(async () => {
       const offered = (await vscode.commandsMatching('JetStream: Delete')).join();
       assert.match(offered, /Delete Stream/);
-      assert.doesNotMatch(offered, /Delete a Message/);
+      assert.doesNotMatch(offered, /Delete Message/);
     });
 
     await vscode.contextMenu('Contexts', /^DISPATCH/, 'Delete Consumer…');
@@ -208,17 +208,17 @@ describe('Contexts view in the workbench', () => {
     await vscode.typeInput('DISPATCH');
     await vscode.waitForTreeRowRemoval('Contexts', /^DISPATCH/);
 
-    await vscode.contextMenu('Contexts', /^ORDERS1/, 'Delete All Messages…');
+    await vscode.contextMenu('Contexts', /^ORDERS1/, 'Purge Stream…');
     await vscode.pickQuickPick('Back up first, then delete');
-    await vscode.inputPrompt(/This deletes all messages of ORDERS in shop\. Type ORDERS to confirm/);
+    await vscode.inputPrompt(/This deletes all messages from ORDERS in shop\. Type ORDERS to confirm/);
     await vscode.screenshot('delete-messages-question');
     await vscode.typeInput('ORDERS');
-    await vscode.notification(/Deleted 1,199 messages of ORDERS\. What was there is in /);
+    await vscode.notification(/Deleted 1,199 messages from ORDERS\. The original data was backed up to /);
     await vscode.screenshotInBothThemes('delete-messages');
     await vscode.treeRow('Contexts', /^ORDERS0 messages/);
     await vscode.contextMenu('Contexts', /^ORDERS0/, 'Delete Stream…');
     await vscode.pickQuickPick('Delete without a backup');
-    await vscode.inputPrompt(/This deletes stream ORDERS in shop.* No backup is made\. Type ORDERS to confirm/);
+    await vscode.inputPrompt(/This deletes stream ORDERS in shop.* No backup will be taken\. Type ORDERS to confirm/);
     await vscode.typeInput('ORDERS');
     await vscode.notification(/Deleted stream ORDERS\./);
     await vscode.waitForTreeRowRemoval('Contexts', /^ORDERS0/);

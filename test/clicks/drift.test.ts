@@ -37,11 +37,11 @@ describe('configuration drift @full', () => {
   });
 
   async function backUpConfiguration(): Promise<void> {
-    await vscode.runCommand('JetStream: Back Up Configuration for Git…');
+    await vscode.runCommand('JetStream: Back Up Configuration…');
     await vscode.notification(/Configuration of local: 5 files written/);
     await vscode.treeRow('Backups', /^localconfiguration of 3 streams, 2 consumers/);
     const menu = await vscode.menuEntries('Backups', /^localconfiguration/);
-    for (const entry of ['Compare with Live', 'Restore Configuration…', 'Reveal in Explorer View', 'Copy Path']) {
+    for (const entry of ['Compare with Server', 'Restore Configuration…', 'Reveal in Explorer View', 'Copy Path']) {
       assert.ok(menu.includes(entry), `"${entry}" is not among: ${menu.join(', ')}`);
     }
   }
@@ -53,7 +53,7 @@ describe('configuration drift @full', () => {
     await vscode.screenshotInBothThemes('backups-configuration');
     const orders = file('stream_ORDERS.json');
     writeFileSync(orders, readFileSync(orders, 'utf8').replace('"max_msgs": -1', '"max_msgs": 9007199254740993'));
-    await vscode.page.locator('.editor-actions').getByRole('button', { name: 'Compare with Live' }).click();
+    await vscode.page.locator('.editor-actions').getByRole('button', { name: 'Compare with Server' }).click();
     await waitForDiff();
     await vscode.screenshotInBothThemes('compare-one');
     await vscode.runCommand('View: Close All Editors');
@@ -102,7 +102,7 @@ describe('configuration drift @full', () => {
     await waitForDiff();
     // The notification offers "Show Source Control" only after VS Code has opened the repository.
     await vscode.page.locator('.statusbar-item[id^="status.scm"]').first().waitFor();
-    await vscode.contextMenu('Contexts', /^ORDERSmax_msgs/, 'Back Up Configuration for Git…');
+    await vscode.contextMenu('Contexts', /^ORDERSmax_msgs/, 'Back Up Configuration…');
     await vscode.treeRow('Contexts', /^Configuration files1 without a file · 1 not on the server/);
     await vscode.clickNotification(/2 files written/, 'Show Source Control');
     await vscode.page.locator('.scm-view .monaco-list-row').filter({ hasText: 'stream_ORDERS.json' }).first().waitFor();

@@ -28,8 +28,8 @@ describe('a new installation @full', () => {
 
     // A command that needs a context offers to add the first one.
     await vscode.runCommand('JetStream: Back Up Account…');
-    await vscode.clickNotification('There is no context yet', 'Add Context');
-    await vscode.inputPrompt(/^Name of the context/);
+    await vscode.clickNotification('There are no contexts yet', 'Add Context');
+    await vscode.inputPrompt(/^Context name/);
     await vscode.page.keyboard.press('Escape');
 
     const { page } = vscode;
@@ -55,15 +55,15 @@ describe('a new installation @full', () => {
     await vscode.view('Contexts').getByText('Open the walkthrough').click();
 
     await startStep('Add a context');
-    await vscode.inputPrompt(/^Name of the context/);
+    await vscode.inputPrompt(/^Context name/);
     await vscode.typeInput('shop');
-    await vscode.inputPrompt(/^Addresses/);
+    await vscode.inputPrompt(/^Server URLs/);
     await vscode.typeInput(server.url);
     await vscode.pickQuickPick('None');
     await vscode.quickPickRow('Inbox prefix').waitFor();
     await expectCompletedSteps(0);
     await vscode.pickMany([]);
-    await vscode.notification('Context "shop" is saved');
+    await vscode.notification('Context "shop" was saved');
 
     await startStep('Back up the account');
     await vscode.quickPickRow('Configuration and data').waitFor();
@@ -82,12 +82,12 @@ describe('a new installation @full', () => {
     await page.getByRole('tab', { name: 'Information for Stream' }).waitFor();
     await returnToWalkthrough(4);
 
-    await startStep('Look at recovery');
+    await startStep('Assess recovery');
     await expectCompletedSteps(5);
 
     // With a single server, the simulation does not prompt for one.
-    await vscode.runCommand('JetStream Recovery: What If Servers Were Lost…');
-    await vscode.treeRow('Recovery', /^ORDERS_restoredno way back/);
+    await vscode.runCommand('JetStream Recovery: Simulate Server Loss…');
+    await vscode.treeRow('Recovery', /^ORDERS_restoredunrecoverable/);
     await vscode.screenshot('walkthrough-done');
   });
 });

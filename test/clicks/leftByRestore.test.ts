@@ -25,18 +25,20 @@ describe('Leftovers of failed restores in the workbench', () => {
 
     await waitForLeaderWithMissingPeer(restoring, 'EMPTY');
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^shop3 perhaps left by a failed restore · 1 healthy/);
+    await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 3 · healthy: 1/);
     await vscode.screenshotInBothThemes('left-by-restore-recovery');
 
     await vscode.runCommand('JetStream: Clean Up Failed Restore…');
     await vscode.pickMany(['EMPTY', 'NAME']);
-    await vscode.inputPrompt(/^EMPTY is empty, and n\d never got its replica\. Type its name to delete it/);
+    await vscode.inputPrompt(/^EMPTY is empty, and n\d never received its replica\. Type its name to delete it/);
     await vscode.screenshot('left-by-restore-clean-up');
     await vscode.typeInput('EMPTY');
-    await vscode.inputPrompt(/^The name NAME is taken/);
+    await vscode.inputPrompt(/^The name NAME is in use/);
     await vscode.typeInput('NAME');
-    await vscode.notification(/Deleted what a failed restore left of EMPTY.*left of NAME\. The name is free/);
-    await vscode.treeRow('Recovery', /^shop1 perhaps left by a failed restore · 1 healthy/);
+    await vscode.notification(
+      /Deleted the leftovers of a failed restore of EMPTY.*restore of NAME\. The name is available again/,
+    );
+    await vscode.treeRow('Recovery', /^shoppossibly left by a failed restore: 1 · healthy: 1/);
 
     await vscode.rowButton('Recovery', /^SAVED/, 'Restore Streams…');
     await vscode.pickQuickPick('Delete the lost stream and restore from backup…');

@@ -52,10 +52,10 @@ describe('protected and read-only contexts @full', () => {
       () => vscode.quickPickRow('Save the archive').isVisible(),
     );
     await vscode.pickQuickPick('Save the archive');
-    await vscode.dialog(/May this task connect to archive\?/);
+    await vscode.dialog(/Allow this task to connect to archive\?/);
     await vscode.screenshot('task-asks');
     await vscode.answerDialog('Cancel');
-    await vscode.page.locator('.xterm-rows', { hasText: /may not connect to archive/ }).waitFor();
+    await vscode.page.locator('.xterm-rows', { hasText: /not allowed to connect to archive/ }).waitFor();
 
     await vscode.contextMenu('Contexts', /^archive/, 'Schedule Backups…');
     await vscode.pickQuickPick('Every 6 hours');

@@ -55,7 +55,7 @@ describe('Recovery view in the workbench', () => {
 
     await vscode.expandTreeRow('Contexts', /^shop/);
     const activityBar = vscode.page.locator('.activitybar');
-    await activityBar.getByRole('tab', { name: /2 streams of shop overdue for a backup/ }).waitFor();
+    await activityBar.getByRole('tab', { name: /2 streams in shop overdue for a backup/ }).waitFor();
     await vscode.screenshotInBothThemes('reminder');
     await vscode.collapseTreeRow('Contexts', /^shop/);
 
@@ -69,26 +69,28 @@ describe('Recovery view in the workbench', () => {
       assert.match((await vscode.treeRows('Recovery')).at(-1) ?? '', /^SAVED/);
     });
     await vscode.runCommand('JetStream Recovery: Sort Streams By…');
-    await vscode.pickQuickPick('How bad it is');
+    await vscode.pickQuickPick('Severity');
 
-    await vscode.rowButton('Recovery', /^shop/, 'What If Servers Were Lost…');
+    await vscode.rowButton('Recovery', /^shop/, 'Simulate Server Loss…');
     await vscode.pickMany(['n3']);
-    await vscode.treeRow('Recovery', /^UNSAVEDno way back/);
+    await vscode.treeRow('Recovery', /^UNSAVEDunrecoverable/);
     await vscode.treeRow('Recovery', /^SAVEDrestore from backup/);
     await vscode.screenshotInBothThemes('recovery-supposed');
 
-    await vscode.runCommand('JetStream Recovery: Show What Is');
+    await vscode.runCommand('JetStream Recovery: Stop Simulation');
     await vscode.treeRow('Recovery', /^UNSAVEDhealthy/);
 
     await stopN3();
     // The view must notice the loss without a refresh.
-    await eventually(async () => assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| no way back/));
-    await vscode.treeRow('Recovery', /^shop1 no way back · 1 restore from backup · 1 waits/);
+    await eventually(async () =>
+      assert.match((await vscode.treeRows('Recovery'))[1] ?? '', /^UNSAVED \| unrecoverable/),
+    );
+    await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · restore from backup: 1 · waiting for peer removal: 1/);
     await vscode.screenshotInBothThemes('recovery-lost');
 
     await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
     const expectInRunbook = (text: RegExp) => eventually(async () => assert.match(await vscode.editorText(), text));
-    await expectInRunbook(/Start n3, if its disk is still there/);
+    await expectInRunbook(/Start n3 if its disk is intact/);
     const lens = (text: string) => vscode.page.locator('.codelens-decoration a').filter({ hasText: text }).first();
     await lens('Back Up ORDERS').waitFor();
     await vscode.screenshotInBothThemes('runbook-lost');
@@ -102,17 +104,17 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshot('recovery-restore');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('SAVED');
-    await vscode.notification(/Restored SAVED into shop: 1 message.*was given up/);
+    await vscode.notification(/Restored SAVED into shop: 1 message.*for which no server replied, was deleted/);
     await vscode.rowButton('Recovery', /^shop/, 'Open Runbook');
     await expectInRunbook(/✓ \d\. ORDERS has a verified backup/);
-    await expectInRunbook(/✓ \d\. SAVED is there again/);
-    await vscode.treeRow('Recovery', /^shop1 no way back · 1 waits.* · 1 healthy/);
+    await expectInRunbook(/✓ \d\. SAVED is available again/);
+    await vscode.treeRow('Recovery', /^shopunrecoverable: 1 · waiting for peer removal: 1.* · healthy: 1/);
     await lens('Restore SAVED').waitFor({ state: 'detached' });
     await vscode.screenshotInBothThemes('runbook-restored');
 
-    await vscode.rowButton('Recovery', /^shop/, 'Open as Report…');
+    await vscode.rowButton('Recovery', /^shop/, 'Open Recovery Report…');
     await vscode.pickQuickPick('Markdown');
-    await eventually(async () => assert.match(await vscode.editorText(), /# Recovery of shop/));
+    await eventually(async () => assert.match(await vscode.editorText(), /# Recovery report for shop/));
     await vscode.screenshot('recovery-report');
   });
 
@@ -128,11 +130,13 @@ describe('Recovery view in the workbench', () => {
 
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
     await vscode.treeRow('Recovery', /^COPIEDrestore from a mirror/);
-    await vscode.rowButton('Recovery', /^COPIED/, 'Work On with a Mirror…');
+    await vscode.rowButton('Recovery', /^COPIED/, 'Promote Mirror…');
     await vscode.quickPickRow('Copy COPY as COPIED.').waitFor();
     await vscode.screenshotInBothThemes('promotion-name');
     await vscode.pickQuickPick('Copy COPY as COPIED.');
-    await vscode.quickPickRow('1. Start the servers of COPIED if their disks are left, and stop here.').waitFor();
+    await vscode
+      .quickPickRow('1. If the disks are intact, start the servers of COPIED and skip the remaining steps.')
+      .waitFor();
     await vscode.screenshotInBothThemes('promotion-steps');
     await vscode.pickQuickPick('2. Copy COPY as COPIED.');
     await vscode.screenshot('promotion-subjects');
@@ -141,9 +145,9 @@ describe('Recovery view in the workbench', () => {
     await vscode.screenshot('promotion-restore');
     await vscode.answerDialog('Delete and Replace');
     await vscode.typeInput('COPIED');
-    await vscode.notification(/Restored COPIED into shop: 1 message.*was given up/);
+    await vscode.notification(/Restored COPIED into shop: 1 message.*for which no server replied, was deleted/);
     await vscode.clickNotification(/step 2 of \d is done/, 'Next Step…');
-    await vscode.quickPickRow('4. Let publishers go on, and back COPIED up.').waitFor();
+    await vscode.quickPickRow('4. Resume publishing, and back up COPIED.').waitFor();
     await vscode.screenshot('promotion-next');
   });
 });

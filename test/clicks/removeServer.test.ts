@@ -37,17 +37,17 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.contextMenu('Recovery', /^shop/, 'Choose System Context…');
     await vscode.pickQuickPick('system');
     await vscode.rowButton('Recovery', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^PAIRwaits for a dead peer to be removed/);
-    await vscode.rowButton('Recovery', /^PAIR/, 'Remove Lost Server…');
-    await vscode.dialog(/Take n3 out of PAIR\?/);
+    await vscode.treeRow('Recovery', /^PAIRwaiting for peer removal/);
+    await vscode.rowButton('Recovery', /^PAIR/, 'Remove Peer…');
+    await vscode.dialog(/Remove n3 from PAIR\?/);
     await vscode.screenshot('remove-peer');
-    await vscode.answerDialog('Take It Out…');
+    await vscode.answerDialog('Remove Peer…');
     await vscode.typeInput('n3');
-    await vscode.notification(/n3 was taken out. PAIR has its 2 replicas, all current/);
+    await vscode.notification(/n3 was removed\. PAIR has 2 replicas and is fully up to date/);
     assert.equal(await cluster.messagesOf('PAIR'), placedMessages);
 
     await vscode.expandTreeRow('Recovery', /^shop/);
-    await vscode.rowButton('Recovery', /^n3offline/, 'Remove Lost Server…');
+    await vscode.rowButton('Recovery', /^n3offline/, 'Remove Peer…');
     await vscode.pickQuickPick('Remove it from the cluster…');
     await vscode.dialog(/Remove n3 from the cluster\?.*2 streams may lose messages/);
     await vscode.screenshot('remove-server');
@@ -58,7 +58,7 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.typeInput('SAVED');
     await vscode.notification(/Restored SAVED into shop/);
 
-    await vscode.rowButton('Recovery', /^n3offline/, 'Remove Lost Server…');
+    await vscode.rowButton('Recovery', /^n3offline/, 'Remove Peer…');
     await vscode.pickQuickPick('Remove it from the cluster…');
     await vscode.dialog(/Remove n3 from the cluster\?.*1 stream may lose messages: UNSAVED/);
     await vscode.answerDialog('Remove n3…');
@@ -72,7 +72,7 @@ describe('Removing a lost server in the workbench', () => {
     await vscode.typeInput('1');
     await vscode.inputPrompt(/system is protected/);
     await vscode.typeInput('system');
-    await vscode.notification(/n3 was taken out.*UNSAVED/);
+    await vscode.notification(/n3 was removed.*UNSAVED/);
     await vscode.screenshotInBothThemes('removed-server');
     assert.equal(await cluster.messagesOf('SAVED'), placedMessages);
   });

@@ -53,7 +53,7 @@ describe('The catalog in the workbench', () => {
     await vscode.page.keyboard.press('Escape');
 
     await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
-    await vscode.treeRow('Recovery', /^ORDERS.*has lost messages/);
+    await vscode.treeRow('Recovery', /^ORDERS.*messages lost/);
     await vscode.rowButton('Recovery', /^ORDERS/, 'Restore Streams…');
     await vscode.quickPickRow('After the reset').waitFor();
     await vscode.screenshot('reset-choice');

@@ -20,7 +20,8 @@ describe('drag and drop in the Contexts view @full', () => {
     const shop = cleanUp(await startNatsServer({ version: older }), (each) => each.stop());
     const lab = cleanUp(await startNatsServer({ version: newest }), (each) => each.stop());
     await createTwoDaysOfBackups(shop.url, 'shop', backups());
-    const sets = readdirSync(backups('shop'));
+    const listSets = () => readdirSync(backups('shop')).filter((name) => name !== '.catalog');
+    const sets = listSets();
     const vscode = await openWithContexts(temp(), { shop: { url: shop.url }, lab: { url: lab.url } });
     cleanUp(vscode, (each) => each.close());
     await vscode.openContainer('JetStream');
@@ -35,8 +36,8 @@ describe('drag and drop in the Contexts view @full', () => {
     await vscode.dialog(/Restore KV_CONF into lab\?/);
     await vscode.screenshot('copy-plan');
     await vscode.answerDialog('Restore');
-    await vscode.notification(/Restored KV_CONF into lab.* Read back and equal to the backup/);
+    await vscode.notification(/Restored KV_CONF into lab.* The restored state was read back and matches the backup/);
     assert.deepEqual(await readStream(lab.url, 'KV_CONF'), await readStream(shop.url, 'KV_CONF'));
-    await eventually(() => assert.deepEqual(readdirSync(backups('shop')), sets));
+    await eventually(() => assert.deepEqual(listSets(), sets));
   });
 });

@@ -14,7 +14,7 @@ describe('Warnings before a restore in the workbench', () => {
   const cleanUp = useCleanUp();
   const temp = useTempDir();
 
-  it('offer to keep the outputs of a copy, and ask twice before deleting a stream that may not be lost @full', async () => {
+  it('offer to keep the outputs of a copy, and prompt twice before deleting a stream that may not be lost @full', async () => {
     const version = natsServerVersions.at(-1) ?? '';
     const cluster = await startCluster({ version, name: 'east', config: (server) => `server_tags: [${server}]` });
     const { url } = cleanUp(cluster, (each) => each.stop());
@@ -34,10 +34,10 @@ describe('Warnings before a restore in the workbench', () => {
     };
 
     await beginRestore();
-    await vscode.pickQuickPick('Restore it beside, under another name…');
-    await vscode.inputPrompt(/^The name that/);
+    await vscode.pickQuickPick('Restore under a new name…');
+    await vscode.inputPrompt(/^New name for/);
     await vscode.typeInput('COPY');
-    await vscode.pickQuickPick('With the new name in front');
+    await vscode.pickQuickPick('Prefix with the new name');
     await vscode.dialog(/COPY is restored inactive/);
     await vscode.screenshot('restore-inactive-copy');
     await vscode.answerDialog('Keep Outputs Active…');

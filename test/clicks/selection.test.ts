@@ -45,7 +45,7 @@ describe('row selection in the workbench @full', () => {
 
     await vscode.contextMenu('Backups', /^CACHE4 messages/, 'Restore Streams…');
     const text = await (await vscode.dialog(/Restore CACHE into local\?/)).innerText();
-    assert.match(text, /From the backup of local of 2026-11-24 \d\d:00:00:\s+✓ CACHE: 4 messages/);
+    assert.match(text, /From the backup of local taken at 2026-11-24 \d\d:00:00:\s+✓ CACHE: 4 messages/);
     assert.ok(!text.includes('2026-11-23'), text);
   });
 });

@@ -50,7 +50,7 @@ async function showRestore(vscode: VscodePage): Promise<void> {
 
 async function showPlan(vscode: VscodePage, workspace: string): Promise<void> {
   await vscode.runCommand('View: Close All Editors');
-  await vscode.contextMenu('Contexts', /^shop/, 'Back Up Configuration for Git…');
+  await vscode.contextMenu('Contexts', /^shop/, 'Back Up Configuration…');
   await planOrdersLimitChange(vscode, workspace);
   await retryInputUntil(
     () => vscode.page.locator('.activitybar').getByRole('tab', { name: 'JetStream' }).click(),
@@ -72,11 +72,11 @@ async function showRecovery(vscode: VscodePage, cluster: Cluster): Promise<void>
   await vscode.openContainer('JetStream');
   await vscode.widenSideBar(800);
   await vscode.contextMenu('Contexts', /^shop/, 'Assess Recovery…');
-  await vscode.treeRow('Recovery', /^shop5 healthy/);
+  await vscode.treeRow('Recovery', /^shophealthy: 5/);
   for (const view of ['Contexts', 'Backups']) await vscode.view(view).locator('.pane-header .title').click();
-  await vscode.rowButton('Recovery', /^shop/, 'What If Servers Were Lost…');
+  await vscode.rowButton('Recovery', /^shop/, 'Simulate Server Loss…');
   await vscode.pickMany([lost]);
-  await vscode.treeRow('Recovery', /^RETURNSno way back/);
+  await vscode.treeRow('Recovery', /^RETURNSunrecoverable/);
 }
 
 /** Saves a screenshot of the top of a window part, after clearing notifications and tooltips. */

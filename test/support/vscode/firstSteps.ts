@@ -27,10 +27,10 @@ export async function planOrdersLimitChange(vscode: VscodePage, workspace: strin
 
 /** Answers the restore prompts for an existing ORDERS stream so that the backup is restored under a new name. */
 export async function restoreOrdersUnderNewName(vscode: VscodePage): Promise<void> {
-  await vscode.pickQuickPick('Restore it beside, under another name…');
-  await vscode.inputPrompt(/^The name that/);
+  await vscode.pickQuickPick('Restore under a new name…');
+  await vscode.inputPrompt(/^New name for/);
   await vscode.typeInput('ORDERS_restored');
-  await vscode.pickQuickPick('With the new name in front');
+  await vscode.pickQuickPick('Prefix with the new name');
   await vscode.answerDialog('Restore');
-  await vscode.notification(/Read back and equal to the backup/);
+  await vscode.notification(/The restored state was read back and matches the backup/);
 }

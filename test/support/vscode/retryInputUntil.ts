@@ -15,7 +15,7 @@ export async function retryInputUntil(act: () => Promise<unknown>, isDone: () =>
   const deadline = Date.now() + waitTimeoutMs;
   let failure: Error | undefined;
   while (!(await isDone())) {
-    if (Date.now() > deadline) throw failure ?? new Error(`VS Code did not take it: ${act.toString()}`);
+    if (Date.now() > deadline) throw failure ?? new Error(`the input had no effect: ${act.toString()}`);
     failure = await act().then(
       () => undefined,
       (error: Error) => error,

@@ -25,10 +25,10 @@ export class RowCommands {
   }
 
   private async retryIfPrompted(number: number, act: () => Promise<void>): Promise<void> {
-    const retryPrompt = shownNotifications(this.page).filter({ hasText: 'VS Code lost what was selected' }).first();
+    const retryPrompt = shownNotifications(this.page).filter({ hasText: 'VS Code lost the selection' }).first();
     await retryPrompt.waitFor({ timeout: inputTimeoutMs });
     if (number !== this.invocationCount) return;
-    console.log('VS Code had forgotten a row at the moment of its command, which is given again');
+    console.log('Retrying a command because VS Code lost the selected row');
     await retryPrompt.hover();
     await retryPrompt.getByRole('button', { name: 'Clear Notification' }).click();
     if (number === this.invocationCount) await act();

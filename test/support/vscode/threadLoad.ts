@@ -55,7 +55,7 @@ export async function assertNonBlocking<T>(what: string, work: () => Promise<T>,
     const { result, longestBlock, total, share } = await measureThread(work);
     const allowed = maxBlockMs * measureCpuSlowdown();
     if (longestBlock <= allowed && share <= largestShare) return result;
-    const block = `${longestBlock.toFixed(0)} ms at once (${allowed.toFixed(0)} ms are allowed at this machine's speed)`;
+    const block = `${longestBlock.toFixed(0)} ms without yielding (${allowed.toFixed(0)} ms are allowed at this machine's speed)`;
     failures.push(`${block}, ${total.toFixed(0)} ms in all, ${(share * 100).toFixed(0)} % of the process`);
   }
   assert.fail(`${what} held up the thread each time:\n${failures.join('\n')}`);
@@ -84,7 +84,7 @@ function threadCpuTime(): number {
   // Node 24, which runs the tests and VS Code, has threadCpuUsage. The typings are for Node 20, which the oldest
   // supported VS Code uses.
   const { threadCpuUsage } = process as typeof process & { threadCpuUsage?: () => NodeJS.CpuUsage };
-  if (threadCpuUsage === undefined) throw new Error(`Node ${process.version} cannot tell a thread's processor time`);
+  if (threadCpuUsage === undefined) throw new Error(`Node ${process.version} cannot report a thread's CPU time`);
   return milliseconds(threadCpuUsage());
 }
 

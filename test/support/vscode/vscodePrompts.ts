@@ -115,7 +115,7 @@ export class VscodePrompts extends VscodeWindow {
     await eventually(async () => assert.notEqual(await input.inputValue(), ''));
     // The dialog accepts the folder that it loaded last. A subfolder in its list shows that it has loaded this one.
     const [subfolder] = readdirSync(path, { withFileTypes: true }).filter((each) => each.isDirectory());
-    if (subfolder === undefined) throw new Error(`nothing would tell that the dialog has read ${path}`);
+    if (subfolder === undefined) throw new Error(`${path} needs a subfolder to detect that the dialog has loaded it`);
     // A click while the dialog is still loading the folder only navigates into it.
     await retryInputUntil(
       async () => {

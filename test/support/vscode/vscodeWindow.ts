@@ -61,7 +61,7 @@ export class VscodeWindow {
     await this.page.addStyleTag({ content: '.context-view:has(.workbench-hover) { pointer-events: none !important }' });
     if (!this.parts.hasLogFiles) return;
     await eventually(() =>
-      assert.ok(startedExtensionHosts(this.userDataDir) >= this.opened, 'no extension host came up'),
+      assert.ok(startedExtensionHosts(this.userDataDir) >= this.opened, 'the extension host did not start'),
     );
   }
 
