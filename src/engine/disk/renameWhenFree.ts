@@ -1,6 +1,6 @@
 import { rename } from 'node:fs/promises';
-import { setTimeout as delay } from 'node:timers/promises';
 import { errorNumber } from './fileError';
+import { retry } from '../util/retry';
 
 /** Error codes that Windows reports while a virus scanner or another program has a file open. */
 const fileBusyCodes = ['EPERM', 'EACCES', 'EBUSY'];
@@ -25,13 +25,9 @@ export async function retryWhileFileBusy<T>(
   maxAttempts = 6,
   platform = process.platform,
 ): Promise<T> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await body();
-    } catch (error) {
-      if (platform !== 'win32' || attempt >= maxAttempts || !fileBusyCodes.includes(errorNumber(error) ?? ''))
-        throw error;
-      await delay(50 * attempt);
-    }
-  }
+  return await retry(body, {
+    delayMs: (attempts) => 50 * attempts,
+    shouldRetry: (error, attempts) =>
+      platform === 'win32' && attempts < maxAttempts && fileBusyCodes.includes(errorNumber(error) ?? ''),
+  });
 }

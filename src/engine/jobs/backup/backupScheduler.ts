@@ -1,5 +1,4 @@
 import { maxConcurrentFlushes, type BackupSetWriter } from '../../backupSet/write/writeSet';
-import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, isBackupError, toBackupError, type ErrorCode } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { serverCodes } from '../../nats/api/apiRequest';
@@ -8,7 +7,6 @@ import type { JetStreamApi } from '../../nats/api/jetstreamApi';
 import { missingExportsError } from '../../nats/stream/missingExports';
 import type { RunEvent, TransferProgress } from '../../progress';
 import type { BackupResult } from '../../results/runResults';
-import { untilAborted } from '../../util/abort';
 import { Semaphore } from '../../util/semaphore';
 import { inParallel } from '../../util/inParallel';
 import { EventLoopYielder } from '../../util/eventLoopYielder';
@@ -25,6 +23,7 @@ import type { BackupRequest } from './backupRequest';
 import { withErrors } from './incompleteBackup';
 import { readersFirst } from './readersFirst';
 import { isConsumerUnreachable, isRetryableSnapshotError } from './snapshotErrors';
+import { retry } from '../../util/retry';
 
 /** Default timeout between two chunks. A server with a slow disk may need more than 5 s. */
 const defaultIdleTimeoutMs = 30_000;
@@ -235,19 +234,17 @@ export class BackupScheduler {
    */
   private async retryWhileBusy<T>(stream: string, transfer: () => Promise<T>): Promise<T> {
     const since = performance.now();
-    for (let isWaiting = false; ; isWaiting = true) {
-      try {
-        return await transfer();
-      } catch (error) {
-        const busy = isBackupError(error) && error.serverCode === serverCodes.snapshotFailed && isBusy(error.message);
-        if (!busy || performance.now() - since > busyTimeoutMs) throw error;
-      }
+    const shouldRetry = (error: unknown, attempts: number) => {
+      const busy = isBackupError(error) && error.serverCode === serverCodes.snapshotFailed && isBusy(error.message);
+      if (!busy || performance.now() - since > busyTimeoutMs) return false;
       const text = `The backup of stream ${stream} is waiting for another snapshot of the stream to finish.`;
-      if (!isWaiting) this.emit({ kind: 'message', level: 'info', text });
+      if (attempts === 1) this.emit({ kind: 'message', level: 'info', text });
       const nothing = { bytes: 0, total: 0, archiveBytes: 0, chunks: 0 };
       this.emit({ kind: 'progress', progress: this.meter.report({ stream, phase: 'wait', ...nothing }) });
-      await untilAborted(delay(busyPollIntervalMs), this.signal, `The backup of stream ${stream}`);
-    }
+      return true;
+    };
+    const abort = { signal: this.signal, what: `The backup of stream ${stream}` };
+    return await retry(transfer, { delayMs: busyPollIntervalMs, abort, shouldRetry });
   }
 
   private async transfer(info: StreamInfo, consumers: boolean): Promise<Snapshot> {

@@ -1,8 +1,8 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { toBackupError, type ErrorCode } from '../../errors';
 import { serverCodes } from '../../nats/api/apiRequest';
 import type { RunEvent } from '../../progress';
 import type { RestoreRequest } from '../restore/plan/restorePlan';
+import { retry } from '../../util/retry';
 
 /** Time to wait for a server to restart, including one that has a lot of data to recover. */
 const defaultRestartTimeoutMs = 60_000;
@@ -30,19 +30,18 @@ export async function retryWhileUnavailable<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   let firstFailureAt: number | undefined;
-  for (;;) {
-    try {
-      return await work();
-    } catch (thrown) {
-      const error = toBackupError(thrown);
-      const now = performance.now();
-      const isTransient = transientCodes.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
-      if (!isTransient || now - (firstFailureAt ?? now) > serverAwayMs) throw error;
-      if (firstFailureAt === undefined) {
-        emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server responds. ${error.message}` });
-      }
-      firstFailureAt ??= now;
-      await delay(retryDelayMs);
+  const shouldRetry = (thrown: unknown) => {
+    const error = toBackupError(thrown);
+    const now = performance.now();
+    const isTransient = transientCodes.has(error.code) || error.serverCode === serverCodes.noMetaLeader;
+    if (!isTransient || now - (firstFailureAt ?? now) > serverAwayMs) return false;
+    if (firstFailureAt === undefined) {
+      emit({ kind: 'message', level: 'warning', text: `${what} as soon as the server responds. ${error.message}` });
     }
-  }
+    firstFailureAt ??= now;
+    return true;
+  };
+  return await retry(work, { delayMs: retryDelayMs, shouldRetry }).catch((error: unknown) =>
+    Promise.reject(toBackupError(error)),
+  );
 }

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { toBackupError, type BackupError } from '../../errors';
 import type { StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
@@ -11,6 +10,7 @@ import { namesOf } from '../recovery/conditions';
 import { SeenServers } from '../recovery/seenServers';
 import type { ServerWatch } from '../run/serverWatch';
 import { countOf } from '../../util/countOf';
+import { poll } from '../../util/retry';
 
 const pollIntervalMs = 1000;
 /**
@@ -56,7 +56,7 @@ export async function pollReplicas(
   const begin = performance.now();
   const followed = new Map<string, TrackedReplicaStatus>();
   const isStuck = new Set(stuck);
-  const poll = async () => {
+  const refresh = async () => {
     const waiting = names.filter((name) => followed.get(name)?.outcome.outcome !== 'current');
     const now = performance.now();
     await mapYielding(await readStreams(api, waiting), ([name, info]) => {
@@ -65,9 +65,9 @@ export async function pollReplicas(
       followed.set(name, { ...found, seen, since: before?.seen === seen ? before.since : now });
     });
   };
-  for (;;) {
+  const check = async () => {
     // Leader elections can be in progress, so a request that fails is likely to succeed on the next poll.
-    const failure = await watch.requestWithRetry(poll).then(() => undefined, toBackupError);
+    const failure = await watch.requestWithRetry(refresh).then(() => undefined, toBackupError);
     const all = names.map((name): ReplicaStatus & { since: number } => {
       return followed.get(name) ?? { outcome: uncheckedReplicaOutcome(name, failure), since: begin };
     });
@@ -83,9 +83,11 @@ export async function pollReplicas(
         (isStuck.has(name) && lacksServer) || performance.now() - since > stallTimeoutMs,
     );
     const shouldStop = isStalled || failure?.code === 'permissionDenied';
-    if (shouldStop || signal.aborted || watch.connection.lost !== undefined) return all.map(({ outcome }) => outcome);
-    await delay(pollIntervalMs, undefined, { signal }).catch(() => undefined);
-  }
+    return { outcomes: all.map(({ outcome }) => outcome), shouldStop };
+  };
+  const isDone = ({ shouldStop }: { shouldStop: boolean }) =>
+    shouldStop || signal.aborted || watch.connection.lost !== undefined;
+  return (await poll(check, { delayMs: pollIntervalMs, isDone })).outcomes;
 }
 
 /** Returns the outcome for a stream that was changed but could not be checked afterward. */

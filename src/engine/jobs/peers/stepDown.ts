@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError } from '../../errors';
 import type { ClusterInfo, ConnectionSettings } from '../../model';
 import { stepDown as askToStepDown, type RaftGroupTarget } from '../../nats/api/clusterRequests';
@@ -11,6 +10,7 @@ import type { StepDownResult } from '../../results/peerResults';
 import { groupsOf, nameOfGroup } from '../recovery/metaGroup';
 import { connectForRun } from '../run/connectForRun';
 import { withSystemConnection } from './withSystemConnection';
+import { poll } from '../../util/retry';
 
 /** Time to wait for a new leader. An election that is not expedited can take up to 10 seconds. */
 const electionTimeoutMs = 15_000;
@@ -60,12 +60,10 @@ async function moveLeader(
   await askToStepDown(connection, request, request.preferred);
   const deadline = performance.now() + electionTimeoutMs;
   let leader: string | undefined;
+  const readLeader = async () => (leader = (await read().catch(() => undefined))?.leader ?? leader);
   // The previous leader is still reported for a moment, and it can be elected again.
-  while (performance.now() < deadline && !signal.aborted) {
-    leader = (await read().catch(() => undefined))?.leader ?? leader;
-    if (leader !== undefined && leader !== from) break;
-    await delay(pollIntervalMs);
-  }
+  const isDone = (found = from) => found !== from || performance.now() >= deadline || signal.aborted;
+  await poll(readLeader, { delayMs: pollIntervalMs, isDone });
   return { from, ...(leader === undefined ? {} : { to: leader }) };
 }
 

@@ -1,9 +1,9 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { StreamInfo } from '../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../nats/api/jetstreamApi';
 import { throwIfAborted } from '../../util/abort';
 import { inParallel } from '../../util/inParallel';
 import { queryReplica } from './allStreams';
+import { poll } from '../../util/retry';
 
 /** Timeout for an election. A group with a quorum elects a leader within nine seconds. */
 const electionTimeoutMs = 10_000;
@@ -26,15 +26,15 @@ export async function awaitElections(
   const seen = new Map<string, StreamInfo>();
   const end = performance.now() + electionTimeoutMs;
   let waiting = streams.filter(isUndecided).slice(0, maxPolledStreams);
-  while (waiting.length > 0 && performance.now() < end) {
-    await delay(pollIntervalMs);
+  const refresh = async () => {
     await inParallel(waiting, maxConcurrentApiRequests, async ({ config: { name } }) => {
       throwIfAborted(signal, 'The assessment');
       const info = await queryReplica(api, name);
       if (info !== undefined && info !== 'notThere') seen.set(name, info);
     });
     waiting = waiting.filter(({ config: { name } }) => isUndecided(seen.get(name)));
-  }
+  };
+  await poll(refresh, { delayMs: pollIntervalMs, isDone: () => waiting.length === 0 || performance.now() >= end });
   return seen;
 }
 

@@ -1,10 +1,10 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { BackupError, isBackupError, type ErrorCode } from '../../errors';
 import type { ConnectionSettings } from '../../model';
 import { toNatsError } from '../../nats/connection/requestErrors';
 import type { ServerConnection } from '../../nats/connection/serverConnection';
 import { onAbort, throwIfAborted } from '../../util/abort';
 import { connectForRun } from './connectForRun';
+import { poll } from '../../util/retry';
 
 const heartbeatIntervalMs = 500;
 
@@ -154,7 +154,7 @@ export class ServerWatch {
 
   /** Resolves when the server responds or the connection is closed. */
   private async waitForResponse(): Promise<void> {
-    while (!(await this.sharedPing()) && !this.isClosed) await delay(100);
+    await poll(() => this.sharedPing(), { delayMs: 100, isDone: (hasReplied) => hasReplied || this.isClosed });
   }
 
   /** Pings the server. Concurrent callers share one ping, because a run can have many streams. */

@@ -1,10 +1,9 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { AccountInfo, StreamListing } from '../../../model';
 import { maxConcurrentApiRequests, type JetStreamApi } from '../../../nats/api/jetstreamApi';
-import { untilAborted } from '../../../util/abort';
 import { inParallel } from '../../../util/inParallel';
 import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
 import { awaitStreamLeader, electionTimeoutMs, isUnreachable, type UnreachableStream } from './streamAvailability';
+import { retry } from '../../../util/retry';
 
 const retryDelayMs = 500;
 
@@ -60,12 +59,9 @@ async function listWithMetaLeader(
   signal: AbortSignal,
 ): Promise<[AccountInfo, StreamListing]> {
   const deadline = performance.now() + electionTimeoutMs;
-  for (;;) {
-    try {
-      return await Promise.all([api.accountInfo(), api.listStreams()]);
-    } catch (error) {
-      if (!shouldWait || !isMetaLeaderMissing(error) || performance.now() >= deadline) throw error;
-      await untilAborted(delay(retryDelayMs), signal, 'Listing the streams');
-    }
-  }
+  return await retry(() => Promise.all([api.accountInfo(), api.listStreams()]), {
+    delayMs: retryDelayMs,
+    abort: { signal, what: 'Listing the streams' },
+    shouldRetry: (error) => shouldWait && isMetaLeaderMissing(error) && performance.now() < deadline,
+  });
 }

@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import { toBackupError } from '../../../errors';
 import type { StreamInfo } from '../../../model';
 import { apiRequest, serverCodes } from '../../../nats/api/apiRequest';
@@ -6,6 +5,7 @@ import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamInfo } from '../../../nats/api/replies';
 import { untilAborted } from '../../../util/abort';
 import { isMetaLeaderMissing, leaderlessStreamError } from '../../run/streamAvailability';
+import { poll } from '../../../util/retry';
 
 /** Time to wait for a leader. An election takes up to 9 s, and a replica without a leader replies only after 10 s. */
 export const electionTimeoutMs = 12_000;
@@ -44,14 +44,13 @@ export async function awaitStreamLeader(
   deadline = performance.now() + electionTimeoutMs,
 ): Promise<StreamAvailability> {
   const what = `Waiting for stream ${stream}`;
-  for (;;) {
-    const found = await untilAborted(readAvailability(api, stream), signal, what);
-    if (found.kind === 'available' && (await untilAborted(isUnlisted(api, found.info), signal, what))) {
-      return { kind: 'unlisted', info: found.info };
-    }
-    if (!isUnreachable(found) || performance.now() >= deadline) return found;
-    await untilAborted(delay(pollIntervalMs), signal, what);
-  }
+  const found = await poll(() => untilAborted(readAvailability(api, stream), signal, what), {
+    delayMs: pollIntervalMs,
+    abort: { signal, what },
+    isDone: (each) => !isUnreachable(each) || performance.now() >= deadline,
+  });
+  const isHidden = found.kind === 'available' && (await untilAborted(isUnlisted(api, found.info), signal, what));
+  return isHidden ? { kind: 'unlisted', info: found.info } : found;
 }
 
 export function isUnreachable(found: StreamAvailability): found is UnreachableStream {

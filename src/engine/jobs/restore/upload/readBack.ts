@@ -1,4 +1,3 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { ConsumerInfo, ConsumerPosition, ConsumerSnapshot, SequencePair, StreamState } from '../../../model';
 import type { JetStreamApi } from '../../../nats/api/jetstreamApi';
 import { toStreamState } from '../../../nats/api/replies';
@@ -9,6 +8,7 @@ import type { PlannedUpload } from '../plan/restorePlan';
 import { hasLostLastSequence } from '../../run/announcedState';
 import { hasNoConsumers } from '../../run/hasNoConsumers';
 import { figuresOfState } from '../../verify/archiveFigures';
+import { poll } from '../../../util/retry';
 
 /**
  * Time without progress after which consumer differences are final. A cluster proposes restored consumers one by one
@@ -42,18 +42,22 @@ export async function readBack(
 ): Promise<ReadBack> {
   let minUnsettled = Infinity;
   let deadline = Infinity;
-  for (;;) {
+  let startedAt = 0;
+  const read = () => {
     // A listing waits 4 seconds for a consumer that has no leader yet, so the result is dated by its start time.
-    const startedAt = performance.now();
-    const { unsettled, ...found } = await readOnce(api, expected, upload, answer);
-    if (unsettled === 0 || !api.clustered) return found;
+    startedAt = performance.now();
+    return readOnce(api, expected, upload, answer);
+  };
+  const isDone = ({ unsettled }: { unsettled: number }) => {
+    if (unsettled === 0 || !api.clustered) return true;
     if (unsettled < minUnsettled) {
       minUnsettled = unsettled;
       deadline = performance.now() + consumersSettleMs;
     }
-    if (startedAt > deadline) return found;
-    await delay(200);
-  }
+    return startedAt > deadline;
+  };
+  const { unsettled, ...found } = await poll(read, { delayMs: 200, isDone });
+  return found;
 }
 
 /** Reads and compares the stream once. `unsettled` counts the differences that a cluster may still resolve. */

@@ -2,6 +2,7 @@ import { BackupError, toBackupError, type ErrorCode } from '../../../errors';
 import type { ServerConnection } from '../../../nats/connection/serverConnection';
 import { untilAborted } from '../../../util/abort';
 import { withTimeout } from '../../../util/withTimeout';
+import { retry } from '../../../util/retry';
 
 /** Maximum time to keep retrying while the server is reachable. */
 const retryTimeoutMs = 60_000;
@@ -35,21 +36,15 @@ export async function retryRequest<T>(
 ): Promise<T> {
   const deadline = performance.now() + retryTimeoutMs;
   let lastPongAt = performance.now();
-  const retryLoop = async () => {
-    for (;;) {
-      try {
-        return await sendRequest();
-      } catch (thrown) {
-        const error = toBackupError(thrown);
-        if (nonRetryableCodes.has(error.code) || connection.lost !== undefined || signal.aborted) throw error;
-        if (await respondsToPing(connection)) lastPongAt = performance.now();
-        const now = performance.now();
-        if (now > deadline || now - lastPongAt > unreachableTimeoutMs) throw error;
-        await new Promise((resolve) => setTimeout(resolve, retryDelayMs));
-      }
-    }
+  const shouldRetry = async (error: unknown) => {
+    if (nonRetryableCodes.has(toBackupError(error).code) || connection.lost !== undefined || signal.aborted)
+      return false;
+    if (await respondsToPing(connection)) lastPongAt = performance.now();
+    const now = performance.now();
+    return now <= deadline && now - lastPongAt <= unreachableTimeoutMs;
   };
-  return await untilAborted(retryLoop(), signal, what);
+  const reply = retry(sendRequest, { delayMs: retryDelayMs, shouldRetry });
+  return await untilAborted(reply, signal, what).catch((error: unknown) => Promise.reject(toBackupError(error)));
 }
 
 async function respondsToPing(connection: ServerConnection): Promise<boolean> {

@@ -1,0 +1,48 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { untilAborted } from './abort';
+
+interface Pacing {
+  /** Pause before the next attempt, in milliseconds, or a function of the number of attempts so far. */
+  delayMs: number | ((attempts: number) => number);
+  /** Ends a pause with the error `cancelled`. `what` names the operation in its message. */
+  abort?: { signal: AbortSignal; what: string };
+}
+
+export interface PollOptions<T> extends Pacing {
+  /** Returns whether to stop with this result, because it is the awaited one or the time is up. */
+  isDone: (result: T) => boolean;
+}
+
+export interface RetryOptions extends Pacing {
+  /** Returns whether to try again after this error. It must limit the time or the number of attempts. */
+  shouldRetry: (error: unknown, attempts: number) => boolean | Promise<boolean>;
+}
+
+/** Calls `read` at least once, until its result is final, and returns that result. An error ends the polling. */
+export async function poll<T>(read: () => Promise<T>, options: PollOptions<T>): Promise<T> {
+  for (let attempts = 1; ; attempts += 1) {
+    const result = await read();
+    if (options.isDone(result)) return result;
+    await pause(options, attempts);
+  }
+}
+
+/** Calls `work` until it succeeds. @throws The error of the last attempt. */
+export async function retry<T>(work: () => Promise<T>, options: RetryOptions): Promise<T> {
+  for (let attempts = 1; ; attempts += 1) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!(await options.shouldRetry(error, attempts))) throw error;
+    }
+    await pause(options, attempts);
+  }
+}
+
+async function pause({ delayMs, abort }: Pacing, attempts: number): Promise<void> {
+  await untilAborted(
+    delay(typeof delayMs === 'number' ? delayMs : delayMs(attempts)),
+    abort?.signal,
+    abort?.what ?? '',
+  );
+}

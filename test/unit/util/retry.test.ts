@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { poll, retry } from '../../../src/engine/util/retry';
+
+describe('retry', () => {
+  const failing = (times: number) => {
+    let calls = 0;
+    return () => (++calls > times ? Promise.resolve(calls) : Promise.reject(new Error(`failure ${calls}`)));
+  };
+
+  it('returns the first success', async () => {
+    assert.equal(await retry(failing(2), { delayMs: 0, shouldRetry: () => true }), 3);
+  });
+
+  it('throws the last error once it may not try again', async () => {
+    await assert.rejects(retry(failing(9), { delayMs: 0, shouldRetry: (_, attempts) => attempts < 3 }), /failure 3/);
+  });
+});
+
+describe('poll', () => {
+  it('returns the first final result', async () => {
+    let calls = 0;
+    assert.equal(await poll(() => Promise.resolve(++calls), { delayMs: 0, isDone: (count) => count === 3 }), 3);
+  });
+
+  it('reads once and then stops if it is canceled', async () => {
+    let calls = 0;
+    const abort = { signal: AbortSignal.abort(), what: 'The wait' };
+    await assert.rejects(
+      poll(() => Promise.resolve(++calls), { delayMs: 1, abort, isDone: () => false }),
+      { code: 'cancelled' },
+    );
+    assert.equal(calls, 1);
+  });
+});
