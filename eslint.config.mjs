@@ -5,12 +5,12 @@ import tseslint from 'typescript-eslint';
 
 const noDefaultExport = {
   selector: 'ExportDefaultDeclaration',
-  message: 'Named exports only, so that one thing has one name everywhere.',
+  message: 'Use named exports, so that each thing has one name.',
 };
 const noEnum = { selector: 'TSEnumDeclaration', message: 'Use a string union or a const object.' };
 
 const names =
-  'A server takes a name in another case for the same, and the last of two: util/json/losslessJson refuses both.';
+  'Servers ignore the case of property names and use the last duplicate. util/json/losslessJson rejects both.';
 const otherJson = [
   { selector: 'CallExpression[callee.object.name="JSON"][callee.property.name="parse"]', message: names },
   { selector: 'ImportDeclaration[source.value="lossless-json"]', message: names },
@@ -21,7 +21,7 @@ const otherJson = [
 ];
 const replyJson = {
   selector: 'ImportSpecifier[imported.name="parseReplyJson"]',
-  message: 'Only what a server sent is read without a look for names that are there twice.',
+  message: 'Only server replies may be parsed without checking for duplicate properties.',
 };
 /**
  * Rule against casts to Subject. Only `engine/nats/connection/subject.ts` may create one, from validated tokens,
@@ -31,16 +31,16 @@ const noCastToSubject = {
   selector:
     ':matches(TSAsExpression, TSTypeAssertion, TSTypePredicate) TSTypeReference[typeName.name="Subject"], ' +
     'CallExpression[callee.property.name=/^(publish|publishInPlace|request|subscribe|subscribeBelow)$/] TSNeverKeyword',
-  message: 'A Subject is made only by engine/nats/connection/subject.ts. Give it the tokens.',
+  message: 'Create a Subject from tokens with engine/nats/connection/subject.ts.',
 };
 const noHiddenNats = {
   selector:
     ':matches(ImportExpression[source.value=/^nats(\\u002F|$)/], CallExpression[callee.name="require"][arguments.0.value=/^nats(\\u002F|$)/])',
-  message: 'The nats package is imported only in src/engine/nats/connection, and there by name.',
+  message: 'The nats package is imported only in src/engine/nats/connection, with static named imports.',
 };
 const noLocale = {
   selector: 'CallExpression[callee.property.name="toLocaleString"]',
-  message: 'Its first call holds up the thread for 20 to 70 ms: use groupDigits.',
+  message: 'The first call blocks the thread for 20 to 70 ms. Use groupDigits.',
 };
 const syntax = [noDefaultExport, noEnum, noCastToSubject, noHiddenNats, noLocale];
 /** Rules that route all displayed content through src/extension/ui, which redacts secrets. */
@@ -48,7 +48,7 @@ const shownElsewhere = [
   "CallExpression[callee.object.name='window'][callee.property.name=/^(show(?!TextDocument$)|create|set|with)/]",
   "CallExpression[callee.property.name='registerTextDocumentContentProvider']",
   "NewExpression[callee.name='MarkdownString']",
-].map((selector) => ({ selector, message: 'Show it by way of src/extension/ui, which takes secrets out.' }));
+].map((selector) => ({ selector, message: 'Display text through src/extension/ui, which redacts secrets.' }));
 
 /** Builds an import restriction for `files`. `patterns` lists the forbidden import paths, each with its reason. */
 function forbid(files, patterns, ignores = []) {
@@ -58,15 +58,16 @@ function forbid(files, patterns, ignores = []) {
 const vscode = { regex: '^vscode$', message: 'vscode is imported only under src/extension.' };
 const nats = {
   regex: '^nats(/|$)',
-  message: 'The nats package is imported only in src/engine/nats/connection, so that another client costs one room.',
+  message:
+    'The nats package is imported only in src/engine/nats/connection, so that replacing the client affects one module.',
 };
 const files = {
   regex: '^(node:)?fs(/promises)?$',
-  message: 'Files are opened by path only in disk, backupSet, serverStore and contexts.',
+  message: 'This module must not open files. Use disk, backupSet, serverStore or contexts.',
 };
 const engineInside = {
-  regex: '/engine/(?!index$)',
-  message: 'The only door to the engine is engine/index.',
+  regex: '/engine/(?!(index|helpers)$)',
+  message: 'Front ends import only engine/index and engine/helpers.',
 };
 const rows = {
   regex: '/ids$',

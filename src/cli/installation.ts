@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseJson } from '../engine';
+import { parseJson } from '../engine/helpers';
 
 /** Path of the worker bundle, which is in the same folder as the CLI bundle. */
 export const workerFile = join(__dirname, 'worker.js');

@@ -1,15 +1,5 @@
-import {
-  countOf,
-  exitCodes,
-  formatBytes,
-  redact,
-  redactedJson,
-  escapeInvisible,
-  type PlainError,
-  type RunEvent,
-  type RunProgress,
-  type RunReport,
-} from '../engine';
+import { exitCodes, type PlainError, type RunEvent, type RunProgress, type RunReport } from '../engine';
+import { countOf, formatBytes, redact, redactedJson, escapeInvisible } from '../engine/helpers';
 
 /** A report together with the result or error that it describes. */
 export type Outcome = RunReport & ({ result: object } | { error: PlainError });

@@ -1,6 +1,7 @@
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { BackupError, checkStreamNames, messageOf } from '../engine';
+import { BackupError, messageOf } from '../engine';
+import { checkStreamNames } from '../engine/helpers';
 
 const options = {
   context: { type: 'string' },

@@ -1,7 +1,8 @@
 import { realpath } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { workspace } from 'vscode';
-import { BackupError, isInside } from '../../engine';
+import { BackupError } from '../../engine';
+import { isInside } from '../../engine/helpers';
 import { requiredText, type RawOptions } from '../commands/options/readOptions';
 import { absolutePath } from '../commands/options/restoreOptions';
 import type { BackupSets } from '../services/backups/backupSets';

@@ -1,4 +1,4 @@
-import { redactedJson } from '../../engine';
+import { redactedJson } from '../../engine/helpers';
 
 /** Maximum number of items returned per list. An agent can request the others by name. */
 const maxItems = 50;

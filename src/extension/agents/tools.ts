@@ -1,5 +1,6 @@
 import type { CancellationToken } from 'vscode';
-import { groupBy, latestOf, type VerifiedBackup } from '../../engine';
+import { latestOf, type VerifiedBackup } from '../../engine';
+import { groupBy } from '../../engine/helpers';
 import type { ComparedConfiguration, JetStreamVerbs } from '../api';
 import { readStreamsOption } from '../commands/options/backupOptions';
 import {

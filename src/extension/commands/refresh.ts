@@ -1,4 +1,4 @@
-import { checkStreamNames } from '../../engine';
+import { checkStreamNames } from '../../engine/helpers';
 import type { RefreshRequests } from '../services/refreshRequests';
 import { t } from '../ui/l10n';
 import type { Command } from './options/command';

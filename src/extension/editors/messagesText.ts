@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
-import { formatBytes, mapYielding, escapeInvisible, type StoredMessage } from '../../engine';
+import type { StoredMessage } from '../../engine';
+import { formatBytes, mapYielding, escapeInvisible } from '../../engine/helpers';
 import type { BodyForm, ShownMessages } from '../services/documents/messagePages';
 import { describeTime } from '../ui/format';
 import { t } from '../ui/l10n';

@@ -1,10 +1,5 @@
-import {
-  describeKnownServer,
-  groupDigits,
-  escapeInvisible,
-  type PlannedChange,
-  type RestoreConfigurationResult,
-} from '../../engine';
+import { describeKnownServer, type PlannedChange, type RestoreConfigurationResult } from '../../engine';
+import { groupDigits, escapeInvisible } from '../../engine/helpers';
 import type { PlanPage } from '../services/documents/planPages';
 import { describeSources } from '../ui/describeSource';
 import { countOf } from '../ui/format';

@@ -1,4 +1,5 @@
-import { describeChange, groupDigits, type ConfigurationKind, type FieldChange, type PlainValue } from '../../engine';
+import { describeChange, type ConfigurationKind, type FieldChange, type PlainValue } from '../../engine';
+import { groupDigits } from '../../engine/helpers';
 import { countOf } from '../ui/format';
 import { t } from '../ui/l10n';
 

@@ -1,4 +1,5 @@
-import { mapYielding, escapeInvisible, type StreamRestoreResult } from '../../engine';
+import type { StreamRestoreResult } from '../../engine';
+import { mapYielding, escapeInvisible } from '../../engine/helpers';
 import type { RestoredStream } from '../services/documents/restoredStreams';
 import type { ResultPage } from '../services/documents/resultPages';
 import { countOf, describeTime, streamsOf, withLocalTimes } from '../ui/format';

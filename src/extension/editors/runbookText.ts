@@ -1,13 +1,12 @@
-import {
-  groupDigits,
-  escapeInvisible,
-  type RecoveryReport,
-  type RecoveryVerdict,
-  type RunbookCommand,
-  type RunbookPhase,
-  type RunbookStep,
-  type RunbookTarget,
+import type {
+  RecoveryReport,
+  RecoveryVerdict,
+  RunbookCommand,
+  RunbookPhase,
+  RunbookStep,
+  RunbookTarget,
 } from '../../engine';
+import { groupDigits, escapeInvisible } from '../../engine/helpers';
 import type { RunbookPage } from '../services/recovery/runbooks';
 import { countOf, describeTime, joinNames, withLocalTimes } from '../ui/format';
 import { t } from '../ui/l10n';

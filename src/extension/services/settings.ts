@@ -1,6 +1,6 @@
 import { isAbsolute } from 'node:path';
 import { ConfigurationTarget, workspace, type ConfigurationScope, type WorkspaceConfiguration } from 'vscode';
-import { isObject } from '../../engine';
+import { isObject } from '../../engine/helpers';
 import type { ProgressStyle } from '../ui/progress';
 
 /** The user's settings. They are read on every access, so a change takes effect at the next use. */

@@ -1,13 +1,6 @@
 import { basename, dirname } from 'node:path';
-import {
-  formatBytes,
-  groupDigits,
-  type AccountInfo,
-  type ConsumerInfo,
-  type Integer,
-  type StreamConfig,
-  type StreamInfo,
-} from '../../engine';
+import type { AccountInfo, ConsumerInfo, Integer, StreamConfig, StreamInfo } from '../../engine';
+import { formatBytes, groupDigits } from '../../engine/helpers';
 import { countOf, phrase } from './format';
 import { t } from './l10n';
 

@@ -1,5 +1,5 @@
 import { workspace, type Disposable, type TextDocumentContentProvider } from 'vscode';
-import { redact } from '../../engine';
+import { redact } from '../../engine/helpers';
 
 /**
  * Registers a provider of read-only documents. A configuration is shown unchanged, because it is compared with files

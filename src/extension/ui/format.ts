@@ -1,4 +1,4 @@
-import { countOf as englishCountOf, groupDigits } from '../../engine';
+import { countOf as englishCountOf, groupDigits } from '../../engine/helpers';
 import { t } from './l10n';
 
 /**

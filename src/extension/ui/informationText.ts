@@ -1,13 +1,5 @@
-import {
-  formatBytes,
-  formatDuration,
-  groupDigits,
-  type ClusterInfo,
-  type ConsumerInfo,
-  type JsonObject,
-  type ReplicaInfo,
-  type StreamInfo,
-} from '../../engine';
+import type { ClusterInfo, ConsumerInfo, JsonObject, ReplicaInfo, StreamInfo } from '../../engine';
+import { formatBytes, formatDuration, groupDigits } from '../../engine/helpers';
 import { describeTimestamp, phrase } from './format';
 import { t } from './l10n';
 

@@ -1,5 +1,6 @@
 import { window, type Disposable, type LogOutputChannel } from 'vscode';
-import { isBackupError, messageOf, redact, escapeInvisible } from '../../engine';
+import { isBackupError, messageOf } from '../../engine';
+import { redact, escapeInvisible } from '../../engine/helpers';
 import { t } from './l10n';
 import { sanitizeLine } from './sanitize';
 

@@ -1,4 +1,5 @@
-import { formatBytes, groupDigits, type Phase, type RunProgress } from '../../engine';
+import type { Phase, RunProgress } from '../../engine';
+import { formatBytes, groupDigits } from '../../engine/helpers';
 import { t } from './l10n';
 import { sanitizeLine } from './sanitize';
 import { countOf } from './format';

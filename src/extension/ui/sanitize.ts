@@ -1,4 +1,4 @@
-import { redact, redactName, escapeInvisible } from '../../engine';
+import { redact, redactName, escapeInvisible } from '../../engine/helpers';
 
 /** Sanitizes one line for display: redacts secrets, escapes invisible characters and disables links. */
 export function sanitizeLine(text: string): string {

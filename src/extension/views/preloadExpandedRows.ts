@@ -1,4 +1,4 @@
-import { mapYielding, EventLoopYielder } from '../../engine';
+import { mapYielding, EventLoopYielder } from '../../engine/helpers';
 import type { Row } from './row';
 
 /**

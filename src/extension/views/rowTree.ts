@@ -8,7 +8,8 @@ import {
   type TreeItem,
   type TreeView,
 } from 'vscode';
-import { CoalescingRunner, toBackupError, EventLoopYielder } from '../../engine';
+import { toBackupError } from '../../engine';
+import { CoalescingRunner, EventLoopYielder } from '../../engine/helpers';
 import { withLocalTimes } from '../ui/format';
 import { sanitizeLine, sanitizeName } from '../ui/sanitize';
 import { ErrorRow } from './noteRows';

@@ -41,7 +41,7 @@ const maxResults = 16;
  * archives on a thread can share it, because each operation is synchronous and does not depend on data left by an
  * earlier one.
  */
-export class Wasm {
+class Wasm {
   /** View of the entire WebAssembly memory. */
   readonly memory: Uint8Array;
   /** Additional outputs of the last call, other than its return value. */

@@ -1,34 +1,7 @@
 import { serverRules } from '../../nats/api/serverRules';
-import type { GuidedStep, RecoveryReport, SeenMirror, StreamRecovery } from '../../results/recoveryResults';
-import { isOffline } from './conditions';
+import type { GuidedStep, SeenMirror } from '../../results/recoveryResults';
 import { isFullMirror } from './seenStreams';
 import { countOf } from '../../util/countOf';
-
-/**
- * Returns a reachable mirror of a lost stream, with enough detail to build the steps. Uses only the report and sends no
- * requests.
- */
-export function mirrorInReport(
-  { name: origin, mirrors }: Pick<StreamRecovery, 'name' | 'mirrors'>,
-  { streams, serverVersion }: Pick<RecoveryReport, 'streams' | 'serverVersion'>,
-): SeenMirror | undefined {
-  const found = streams.find(
-    ({ name, holds, peers }) => mirrors.includes(name) && holds !== undefined && !peers.every(isOffline),
-  );
-  if (found?.holds === undefined) return undefined;
-  return {
-    name: found.name,
-    serverVersion,
-    origin,
-    originIs: 'lost',
-    lag: 0,
-    lastSeq: found.holds.lastSeq,
-    mirror: { name: origin },
-    isDirect: false,
-    subjects: [],
-    subjectsAreKnown: false,
-  };
-}
 
 /**
  * Returns the ordered steps for promoting a mirror to replace its origin.

@@ -12,7 +12,7 @@ import { NoGreetingError } from './connectErrors';
 import { MessagesInPlace } from './messagesInPlace';
 
 /** The error for a server that did not respond to two pings. */
-export class DeadConnectionError extends Error {
+class DeadConnectionError extends Error {
   constructor() {
     super('the server stopped responding');
   }

@@ -1,5 +1,6 @@
 import { basename, sep } from 'node:path';
-import { formatBytes, isSetFolderName } from '../../../engine';
+import { isSetFolderName } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { nameOfConfigurationFolder } from '../../ui/describeAccount';

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { commands, extensions, Uri, window, workspace, type CancellationToken } from 'vscode';
-import { groupDigits, escapeInvisible, type BackupConfigurationResult, type GoneFile } from '../../../engine';
+import type { BackupConfigurationResult, GoneFile } from '../../../engine';
+import { groupDigits, escapeInvisible } from '../../../engine/helpers';
 import type { Configurations } from '../../services/configuration/configurations';
 import { runSequentially } from '../../services/runs/cancellation';
 import { confirm } from '../../ui/questions/ask';
@@ -75,7 +76,7 @@ export class ConfigurationBackupPrompts {
 }
 
 /** Summarizes the written files, the files of deleted streams and consumers, and the causes of failures. */
-export function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): string {
+function summarizeConfigurationBackup(context: string, result: BackupConfigurationResult): string {
   const { directory, written, unchanged, removed, gone, failed } = result;
   const folder = workspace.asRelativePath(directory);
   const parts = [

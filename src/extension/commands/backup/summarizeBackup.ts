@@ -1,11 +1,11 @@
 import {
   describeComparison,
   describeLosses,
-  formatBytes,
   isPartial,
   type BackupResult,
   type StreamBackupResult,
 } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
 import { countOf, joinNames, joinWithAnd, nameOrCount, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

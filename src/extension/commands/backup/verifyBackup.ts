@@ -1,5 +1,6 @@
 import { isAbsolute } from 'node:path';
-import { BackupError, knownSource, escapeInvisible, type VerifyProblem, type VerifyResult } from '../../../engine';
+import { BackupError, knownSource, type VerifyProblem, type VerifyResult } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { withoutCancellations, type BackupVerifier } from '../../services/backups/verifier';
 import { runSequentially } from '../../services/runs/cancellation';
@@ -77,7 +78,7 @@ function reportResult(result: VerifyResult, source: string, notifier: Notifier):
  * Describes an intact backup, such as `… is intact: 3 streams, 560 messages`, and lists the streams that were never
  * backed up.
  */
-export function describeIntactBackup(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
+function describeIntactBackup(name: string, { archives, notBackedUp, gaps = [] }: VerifyResult): string {
   const messages = archives.reduce((sum, archive) => sum + archive.messages, 0);
   const figures =
     archives.length === 0

@@ -5,9 +5,9 @@ import {
   JetStreamApi,
   messageOf,
   resolveContext,
-  escapeInvisible,
   type ContextFile,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { Connections } from '../../services/contexts/connections';
 import type { Contexts } from '../../services/contexts/contexts';

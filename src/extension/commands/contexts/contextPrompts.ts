@@ -1,4 +1,5 @@
-import { formatBytes, escapeInvisible, type StreamInfo, type StreamListing } from '../../../engine';
+import type { StreamInfo, StreamListing } from '../../../engine';
+import { formatBytes, escapeInvisible } from '../../../engine/helpers';
 import type { ContextAccess } from '../../services/runs/contextAccess';
 import { pickMany, pickOne, type Choice } from '../../ui/questions/ask';
 import { countOf } from '../../ui/format';

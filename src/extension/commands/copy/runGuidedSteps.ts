@@ -1,5 +1,6 @@
 import { window, workspace } from 'vscode';
-import { escapeInvisible, type GuidedStep } from '../../../engine';
+import type { GuidedStep } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { pickOne, type Choice } from '../../ui/questions/ask';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';

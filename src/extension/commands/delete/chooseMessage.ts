@@ -1,5 +1,6 @@
 import { window } from 'vscode';
-import { BackupError, escapeInvisible, type StoredMessage } from '../../../engine';
+import { BackupError, type StoredMessage } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { ShownMessages } from '../../services/documents/messagePages';
 import { pickOne } from '../../ui/questions/ask';
 import { describeTime, phrase } from '../../ui/format';

@@ -1,4 +1,5 @@
-import { BackupError, inspectSource, escapeInvisible } from '../../../engine';
+import { BackupError, inspectSource } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { MessageOrigin } from '../../services/documents/messagePages';
 import { pickOne } from '../../ui/questions/ask';

@@ -1,4 +1,5 @@
-import { isSubjectFilter, type MessageQuery } from '../../../engine';
+import type { MessageQuery } from '../../../engine';
+import { isSubjectFilter } from '../../../engine/helpers';
 import type { MessagesVerb } from '../../ids';
 import type { MessagePages, ShownMessages } from '../../services/documents/messagePages';
 import { askSteps } from '../../ui/questions/ask';

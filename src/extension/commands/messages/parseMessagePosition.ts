@@ -1,4 +1,5 @@
-import { isServerTime, type MessageQuery } from '../../../engine';
+import type { MessageQuery } from '../../../engine';
+import { isServerTime } from '../../../engine/helpers';
 import { isSequence } from '../options/messageOptions';
 
 const timePattern = /^(\d{4}-\d\d-\d\d)(?:[ T](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:\d\d)?)?$/;

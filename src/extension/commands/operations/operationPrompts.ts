@@ -2,12 +2,12 @@ import { workspace, type Disposable } from 'vscode';
 import {
   describeOperation,
   resolutionsOf,
-  escapeInvisible,
   type Resolution,
   type ResolutionPlan,
   type ResolutionResult,
   type UnfinishedOperation,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Operations } from '../../services/runs/operations';
 import { t } from '../../ui/l10n';

@@ -1,5 +1,6 @@
 import { workspace } from 'vscode';
-import { escapeInvisible, type Resolution, type ResolutionPlan, type UnfinishedOperation } from '../../../engine';
+import type { Resolution, ResolutionPlan, UnfinishedOperation } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

@@ -1,5 +1,6 @@
 import type { CancellationToken } from 'vscode';
-import { checkStreamNames, type BackupRequest } from '../../../engine';
+import type { BackupRequest } from '../../../engine';
+import { checkStreamNames } from '../../../engine/helpers';
 import {
   flag,
   optionalInteger,

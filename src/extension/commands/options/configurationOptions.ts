@@ -1,10 +1,5 @@
-import {
-  isObject,
-  type ApplyRequest,
-  type BackupConfigurationRequest,
-  type ConfigurationRequest,
-  type GoneFile,
-} from '../../../engine';
+import type { ApplyRequest, BackupConfigurationRequest, ConfigurationRequest, GoneFile } from '../../../engine';
+import { isObject } from '../../../engine/helpers';
 import type { Configurations } from '../../services/configuration/configurations';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';

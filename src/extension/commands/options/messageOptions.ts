@@ -1,4 +1,5 @@
-import { BackupError, isSubjectFilter } from '../../../engine';
+import { BackupError } from '../../../engine';
+import { isSubjectFilter } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { optionalText, type RawOptions } from './readOptions';
 

@@ -1,6 +1,7 @@
 import { isAbsolute, join } from 'node:path';
 import { workspace } from 'vscode';
-import { isObject, type JsonObject, type RestoreOverrides, type RestoreRequest } from '../../../engine';
+import type { JsonObject, RestoreOverrides, RestoreRequest } from '../../../engine';
+import { isObject } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readStreamsOption } from './backupOptions';
 import {

@@ -1,4 +1,5 @@
-import { stringifyJson, escapeInvisible, type JsonValue, type StreamConfig } from '../../../engine';
+import type { JsonValue, StreamConfig } from '../../../engine';
+import { stringifyJson, escapeInvisible } from '../../../engine/helpers';
 import { countOf, firstNames } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

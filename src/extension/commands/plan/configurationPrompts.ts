@@ -215,7 +215,7 @@ function creationsOf(plan: ConfigurationPlan): ConfigurationPlan {
 }
 
 /** Summarizes what was created and updated, which fields the server stored differently, and the causes of failures. */
-export function summarizeApplied(context: string, { applied, failed }: RestoreConfigurationResult): string {
+function summarizeApplied(context: string, { applied, failed }: RestoreConfigurationResult): string {
   const created = applied.filter(({ action }) => action === 'create').length;
   const updated = applied.length - created;
   const dropped = applied.filter(({ differences }) => differences.length > 0);

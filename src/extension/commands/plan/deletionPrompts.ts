@@ -1,4 +1,5 @@
-import { escapeInvisible, type ConfigurationPlan } from '../../../engine';
+import type { ConfigurationPlan } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { askSteps, type Step } from '../../ui/questions/ask';
 import { showModal } from '../../ui/questions/dialogs';
 import { countOf } from '../../ui/format';

@@ -1,13 +1,6 @@
 import { Uri, workspace } from 'vscode';
-import {
-  BackupError,
-  isObject,
-  JsoncSyntaxError,
-  parseJsonc,
-  RepeatedNameError,
-  type JsonObject,
-  type JsonValue,
-} from '../../../engine';
+import { BackupError, type JsonObject, type JsonValue } from '../../../engine';
+import { isObject, JsoncSyntaxError, parseJsonc, RepeatedNameError } from '../../../engine/helpers';
 import type { DraftKind, Drafts } from '../../services/documents/drafts';
 import { t } from '../../ui/l10n';
 import type { RowCommand } from '../options/command';

@@ -1,4 +1,5 @@
-import { BackupError, escapeInvisible, type SavedStream } from '../../../engine';
+import { BackupError, type SavedStream } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { Resets } from '../../services/recovery/resets';
 import { countOf, describeTime, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';

@@ -1,4 +1,5 @@
-import { describeLeftByRestore, escapeInvisible, type CleanedUpStream } from '../../../engine';
+import { describeLeftByRestore, type CleanedUpStream } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { ContextGuard } from '../../services/contexts/contextGuard';
 import type { Recoveries } from '../../services/recovery/recoveries';

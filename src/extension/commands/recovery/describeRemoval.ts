@@ -1,4 +1,5 @@
-import { escapeInvisible, type ReplicaOutcome, type ServerRemovalPlan, type StreamAtStake } from '../../../engine';
+import type { ReplicaOutcome, ServerRemovalPlan, StreamAtStake } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { andMore, countOf, describeAge } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Notifier } from '../../ui/notify';

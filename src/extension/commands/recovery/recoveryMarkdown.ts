@@ -1,4 +1,5 @@
-import { escapeInvisible, type RecoveryReport, type StreamRecovery } from '../../../engine';
+import type { RecoveryReport, StreamRecovery } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { joinWithAnd } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { countVerdicts, verdictText, worstFirst } from '../../ui/verdicts';

@@ -1,5 +1,6 @@
 import { window, workspace } from 'vscode';
-import { BackupError, stringifyJson } from '../../../engine';
+import { BackupError } from '../../../engine';
+import { stringifyJson } from '../../../engine/helpers';
 import type { RecoveryRowVerb } from '../../ids';
 import type { Recoveries, ShownRecovery } from '../../services/recovery/recoveries';
 import { pickMany, pickOne } from '../../ui/questions/ask';

@@ -1,11 +1,11 @@
 import {
   BackupError,
   planStreamRemoval,
-  escapeInvisible,
   type RecoveryReport,
   type ReplicaOutcome,
   type ServerRemovalPlan,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { viewIds } from '../../ids';
 import type { WritePermit } from '../../services/contexts/contextGuard';
 import { otherContextsAtRisk, type Peers } from '../../services/recovery/peers';

@@ -1,4 +1,5 @@
-import { groupBy, latestOf, type VerifiedBackup } from '../../../engine';
+import { latestOf, type VerifiedBackup } from '../../../engine';
+import { groupBy } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { countOf, describeTime, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';

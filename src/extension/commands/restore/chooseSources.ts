@@ -1,4 +1,5 @@
-import { BackupError, formatBytes, inspectSource, v2NotExtractableReason, type SourceStream } from '../../../engine';
+import { BackupError, inspectSource, v2NotExtractableReason, type SourceStream } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { pickMany } from '../../ui/questions/ask';
 import { countOf, joinNames, joinWithAnd, phrase } from '../../ui/format';

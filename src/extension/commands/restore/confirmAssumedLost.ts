@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { showModal } from '../../ui/questions/dialogs';

@@ -1,7 +1,6 @@
 import {
   canonicalStreamConfig,
   entityNameProblem,
-  escapeInvisible,
   type JsonObject,
   type PlannedStream,
   type RestoreOverrides,
@@ -9,6 +8,7 @@ import {
   type StreamConfig,
   type StreamInfo,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { Draft, Drafts } from '../../services/documents/drafts';
 import { openDiffs } from '../../services/documents/openDiffs';
 import { backupUri } from '../../services/documents/uris';

@@ -3,12 +3,12 @@ import {
   describeKnownServer,
   inspectSource,
   knownSource,
-  escapeInvisible,
   type PlannedStream,
   type RestorePlan,
   type RestoreResult,
   type RestoreRequest,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { ResultPages } from '../../services/documents/resultPages';

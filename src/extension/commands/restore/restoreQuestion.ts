@@ -1,4 +1,5 @@
-import { formatBytes, escapeInvisible, type PlannedStream } from '../../../engine';
+import type { PlannedStream } from '../../../engine';
+import { formatBytes, escapeInvisible } from '../../../engine/helpers';
 import { countOf, nameOrCount } from '../../ui/format';
 import { t } from '../../ui/l10n';
 

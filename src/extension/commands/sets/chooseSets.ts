@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
-import { BackupError, escapeInvisible } from '../../../engine';
+import { BackupError } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { joinNames } from '../../ui/format';
 import { t } from '../../ui/l10n';

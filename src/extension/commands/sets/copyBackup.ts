@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
-import { formatBytes, type CopyBackupResult } from '../../../engine';
+import type { CopyBackupResult } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { runSequentially } from '../../services/runs/cancellation';

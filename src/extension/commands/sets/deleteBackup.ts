@@ -1,12 +1,6 @@
 import { basename, resolve } from 'node:path';
-import {
-  BackupError,
-  formatBytes,
-  fromPlainError,
-  escapeInvisible,
-  type RemovedSet,
-  type SetDeletionImpact,
-} from '../../../engine';
+import { BackupError, fromPlainError, type RemovedSet, type SetDeletionImpact } from '../../../engine';
+import { formatBytes, escapeInvisible } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { SetKeeper } from '../../services/backups/setKeeper';
 import { askSteps, confirm } from '../../ui/questions/ask';
@@ -108,7 +102,7 @@ export async function confirmPermanentDeletion(directories: readonly string[]): 
 /**
  * Returns the confirmation text: each set with its statistics, and the streams that would have no verified backup left.
  */
-export function describeDeletionImpact(sets: readonly SetDeletionImpact[], now: number): string {
+function describeDeletionImpact(sets: readonly SetDeletionImpact[], now: number): string {
   const lines = sets.slice(0, maxSets).map((set) => describeSet(set, now));
   const more = sets.length > maxSets ? [t('And {0} more.', sets.length - maxSets)] : [];
   const [last, beforeReset] = [listStreams(sets, 'lastOf'), listStreams(sets, 'beforeResetOf')];

@@ -1,5 +1,6 @@
 import { basename, resolve } from 'node:path';
-import { formatBytes, isSetFolderName, knownSource, type PrunedSet, type RetentionRule } from '../../../engine';
+import { isSetFolderName, knownSource, type PrunedSet, type RetentionRule } from '../../../engine';
+import { formatBytes } from '../../../engine/helpers';
 import type { BackupSets } from '../../services/backups/backupSets';
 import type { PruneParameters, SetKeeper } from '../../services/backups/setKeeper';
 import { pickMany, type Choice } from '../../ui/questions/ask';

@@ -51,7 +51,7 @@ export async function askRule(title: string): Promise<RetentionRule | undefined>
 }
 
 /** Parses a rule such as `last 3, daily 7`. Returns undefined if the text is invalid. */
-export function readRule(text: string): RetentionRule | undefined {
+function readRule(text: string): RetentionRule | undefined {
   const rule: RetentionRule = {};
   for (const part of text.toLowerCase().split(',')) {
     const [, word, count] = /^\s*([a-z]+)\s+([1-9]\d{0,3})\s*$/.exec(part) ?? [];

@@ -4,16 +4,15 @@ import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   CatalogReader,
   findBackups,
-  inParallel,
   inspectSource,
   SetSummaryCache,
-  CoalescingRunner,
   type BackupSource,
   type Catalog,
   type FoundBackup,
   type SetChanges,
   type SourceStream,
 } from '../../../engine';
+import { inParallel, CoalescingRunner } from '../../../engine/helpers';
 import { Disposables } from '../disposables';
 import { FolderWatch } from '../folderWatch';
 import type { OpenedFolders } from './openedFolders';

@@ -1,5 +1,6 @@
 import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
-import { isCancelled, latestOf, CoalescingRunner, type VerifiedBackup } from '../../../engine';
+import { isCancelled, latestOf, type VerifiedBackup } from '../../../engine';
+import { CoalescingRunner } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { Disposables } from '../disposables';

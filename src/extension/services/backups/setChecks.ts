@@ -1,5 +1,6 @@
 import { EventEmitter, type Disposable, type Event } from 'vscode';
-import { changesOfSet, CoalescingRunner, toBackupError, type BackupError, type SetChanges } from '../../../engine';
+import { changesOfSet, toBackupError, type BackupError, type SetChanges } from '../../../engine';
+import { CoalescingRunner } from '../../../engine/helpers';
 import type { FolderWatch } from '../folderWatch';
 import { mayConcern } from '../isWithin';
 

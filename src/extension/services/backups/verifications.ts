@@ -1,4 +1,4 @@
-import { fileStamp, inParallel } from '../../../engine';
+import { fileStamp, inParallel } from '../../../engine/helpers';
 
 /** Maximum number of files checked for changes concurrently. A backup can contain tens of thousands. */
 export const maxConcurrentFileChecks = 16;

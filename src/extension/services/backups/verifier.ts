@@ -3,11 +3,11 @@ import type { CancellationToken } from 'vscode';
 import {
   knownSource,
   verifyBackup,
-  escapeInvisible,
   type VerifiedArchive,
   type VerifyProblem,
   type VerifyResult,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { BackupSets } from './backupSets';
 import type { Runner } from '../runs/runner';

@@ -5,7 +5,6 @@ import {
   configurationFileName,
   differencesOf,
   relatedStreamName,
-  EventLoopYielder,
   type ConfigurationProblem,
   type ConsumerConfig,
   type FieldChange,
@@ -15,6 +14,7 @@ import {
   type SourceConfiguration,
   type StreamConfig,
 } from '../../../engine';
+import { EventLoopYielder } from '../../../engine/helpers';
 
 /** How a live stream or consumer compares with the configuration files of its context. */
 export type DriftState =

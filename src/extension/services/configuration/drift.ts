@@ -3,8 +3,6 @@ import { EventEmitter, workspace, type Disposable, type Event } from 'vscode';
 import {
   configurationFolderOf,
   ConfigurationReader,
-  mapYielding,
-  CoalescingRunner,
   type AccountInfo,
   type ConsumerInfo,
   type FolderContent,
@@ -12,6 +10,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
+import { mapYielding, CoalescingRunner } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import type { BackupSets } from '../backups/backupSets';

@@ -3,12 +3,12 @@ import {
   contextPrograms,
   messageOf,
   resolveContext,
-  stringifyJson,
   type ConnectionSettings,
   type ContextEntry,
   type ContextFile,
   type ContextStore,
 } from '../../../engine';
+import { stringifyJson } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { completeStep } from '../../ui/walkthrough';

@@ -1,5 +1,6 @@
 import type { Disposable, SecretStorage } from 'vscode';
-import { BackupError, parseJson, type ContextFile, rememberSecrets } from '../../../engine';
+import { BackupError, type ContextFile } from '../../../engine';
+import { parseJson, rememberSecrets } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 
 /** Context fields that can be stored in VS Code's secret storage instead of the context file. */

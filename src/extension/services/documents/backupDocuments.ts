@@ -7,10 +7,10 @@ import {
   messageOf,
   newestServer,
   readConfigurations,
-  escapeInvisible,
   type ConfigurationSource,
   type SourceConfiguration,
 } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { readBackupUri, type BackupConfiguration } from './uris';
 

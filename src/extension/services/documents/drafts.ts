@@ -9,7 +9,8 @@ import {
   type Event,
   type TextDocument,
 } from 'vscode';
-import { parseJson, stringifyJson, type JsonObject } from '../../../engine';
+import type { JsonObject } from '../../../engine';
+import { parseJson, stringifyJson } from '../../../engine/helpers';
 import { commandId, contextKeys, uriSchemes } from '../../ids';
 import { Disposables } from '../disposables';
 import { DraftFiles } from './draftFiles';

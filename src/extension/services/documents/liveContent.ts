@@ -1,4 +1,5 @@
-import { isBackupError, escapeInvisible, type JetStreamApi, type NamedConfiguration } from '../../../engine';
+import { isBackupError, type JetStreamApi, type NamedConfiguration } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { consumerInformation, streamInformation } from '../../ui/informationText';
 import { t } from '../../ui/l10n';
 import type { LiveConfiguration } from './uris';

@@ -3,15 +3,14 @@ import { Disposable, EventEmitter, RelativePattern, window, workspace, type Even
 import { posix } from 'node:path';
 import {
   formatToMatch,
-  inParallel,
   isBackupError,
   messageOf,
-  parseJson,
   readServerDefaults,
   type ConsumerConfig,
   type ServerDefaults,
   type StreamConfig,
 } from '../../../engine';
+import { inParallel, parseJson } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 import type { ConnectionChange, Connections } from '../contexts/connections';

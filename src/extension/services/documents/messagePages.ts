@@ -10,13 +10,8 @@ import {
   type Disposable,
   type Event,
 } from 'vscode';
-import {
-  BackupError,
-  escapeInvisible,
-  type BackedUpStream,
-  type MessagePage,
-  type MessageQuery,
-} from '../../../engine';
+import { BackupError, type BackedUpStream, type MessagePage, type MessageQuery } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { createPrivateFolder, replaceFile } from '../../../engine';
+import { createPrivateFolder, replaceFile } from '../../../engine/helpers';
 
 /**
  * Text that persists after the window closes. VS Code writes an extension's state after a delay, so reloading a browser

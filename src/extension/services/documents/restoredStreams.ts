@@ -1,4 +1,5 @@
-import { compareNames, inParallel, toBackupError, type StreamRestoreResult } from '../../../engine';
+import { compareNames, toBackupError, type StreamRestoreResult } from '../../../engine';
+import { inParallel } from '../../../engine/helpers';
 import type { LiveStream } from '../../ui/informationText';
 import { isServerUnreachable } from '../contexts/isServerUnreachable';
 

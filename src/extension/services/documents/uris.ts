@@ -1,6 +1,7 @@
 import { posix } from 'node:path';
 import { Uri } from 'vscode';
-import { configurationFileName, parseJson } from '../../../engine';
+import { configurationFileName } from '../../../engine';
+import { parseJson } from '../../../engine/helpers';
 import { uriSchemes } from '../../ids';
 import { t } from '../../ui/l10n';
 

@@ -1,5 +1,6 @@
 import type { CancellationToken, Disposable } from 'vscode';
-import { BackupError, onAbort, type RunEvent } from '../../../engine';
+import { BackupError, type RunEvent } from '../../../engine';
+import { onAbort } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';
 import { setRunning, withRunProgress } from '../../ui/progress';

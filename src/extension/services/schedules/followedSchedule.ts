@@ -1,7 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Disposable } from 'vscode';
 import {
-  CoalescingRunner,
   pruneSets,
   reportError,
   ScheduledBackup,
@@ -13,6 +12,7 @@ import {
   type RunReport,
   type ScheduledReport,
 } from '../../../engine';
+import { CoalescingRunner } from '../../../engine/helpers';
 import { countOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import type { Log } from '../../ui/log';

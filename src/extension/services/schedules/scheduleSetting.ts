@@ -1,6 +1,7 @@
 import { isAbsolute } from 'node:path';
 import { ConfigurationTarget, workspace } from 'vscode';
-import { canHaveTimeOfDay, isObject, isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
+import { canHaveTimeOfDay, isTimeOfDay, type BackupSchedule, type RetentionRule } from '../../../engine';
+import { isObject } from '../../../engine/helpers';
 
 /**
  * Key of the schedules setting. It has `machine` scope, so a workspace cannot set it and it is not synced to machines

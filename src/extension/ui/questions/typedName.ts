@@ -1,4 +1,4 @@
-import { escapeInvisible } from '../../../engine';
+import { escapeInvisible } from '../../../engine/helpers';
 import type { TextStep } from './ask';
 import { t } from '../l10n';
 

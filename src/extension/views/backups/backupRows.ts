@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import type { MarkdownString, TreeItem } from 'vscode';
-import { formatBytes, groupDigits, type BackupError } from '../../../engine';
+import type { BackupError } from '../../../engine';
+import { formatBytes, groupDigits } from '../../../engine/helpers';
 import type { BackupFolder, BackupSets, ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeTime, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';

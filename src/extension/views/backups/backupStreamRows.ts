@@ -3,8 +3,6 @@ import { Uri, type MarkdownString, type TreeItem } from 'vscode';
 import {
   BackupError,
   filesOfStream,
-  formatBytes,
-  mapYielding,
   isPartial,
   readListedStreams,
   type BackupSource,
@@ -14,6 +12,7 @@ import {
   type SourceStream,
   type StreamFile,
 } from '../../../engine';
+import { formatBytes, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import type { BackupSets } from '../../services/backups/backupSets';
 import { placeOf } from '../../services/backups/conditions';

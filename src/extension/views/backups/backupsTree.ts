@@ -1,5 +1,5 @@
 import type { TreeItem } from 'vscode';
-import { groupDigits } from '../../../engine';
+import { groupDigits } from '../../../engine/helpers';
 import { t } from '../../ui/l10n';
 import { InfoRow } from '../noteRows';
 import type { Row } from '../row';

@@ -1,12 +1,6 @@
 import { basename } from 'node:path';
-import {
-  formatBytes,
-  groupDigits,
-  mapYielding,
-  isSetFolderName,
-  type SetSummary,
-  type SourceStream,
-} from '../../../engine';
+import { isSetFolderName, type SetSummary, type SourceStream } from '../../../engine';
+import { formatBytes, groupDigits, mapYielding } from '../../../engine/helpers';
 import type { ListedBackup } from '../../services/backups/backupSets';
 import { countOf, describeAge, describeTime, phrase, streamsOf } from '../../ui/format';
 import { t } from '../../ui/l10n';
@@ -56,10 +50,7 @@ export async function agesOf(listed: readonly ListedBackup[]): Promise<ReadonlyM
  * Returns the message and byte counts of a stream backup from the manifest, or else from the state that the server
  * reported.
  */
-export function streamCountsOf({
-  manifestEntry,
-  state,
-}: SourceStream): { messages: number; bytes: number } | undefined {
+function streamCountsOf({ manifestEntry, state }: SourceStream): { messages: number; bytes: number } | undefined {
   if (manifestEntry !== undefined) return manifestEntry;
   const [messages, bytes] = [state?.['messages'], state?.['bytes']];
   return typeof messages === 'number' && typeof bytes === 'number' ? { messages, bytes } : undefined;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { commands, type Disposable } from 'vscode';
-import { CoalescingRunner } from '../../../engine';
+import { CoalescingRunner } from '../../../engine/helpers';
 import { contextKeys } from '../../ids';
 import type { BackupSets, ListedBackup } from '../../services/backups/backupSets';
 

@@ -1,6 +1,5 @@
 import {
   compareNames,
-  mapYielding,
   toBackupError,
   type BackupError,
   type FirstStreamPage,
@@ -8,6 +7,7 @@ import {
   type StreamInfo,
   type StreamListing,
 } from '../../../engine';
+import { mapYielding } from '../../../engine/helpers';
 import type { ListedStreams } from '../../services/backups/lastBackups';
 import { AccountReader, type AccountReading } from '../../services/contexts/accountReader';
 import { countOf } from '../../ui/format';

@@ -1,5 +1,6 @@
 import { FileDecoration, ThemeColor, Uri, window, type Disposable } from 'vscode';
-import { redact, type ReplicaProblemKind } from '../../../engine';
+import type { ReplicaProblemKind } from '../../../engine';
+import { redact } from '../../../engine/helpers';
 import type { DriftMarkKind } from './driftMarks';
 
 const scheme = 'jetstream-row';

@@ -1,6 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { Range, ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, Uri, type MarkdownString } from 'vscode';
-import { groupDigits, type ConfigurationProblem, type SourceConfiguration } from '../../../engine';
+import type { ConfigurationProblem, SourceConfiguration } from '../../../engine';
+import { groupDigits } from '../../../engine/helpers';
 import { commandId } from '../../ids';
 import type { DriftName, DriftReport, DriftState } from '../../services/configuration/contextDrift';
 import { nameOfKey } from '../../services/configuration/contextDrift';

@@ -1,11 +1,6 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
-import {
-  groupDigits,
-  findGroupReplicaProblem,
-  type ClusterInfo,
-  type ReplicaInfo,
-  type ReplicaProblem,
-} from '../../../engine';
+import { findGroupReplicaProblem, type ClusterInfo, type ReplicaInfo, type ReplicaProblem } from '../../../engine';
+import { groupDigits } from '../../../engine/helpers';
 import { countOf, phrase } from '../../ui/format';
 import { t } from '../../ui/l10n';
 import { Row } from '../row';

@@ -1,13 +1,6 @@
 import type { MarkdownString } from 'vscode';
-import {
-  formatBytes,
-  groupDigits,
-  type AccountInfo,
-  type ConsumerInfo,
-  type ReplicaInfo,
-  type StreamInfo,
-  type VerifiedBackup,
-} from '../../../engine';
+import type { AccountInfo, ConsumerInfo, ReplicaInfo, StreamInfo, VerifiedBackup } from '../../../engine';
+import { formatBytes, groupDigits } from '../../../engine/helpers';
 import { bytesOfLimit, describeConsumer } from '../../ui/describeAccount';
 import { countOf, describeAge, describeTime } from '../../ui/format';
 import { t } from '../../ui/l10n';

@@ -1,6 +1,5 @@
 import { ThemeColor, ThemeIcon, TreeItem, TreeItemCollapsibleState, type MarkdownString } from 'vscode';
 import {
-  groupDigits,
   latestOf,
   type RecoveryCondition,
   type RecoveryConditions,
@@ -9,6 +8,7 @@ import {
   type RecoveryServer,
   type StreamRecovery,
 } from '../../../engine';
+import { groupDigits } from '../../../engine/helpers';
 import type { ShownRecovery } from '../../services/recovery/recoveries';
 import { backupAge } from '../../ui/backupAge';
 import { countOf, joinWithAnd, phrase, withLocalTimes } from '../../ui/format';

@@ -1,0 +1,25 @@
+/** General-purpose helpers that the front ends share with the engine. None of them is an operation. */
+export { fileStamp } from './disk/fileStamp';
+export { createPrivateFolder } from './disk/privateFile';
+export { replaceFile } from './disk/replaceFile';
+export { redact, redactName, rememberSecrets } from './redact';
+export { onAbort } from './util/abort';
+export { CoalescingRunner } from './util/coalescingRunner';
+export { countOf } from './util/countOf';
+export { escapeInvisible } from './util/escapeInvisible';
+export { mapYielding, EventLoopYielder } from './util/eventLoopYielder';
+export { checkStreamNames } from './util/existingName';
+export { formatBytes } from './util/formatBytes';
+export { formatDuration } from './util/formatDuration';
+export { groupBy } from './util/groupBy';
+export { groupDigits } from './util/groupDigits';
+export { inParallel } from './util/inParallel';
+export { isInside } from './util/isInside';
+export { isObject } from './util/isObject';
+export { joinNames } from './util/joinNames';
+export { JsoncSyntaxError, parseJsonc } from './util/json/jsonc';
+export { parseJson, stringifyJson } from './util/json/losslessJson';
+export { redactedJson } from './util/json/redactedJson';
+export { RepeatedNameError } from './util/json/repeatedName';
+export { isServerTime } from './util/serverTime';
+export { isSubjectFilter } from './util/subjectFilter';
