@@ -143,7 +143,7 @@ eachServerTiered('the catalog of real backups', (server, version) => {
     assert.match((await backUp()).resets?.[0]?.reason ?? '', /none of the 20 messages/);
   });
 
-  for (const how of ['a verification', 'the plan of a restore']) {
+  for (const how of ['a verification', 'a restore plan']) {
     it(`remembers damage that ${how} found`, async () => {
       await create(500);
       const [intact, damaged] = [await backUp(), await backUp()];

@@ -70,7 +70,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         const store = { source, storeDirectory: temp('first') };
         await assert.rejects(
           intoStore(store),
-          matchesError('fileAccess', /is in use: nats-server \(process \d+\) has files/),
+          matchesError('fileAccess', /is in use by nats-server \(process \d+\)\. Stop every process that has files/),
         );
       });
     });
@@ -92,7 +92,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       assert.equal(statSync(join(folder, 'ORDERS', 'obs', 'NEW')).mode & 0o777, 0o700);
       await assertLoaded(temp('store'));
       const again = await intoStore({ source, storeDirectory: temp('store'), streams: ['ORDERS'] });
-      assert.match(again.streams[0]?.error?.message ?? '', /ORDERS is there already and is not replaced/);
+      assert.match(again.streams[0]?.error?.message ?? '', /ORDERS already exists and was not replaced/);
       assert.deepEqual(readdirSync(folder).sort(), streams);
     });
 
@@ -116,7 +116,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       );
       assert.equal(verified.result.archives.length, streams.length);
       const second = (await finishRun(exportTgz({ ...request, streams: ['ORDERS'] }, never))).result;
-      assert.match(second.streams[0]?.error?.message ?? '', /stream_ORDERS\.tgz is there already/);
+      assert.match(second.streams[0]?.error?.message ?? '', /stream_ORDERS\.tgz already exists/);
     });
 
     it('receives a clustered stream and its consumers with a single replica', async () => {
@@ -128,7 +128,7 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
       const {
         streams: [placed],
       } = await intoStore({ source: r3, storeDirectory: temp('alone') });
-      assert.match(placed?.warnings.join() ?? '', /had 3 replicas and has one now/);
+      assert.match(placed?.warnings.join() ?? '', /had 3 replicas and now has one/);
       await withNatsServer({ version, storeDirectory: temp('alone') }, async ({ url }) => {
         const { messages, consumers: held } = await readStream(url, 'R3');
         assert.deepEqual([messages.length, held.map(({ name }) => name)], [2, ['C']]);
@@ -140,14 +140,14 @@ for (const version of natsServerVersions.filter((each) => !hasArchiveV2(each))) 
         'server_name: a\ncluster { name: c, listen: "127.0.0.1:-1", routes: ["nats-route://127.0.0.1:1"] }';
       await withNatsServer({ version, storeDirectory: temp('cluster'), config }, () => Promise.resolve());
       const clustered = { source, storeDirectory: temp('cluster') };
-      await assert.rejects(intoStore(clustered), matchesError('notSupported', /is of a server in a cluster/));
+      await assert.rejects(intoStore(clustered), matchesError('notSupported', /data directory of a clustered server/));
       const other = { source, storeDirectory: temp('first'), account: 'APP' };
       await assert.rejects(
         intoStore(other),
-        matchesError('invalidOption', /holds streams of \$G, and none of account APP/),
+        matchesError('invalidOption', /contains streams of \$G, but none of account APP/),
       );
       const none = { source, storeDirectory: temp('sets') };
-      await assert.rejects(intoStore(none), matchesError('invalidOption', /is no data directory of a nats-server/));
+      await assert.rejects(intoStore(none), matchesError('invalidOption', /is not a nats-server data directory/));
       assert.equal(existsSync(temp('cluster', 'jetstream', '$G', 'streams', 'ORDERS')), false);
     });
   });

@@ -40,7 +40,7 @@ describe('peer removal in a five-server cluster @full', () => {
 
     const report = await awaitStatuses('FIVE noFreeServer, THREE waitsForPeerRemoval');
     const streams = planStreamRemoval(report, { streams: ['FIVE', 'THREE'], peer: lost });
-    assert.match(streams[0]?.error?.message ?? '', /no other server can take its place/);
+    assert.match(streams[0]?.error?.message ?? '', /no other server can replace it/);
     const healed = (await finishRun(removePeer({ settings, peer: lost, streams: streams.slice(1) }, never))).result;
     assert.deepEqual(healed.streams, [{ name: 'THREE', outcome: 'current', replicas: 3, current: 3 }]);
 

@@ -39,8 +39,11 @@ for (const version of natsServerVersions) {
       if (serverRules(version).supportsPreferredLeader) {
         assert.deepEqual(await chosen, { from: before, to: preferred });
       } else {
-        await assert.rejects(chosen, /elects the next leader itself/);
-        await assert.rejects(stepDown({ settings: systemSettings, preferred }, never), /elects the next leader itself/);
+        await assert.rejects(chosen, /next leader requires nats-server 2\.11/);
+        await assert.rejects(
+          stepDown({ settings: systemSettings, preferred }, never),
+          /next leader requires nats-server 2\.11/,
+        );
       }
       for (const group of [
         { settings, stream: 'LED', consumer: 'READER' },
@@ -50,7 +53,7 @@ for (const version of natsServerVersions) {
         assert.match(from, /^n[123]$/);
         assert.match(to ?? '', /^n[123]$/);
       }
-      await assert.rejects(stepDown({ settings }, never), /not of the system account/);
+      await assert.rejects(stepDown({ settings }, never), /not a system account context/);
       await withClient(cluster.cluster.url, (_, jsm) => jsm.streams.delete('LED'));
     });
 
@@ -62,24 +65,24 @@ for (const version of natsServerVersions) {
       await cluster.createStream('THREE', ['n1', 'n2', 'n3']);
       const healthy = await cluster.assess();
       const [refused] = planStreamRemoval(healthy, { streams: ['PAIR'], peer: 'n3' });
-      assert.match(refused?.error?.message ?? '', /n3 is not taken out of stream PAIR: it answers/);
+      assert.match(refused?.error?.message ?? '', /Cannot remove n3 from stream PAIR: the peer is online/);
       // Simulates a plan that was created while the server was down, if the server restarts before the user confirms.
       const stale = { settings: cluster.settings, peer: 'n3', streams: [{ name: 'PAIR', cautions: [] }] };
       const [kept] = (await finishRun(removePeer(stale, never))).result.streams;
-      assert.match(kept?.error?.message ?? '', /^n3 answers again, and was left in stream PAIR/);
+      assert.match(kept?.error?.message ?? '', /^n3 is back online and was not removed from stream PAIR/);
 
       cluster.server('n3').signal('SIGKILL');
       const report = await eventually(async () => {
-        const seen = await cluster.assess();
-        assert.equal(seen.servers.find(({ name }) => name === 'n3')?.online, false);
-        assert.ok(seen.quorumOfMeta?.held);
-        return seen;
+        const assessed = await cluster.assess();
+        assert.equal(assessed.servers.find(({ name }) => name === 'n3')?.online, false);
+        assert.ok(assessed.quorumOfMeta?.held);
+        return assessed;
       });
       const streams = planStreamRemoval(report, { streams: ['ONE', 'PAIR', 'THREE'], peer: 'n3' });
       const remove = async () =>
         (await finishRun(removePeer({ settings: cluster.settings, peer: 'n3', streams }, never))).result;
       let result = await remove();
-      const [, stalled] = /If it stays so, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
+      const [, stalled] = /If this persists, restart (n\d)/.exec(result.streams[1]?.why ?? '') ?? [];
       if (stalled !== undefined) {
         // nats-server 2.9.10 occasionally stalls here. Follow the advice in the result, which must resolve it.
         await cluster.server(stalled).end();
@@ -91,7 +94,7 @@ for (const version of natsServerVersions) {
         ['ONE failed 0', 'PAIR current 2', 'THREE failed 0'],
         JSON.stringify(result, undefined, 1),
       );
-      assert.match(result.streams[2]?.error?.message ?? '', /no other server can take its place/);
+      assert.match(result.streams[2]?.error?.message ?? '', /no other server can replace it/);
       assert.equal(await cluster.messagesOf('PAIR'), placedMessages);
 
       const plan = await cluster.planRemoval('n3');

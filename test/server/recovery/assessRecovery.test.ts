@@ -130,7 +130,7 @@ for (const version of natsServerVersions.slice(1)) {
           THREE: 'waitsForPeerRemoval -',
         });
         assert.equal(report.quorumOfMeta?.held, false);
-        assert.match(report.notKnown.join(), /nobody lists the streams/);
+        assert.match(report.notKnown.join(), /Streams cannot be listed because the meta group has no leader/);
         assert.equal(find(report, 'THREE').conditions.quorum.state, 'notMet');
 
         rmSync(server('n3').storeDirectory, { recursive: true });
@@ -142,7 +142,7 @@ for (const version of natsServerVersions.slice(1)) {
           assert.deepEqual(held, [messages, messages, messages]);
         });
         assert.equal(find(back, 'OTHER').holds?.messages, messages);
-        assert.equal(find(back, 'LEFT').created, created, 'nothing else tells');
+        assert.equal(find(back, 'LEFT').created, created, 'the creation time does not reveal the loss');
         await client(async (_, jsm) => {
           for (const name of ['LEFT', 'OTHER', 'THREE']) await jsm.streams.delete(name);
         });
@@ -186,7 +186,7 @@ for (const version of natsServerVersions.slice(1)) {
       });
       const healed = await waitForStatuses({ ...lost, PAIR: unsaved });
       assert.equal(find(healed, 'PAIR').holds?.messages, messages);
-      assert.equal(find(healed, 'COPY').holds?.messages, messages, 'what it would be copied from');
+      assert.equal(find(healed, 'COPY').holds?.messages, messages, 'the mirror still has every message');
 
       await client((_, jsm) => jsm.streams.delete('SAVED'));
       const source = find(report, 'SAVED').lastVerifiedBackup?.directory ?? '';
@@ -210,7 +210,7 @@ for (const version of natsServerVersions.slice(1)) {
       const { removedServersReturn } = serverRules(version);
       const back = await waitForStatuses({ ...afterwards, THREE: removedServersReturn ? unsaved : 'noFreeServer -' });
       assert.ok(back.servers.every(({ online }) => online));
-      assert.equal(find(back, 'LEFT').holds?.messages, 0, 'what it had is not taken back');
+      assert.equal(find(back, 'LEFT').holds?.messages, 0, 'the data on the old disk is not reused');
     });
   });
 }

@@ -80,7 +80,10 @@ eachCluster('leftovers of a failed restore', (cluster, version) => {
     );
 
     const used = streams.find(({ name }) => name === 'USED');
-    assert.match(used?.why ?? '', /^n\d is there, and takes no part in it\. If that lasts, .* start it anew/);
+    assert.match(
+      used?.why ?? '',
+      /^n\d is online but not replicating the stream\. If this persists, .* restart that server/,
+    );
 
     const all = ['GOING', 'KNOWN', 'NEW1', 'NEW3', 'ONE', 'SOURCE', 'THREE', 'USED'];
     const cleaned = await finishRun(cleanUpRestore({ ...request, streams: all, confirmed: all }, never));

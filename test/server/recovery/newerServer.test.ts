@@ -31,8 +31,8 @@ for (const version of natsServerVersions.slice(1)) {
           ],
         );
         assert.match(result.streams[0]?.why ?? '', /required API level: 99/);
-        const looked = inspectMirror({ settings: request.settings, stream: 'KNOWN' }, new AbortController().signal);
-        assert.equal((await finishRun(looked)).result.originIs, 'there');
+        const inspection = inspectMirror({ settings: request.settings, stream: 'KNOWN' }, new AbortController().signal);
+        assert.equal((await finishRun(inspection)).result.originIs, 'there');
       } finally {
         await again.stop();
       }

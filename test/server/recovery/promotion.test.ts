@@ -19,7 +19,7 @@ const never = new AbortController().signal;
 const messages = 20;
 const worker = { durable_name: 'WORKER', ack_policy: AckPolicy.Explicit };
 
-const look = async (url: string, stream: string): Promise<SeenMirror> =>
+const inspect = async (url: string, stream: string): Promise<SeenMirror> =>
   (await finishRun(inspectMirror({ settings: plainSettings(url), stream }, never))).result;
 const read = async (url: string, stream: string) => (await readStream(url, stream)).messages;
 const publish = (url: string, count: number) =>
@@ -36,7 +36,7 @@ const listingsOf = (url: string) =>
     let count = 0;
     nc.subscribe('$JS.API.STREAM.LIST', { callback: () => (count += 1) });
     await nc.flush();
-    await look(url, 'MIRROR');
+    await inspect(url, 'MIRROR');
     await nc.flush();
     return count;
   });
@@ -88,15 +88,15 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       const before = await read(url, 'ORDERS');
       third?.signal('SIGKILL');
       // Retry, because the killed server may have been the meta leader.
-      const seen = await eventually(async () => {
-        const mirror = await look(url, 'MIRROR');
+      const inspected = await eventually(async () => {
+        const mirror = await inspect(url, 'MIRROR');
         assert.equal(mirror.originIs, 'lost');
         return mirror;
       });
-      assert.deepEqual([seen.subjects, seen.lag, seen.lastSeq], [['orders.>'], 0, String(messages)]);
-      assert.equal(await listingsOf(url), 1, 'a server waits seconds for what is lost, each time');
+      assert.deepEqual([inspected.subjects, inspected.lag, inspected.lastSeq], [['orders.>'], 0, String(messages)]);
+      assert.equal(await listingsOf(url), 1, 'each listing waits seconds for the lost stream');
 
-      await runSteps(promotionSteps(seen, as), { ...places, files });
+      await runSteps(promotionSteps(inspected, as), { ...places, files });
       if (as === 'ORDERS') {
         const { num_pending: pending } = await withClient(url, (_, jsm) => jsm.consumers.info(as, 'WORKER'));
         assert.equal(pending, messages);
@@ -107,7 +107,7 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       assert.equal(grown.length, messages + 2);
       // The origin's old data stays deleted even if its server comes back.
       if (as === 'MIRROR') started.push(await third?.restart());
-      await runSteps(failBackSteps(seen, as), places);
+      await runSteps(failBackSteps(inspected, as), places);
       assert.deepEqual(await read(url, 'ORDERS'), grown);
       await publish(url, 1);
       for (const mirror of ['MIRROR', 'OTHER']) await hasAll(mirror, 'ORDERS');
@@ -137,13 +137,13 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
       const hasAll = () =>
         eventually(async () => assert.deepEqual(await read(away.url, 'ORDERS'), await read(home.url, 'ORDERS')));
       await hasAll();
-      assert.equal((await look(away.url, 'ORDERS')).hearsOrigin, true);
+      assert.equal((await inspect(away.url, 'ORDERS')).hearsOrigin, true);
       home.signal('SIGKILL');
-      await eventually(async () => assert.equal((await look(away.url, 'ORDERS')).hearsOrigin, false));
+      await eventually(async () => assert.equal((await inspect(away.url, 'ORDERS')).hearsOrigin, false));
 
-      const seen = await look(away.url, 'ORDERS');
+      const inspected = await inspect(away.url, 'ORDERS');
       const places = { here: plainSettings(away.url), folder: temp(`domains-${version}`) };
-      await runSteps(promotionSteps(seen, 'ORDERS'), places);
+      await runSteps(promotionSteps(inspected, 'ORDERS'), places);
       await publish(away.url, 2);
       const grown = await read(away.url, 'ORDERS');
       assert.deepEqual(grown.slice(0, messages), before);
@@ -151,11 +151,11 @@ describe("promotion of a mirror whose origin's servers are lost", () => {
 
       const back = await home.restart();
       started.push(back);
-      await runSteps(failBackSteps(seen, 'ORDERS'), { ...places, home: plainSettings(back.url) });
+      await runSteps(failBackSteps(inspected, 'ORDERS'), { ...places, home: plainSettings(back.url) });
       assert.deepEqual(await read(back.url, 'ORDERS'), grown);
       await publish(back.url, 1);
       await hasAll();
-      assert.equal((await look(away.url, 'ORDERS')).hearsOrigin, true);
+      assert.equal((await inspect(away.url, 'ORDERS')).hearsOrigin, true);
     } finally {
       for (const server of started.reverse()) await server.stop();
     }
@@ -176,9 +176,9 @@ eachServerTiered('promotion of the mirror of a deleted KV bucket', (server, vers
       await eventually(async () => assert.equal((await jsm.streams.info('STANDBY')).state.messages, all));
       await jsm.streams.delete('KV_settings');
     });
-    const seen = await look(url, 'STANDBY');
-    assert.deepEqual([seen.originIs, seen.subjects], ['gone', ['$KV.settings.>']]);
-    await runSteps(promotionSteps(seen, 'KV_settings'), { here: plainSettings(url), folder: temp('sets') });
+    const inspected = await inspect(url, 'STANDBY');
+    assert.deepEqual([inspected.originIs, inspected.subjects], ['gone', ['$KV.settings.>']]);
+    await runSteps(promotionSteps(inspected, 'KV_settings'), { here: plainSettings(url), folder: temp('sets') });
     await withClient(url, async (nc) => {
       const bucket = await nc.jetstream().views.kv('settings');
       assert.equal((await bucket.get('colour'))?.string(), 'colour 5');

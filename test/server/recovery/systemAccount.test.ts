@@ -36,7 +36,11 @@ eachServerTiered(
       assert.deepEqual(report.notKnown, []);
       assert.equal(report.servers[0]?.version, server().version);
       assert.equal(report.streams[0]?.peers[0]?.holds?.messages, 0);
-      const reasons = { app: /"app" is not of the system account/, mute: /no permission/, wrong: /"wrong".*refuse/ };
+      const reasons = {
+        app: /"app" is not a system account context/,
+        mute: /no permission/,
+        wrong: /"wrong".*rejected/,
+      };
       for (const [user, reason] of Object.entries(reasons)) {
         const { notKnown, streams } = await assess(user);
         assert.match(notKnown.join(), reason);

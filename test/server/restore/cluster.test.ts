@@ -28,9 +28,9 @@ eachCluster('backup and restore', (cluster, version) => {
   const settings = () => plainSettings(cluster().url);
   const backUp = async (stream: string) => {
     const request = backupRequest(settings(), folder('backups'), { streams: [stream] });
-    const { result, messages: told } = await runBackup(request);
+    const { result, messages: log } = await runBackup(request);
     assert.equal(result.streams[0]?.outcome, 'backedUp', result.streams[0]?.error?.message);
-    return { backedUp: result.streams[0], set: result.directory ?? '', told: told.join('\n') };
+    return { backedUp: result.streams[0], set: result.directory ?? '', log: log.join('\n') };
   };
 
   // Each test uses its own stream name: if a stream is deleted soon after a restore, its consumers can reappear when
@@ -77,7 +77,7 @@ eachCluster('backup and restore', (cluster, version) => {
       for (const { name } of after.consumers) {
         const consumer = await nc.jetstream().consumers.get('SHARED', name);
         assert.equal((await consumer.info(true)).config.num_replicas, 1);
-        assert.equal((await consumer.next())?.seq, 11, `${name} goes on after what was acknowledged`);
+        assert.equal((await consumer.next())?.seq, 11, `${name} resumes after its ack floor`);
       }
     });
   });
@@ -100,10 +100,10 @@ eachCluster('backup and restore', (cluster, version) => {
       before.consumers.map(({ name }) => name),
       names,
     );
-    const { backedUp, set, told } = await backUp('WIDE');
-    assert.deepEqual(backedUp.missingConsumers, [], 'all live where the stream lives');
-    const behind = /consumer DURABLE-07 at sequence 20, but 30 was delivered .* delivered again/;
-    assert.equal(behind.test(told), hasArchiveV2(version), told);
+    const { backedUp, set, log } = await backUp('WIDE');
+    assert.deepEqual(backedUp.missingConsumers, [], 'all consumers are on the stream's server');
+    const behind = /consumer DURABLE-07 at sequence 20, but sequence 30 was delivered .* redelivered/;
+    assert.equal(behind.test(log), hasArchiveV2(version), log);
 
     await client((_, jsm) => jsm.streams.delete('WIDE'));
     const { result } = await runRestore(restoreRequest(settings(), set, { overrides: { replicas: 3 } }));
@@ -166,8 +166,8 @@ eachCluster('backup and restore', (cluster, version) => {
     await client((_, jsm) => jsm.streams.delete('PLACED'));
     const nowhere = restoreRequest(settings(), set, { overrides: { tags: ['nowhere'] } });
     const { plan, result } = await runRestore(nowhere);
-    assert.match(result.streams[0]?.error?.message ?? 'the cluster takes it', /10005/);
-    assert.match(plan.streams[0]?.warnings.join() ?? '', /has a server with tags nowhere.*10005/);
+    assert.match(result.streams[0]?.error?.message ?? 'the cluster accepted the stream', /10005/);
+    assert.match(plan.streams[0]?.warnings.join() ?? '', /there is a server with tags nowhere.*10005/);
     const anywhere = await runRestore(restoreRequest(settings(), set));
     // Ignore the warning about message IDs, which 2.15.2 discards during a restore.
     assert.deepEqual(

@@ -59,7 +59,7 @@ eachServer(
       assert.equal(stream.compared, 'notCompared');
       assert.match(stream.notComparedBecause ?? '', /no permission for publish on "\$JS\.API\.CONSUMER\.LIST\.BIG"/);
       assert.equal(stream.actual?.messages, count);
-      assert.doesNotMatch(messages.join('\n'), /delete/);
+      assert.doesNotMatch(messages.join('\n'), /delete/i);
       await assertComplete();
     });
 
@@ -72,7 +72,7 @@ eachServer(
         if (event.kind === 'progress' && event.progress.phase === 'recover') cancel.abort();
         if (event.kind === 'finished') ({ result } = event);
       }
-      assert.ok(cancel.signal.aborted, 'it was cancelled');
+      assert.ok(cancel.signal.aborted, 'the restore was canceled');
       const [stream] = result?.streams ?? [];
       // Whether the server confirms the restore before the run has to end depends on timing.
       if (stream?.outcome === 'restored') assert.equal(stream.leftBehind, 'nothing');

@@ -88,7 +88,7 @@ describe('consumers that were saved after the messages', () => {
         assert.deepEqual([stream?.outcome, stream?.compared, stream?.differences], ['restored', 'equal', []]);
         await withClient(url, async (nc, jsm) => {
           const { num_ack_pending: waiting } = await jsm.consumers.info('BUSY', 'SLOW');
-          assert.equal(waiting, 1, 'message 5 alone waits for its answer');
+          assert.equal(waiting, 1, 'only message 5 awaits an acknowledgment');
           await publish(nc, 5);
           for (const name of ['QUICK', 'SLOW'])
             assert.deepEqual(await fetchMessages(nc, name, 5), [21, 22, 23, 24, 25]);

@@ -62,7 +62,7 @@ eachServerTiered('a restore that the server reported as successful', (server, ve
       const [stream] = result.streams;
       assert.equal(stream?.outcome, 'restored', stream?.error?.message);
       assert.deepEqual([stream.compared, stream.differences], ['equal', []]);
-      assert.doesNotMatch(messages.join('\n'), /delete/);
+      assert.doesNotMatch(messages.join('\n'), /delete/i);
     });
   });
 

@@ -25,7 +25,7 @@ describe('many small streams over a slow network @full', () => {
         await nc.flush();
       }).finally(() => relay.cut());
       assert.ok(waiting.length >= count);
-      assert.ok(Math.max(...waiting) < 3_000_000, `${Math.max(...waiting)} bytes were asked for and not there`);
+      assert.ok(Math.max(...waiting) < 3_000_000, `${Math.max(...waiting)} bytes were requested but not yet received`);
     });
   });
 

@@ -41,8 +41,8 @@ describe('a restore with a brief connection loss @full', () => {
       const [stream] = (await finishRun(uploadStreams(request, plan, never))).result.streams;
       assert.equal(stream?.error?.code, 'connectionLost', stream?.error?.message);
       // The server is polled twice per second for up to one minute.
-      assert.ok(infoRequests.getReceived() > 10, 'it was asked until it had given up');
-      assert.ok(infoRequests.getReceived() < 40, `it was asked ${infoRequests.getReceived()} times`);
+      assert.ok(infoRequests.getReceived() > 10, 'the server was polled until it aborted the restore');
+      assert.ok(infoRequests.getReceived() < 40, `the server was polled ${infoRequests.getReceived()} times`);
     });
   });
 

@@ -79,9 +79,9 @@ eachCluster('a restore that fails', (cluster, version) => {
   /** Cancels the restore while its request is in flight, before the server has accepted it. */
   async function cancelImmediately(cleanUp: string[]): Promise<RestoreResult> {
     const cancel = new AbortController();
-    const wanted = request({ cleanUp });
-    const plan = (await finishRun(planRestore(wanted, cancel.signal))).result;
-    for await (const event of uploadStreams(wanted, plan, cancel.signal)) {
+    const options = request({ cleanUp });
+    const plan = (await finishRun(planRestore(options, cancel.signal))).result;
+    for await (const event of uploadStreams(options, plan, cancel.signal)) {
       if (event.kind === 'progress') cancel.abort();
       if (event.kind === 'finished') return event.result;
     }

@@ -90,7 +90,7 @@ eachServerTiered(
       const cancel = new AbortController();
       void relay.passed(someBytes).then(() => cancel.abort());
       const { result } = await runRestore(request(), cancel.signal);
-      assertFailed(result.streams[0], 'cancelled', /cancelled/);
+      assertFailed(result.streams[0], 'cancelled', /canceled/);
       // The leftover is unknown if the server is too busy to reply within the cancellation grace period.
       assert.ok([expectedLeftover, 'unknown'].includes(result.streams[0]?.leftBehind ?? ''));
       assert.deepEqual(await names(), expectedLeftover === 'partial' ? ['BIG'] : []);
@@ -100,11 +100,11 @@ eachServerTiered(
       const cancel = new AbortController();
       void relay.passed(someBytes).then(() => cancel.abort());
       const { result } = await runRestore(request({ cleanUp: ['BIG'] }), cancel.signal);
-      assertFailed(result.streams[0], 'cancelled', /cancelled/);
+      assertFailed(result.streams[0], 'cancelled', /canceled/);
       assert.equal(result.streams[0]?.leftBehind, 'nothing');
       assert.deepEqual(await names(), []);
       const again = await runRestore({ ...request(), settings: settings(server().url) });
-      assert.equal(again.result.streams[0]?.outcome, 'restored', 'the name can be restored at once');
+      assert.equal(again.result.streams[0]?.outcome, 'restored', 'the name can be restored immediately');
     });
 
     itOnce('reports a lost connection with unknown leftovers', async () => {
@@ -112,24 +112,24 @@ eachServerTiered(
       const { result, messages } = await runRestore(request());
       assertFailed(result.streams[0], 'connectionLost', /cannot be resumed; start it again/);
       assert.equal(result.streams[0]?.leftBehind, 'unknown');
-      assert.match(messages.join('\n'), /not known whether the server holds stream BIG/);
+      assert.match(messages.join('\n'), /unknown whether this restore left all or part of stream BIG/);
     });
 
     itOnce('reports that the server stalled', async () => {
       void relay.passed(someBytes).then(() => server().signal('SIGSTOP'));
       try {
         const { result } = await runRestore(request({ idleTimeoutMs: 1500 }));
-        assertFailed(result.streams[0], 'stalled', /acknowledged nothing for 2 s/);
-        assert.equal(result.streams[0]?.leftBehind, 'unknown', 'who cannot be asked may hold anything');
+        assertFailed(result.streams[0], 'stalled', /sent no acknowledgment for 2 s/);
+        assert.equal(result.streams[0]?.leftBehind, 'unknown', 'the state of an unreachable server is unknown');
       } finally {
         server().signal('SIGCONT');
       }
     });
 
     it('reports missing permissions immediately and leaves nothing behind', async () => {
-      const asked = await runRestore({ ...request(), settings: settings(server().url, 'norestore') });
-      assertFailed(asked.result.streams[0], 'permissionDenied', /publish on "\$JS.API.STREAM.RESTORE.BIG"/);
-      assert.equal(asked.result.streams[0]?.leftBehind, 'nothing');
+      const requested = await runRestore({ ...request(), settings: settings(server().url, 'norestore') });
+      assertFailed(requested.result.streams[0], 'permissionDenied', /publish on "\$JS.API.STREAM.RESTORE.BIG"/);
+      assert.equal(requested.result.streams[0]?.leftBehind, 'nothing');
       const sent = await runRestore({ ...request(), settings: settings(server().url, 'noupload') });
       assertFailed(sent.result.streams[0], 'permissionDenied', /publish on "\$JS.SNAPSHOT.RESTORE.BIG/);
       assert.equal(sent.result.streams[0]?.leftBehind, 'nothing');
@@ -162,7 +162,7 @@ eachServerTiered(
       // Corrupt the last chunk, which is not sent until the entire archive is verified.
       writeFileSync(archive(), flipped(bytes, bytes.length - 1));
       const { result } = await finishRun(uploadStreams(direct, plan, never));
-      assertFailedChange(result.streams[0], /changed since it was looked at/);
+      assertFailedChange(result.streams[0], /changed after it was checked/);
 
       // Simulate a different file with the same size and timestamp, which only the hash can detect.
       const identity = await fileIdentity(archive());
@@ -179,7 +179,7 @@ eachServerTiered(
         try {
           const { result } = await runRestore({ ...request(), settings: settings(link.url) });
           assertFailed(result.streams[0], 'connectionLost', /connection to .* was lost/);
-          assert.equal(result.streams[0]?.leftBehind, 'unknown', 'who cannot be asked may hold anything');
+          assert.equal(result.streams[0]?.leftBehind, 'unknown', 'the state of an unreachable server is unknown');
         } finally {
           await link.cut();
         }

@@ -29,8 +29,8 @@ describe('a restore whose connection fails @full', () => {
   after(() => server.stop());
 
   for (const [call, when] of [
-    ['write', 'before something is sent'],
-    ['data', 'before something is heard'],
+    ['write', 'before a write'],
+    ['data', 'before a read'],
   ] as const) {
     it(`${when} reports a connection error and the correct server state`, async () => {
       // Fail only every second call to keep the test short.

@@ -38,11 +38,11 @@ describe('a stream that exists after a failed restore', () => {
       assert.ok(upload);
 
       const cases: [
-        whose: string,
+        owner: string,
         make: () => Promise<unknown>,
         left: PossibleLeftover,
-        told: string,
-        stays: boolean,
+        expectedLeftover: string,
+        isKept: boolean,
       ][] = [
         ["another client's", make, 'nothing', 'nothing', true],
         ["another client's", make, 'part', 'unknown', true],

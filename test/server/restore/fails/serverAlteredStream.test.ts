@@ -74,7 +74,7 @@ describe('a stream that the server does not restore identically', () => {
       await first?.ackAck();
       assert.equal((await jsm.streams.info('ODD')).state.messages, 4);
     });
-    const because = 'no consumer waits for them';
+    const because = 'no consumer needs the removed messages';
     assert.deepEqual(explained?.[0], { what: 'messages', expected: '4', actual: '2', because });
   });
   it(`resumes at an earlier sequence on nats-server ${oldest} without consumers missing new messages`, async () => {
@@ -91,17 +91,17 @@ describe('a stream that the server does not restore identically', () => {
         assert.equal((await consumer.next({ expires: waitTimeoutMs }))?.seq, 2);
       },
     );
-    assert.equal(backup?.differsBecause, 'the server saved sequence 1 as its last, and was at 30');
-    assert.match(warnings?.join() ?? '', /^The stream was at sequence 30, and goes on after 1: /);
+    assert.equal(backup?.differsBecause, 'the server saved 1 as the last sequence, but the stream was at 30');
+    assert.match(warnings?.join() ?? '', /^The stream was at sequence 30 but will continue after 1, because /);
     assert.deepEqual([explained?.[0]?.what, explained?.[0]?.expected, explained?.[0]?.actual], ['lastSeq', '30', '1']);
   });
 
   /** Cases in which the oldest server writes an index that lists fewer deletes than it counts, or is inconsistent. */
   const miscounted = [
-    { deleted: [3, 9, 11, 2], purged: [3], held: 7, told: 7, back: 1 },
-    { deleted: [10, 8, 12, 2], purged: [6, 3], held: 4, told: 6, back: 2 },
+    { deleted: [3, 9, 11, 2], purged: [3], held: 7, archived: 7, reappearing: 1 },
+    { deleted: [10, 8, 12, 2], purged: [6, 3], held: 4, archived: 6, reappearing: 2 },
   ];
-  for (const { deleted, purged, held, told, back } of miscounted) {
+  for (const { deleted, purged, held, archived, reappearing } of miscounted) {
     it(`can be backed up if nats-server ${oldest} miscounts deletes before ${purged.join(' and ')}`, async () => {
       const { backup, warnings } = await roundTrip(oldest, RetentionPolicy.Limits, async (nc, jsm) => {
         await publish(nc, 'odd.1', 12);
@@ -109,11 +109,11 @@ describe('a stream that the server does not restore identically', () => {
         for (const seq of purged) await jsm.streams.purge('ODD', { seq });
         assert.equal((await jsm.streams.info('ODD')).state.messages, held);
       });
-      assert.deepEqual([backup?.announced, backup?.messages], [held, told]);
-      assert.equal(backup?.differsBecause, `${back} had been removed, and the server did not save which ones`);
+      assert.deepEqual([backup?.announced, backup?.messages], [held, archived]);
+      assert.equal(backup?.differsBecause, `${reappearing} had been removed, but the server did not record which`);
       assert.match(
         warnings?.join() ?? '',
-        new RegExp(`^${back} messages? had been removed before the backup, and come`),
+        new RegExp(`^${reappearing} messages? removed before the backup will reappear`),
       );
     });
   }

@@ -54,7 +54,7 @@ describe('an operation on 40 streams', () => {
     const others = ended.streams.slice(-20);
     for (const { name, error, leftBehind } of others) {
       assert.equal(error?.code, 'connectionLost');
-      assert.match(error.message, new RegExp(`${name} was not begun: .* does not answer any more`));
+      assert.match(error.message, new RegExp(`${name} was not started: .* stopped responding`));
       assert.equal(leftBehind, 'nothing');
     }
   });
@@ -119,7 +119,7 @@ describe('ServerWatch with an unresponsive server', () => {
     assert.deepEqual(lost(), ['cancelled', undefined]);
     await advanceTimers(3000);
     assert.deepEqual(lost(), ['cancelled', 'connectionLost']);
-    await assert.rejects(patient.waitUntilReachable('The next stream'), /The next stream was not begun/);
+    await assert.rejects(patient.waitUntilReachable('The next stream'), /The next stream was not started/);
   });
 });
 

@@ -25,7 +25,7 @@ describe('a restore to a standalone server', () => {
       await deleteStream(url, 'ORDERS');
       const request = restoreRequest(settings, directory);
       const plan = (await finishRun(planRestore(request, never))).result;
-      assert.match(plan.caution ?? '', /nobody create or delete streams/);
+      assert.match(plan.caution ?? '', /Do not create or delete streams/);
 
       const api = await JetStreamApi.open(await connectForRun(settings, never));
       const events: RunEvent<RestoreResult>[] = [];
@@ -44,7 +44,10 @@ describe('a restore to a standalone server', () => {
       await run;
       await api.connection.close();
       const messageTexts = events.flatMap((event) => (event.kind === 'message' ? [event.text] : []));
-      assert.match(messageTexts[0] ?? '', /^The restore of stream ORDERS waits: another run of this computer/);
+      assert.match(
+        messageTexts[0] ?? '',
+        /^The restore of stream ORDERS is waiting for another operation on this computer/,
+      );
       const last = events.at(-1);
       assert.equal(last?.kind === 'finished' && last.result.streams[0]?.outcome, 'restored');
     });

@@ -34,7 +34,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
    */
   async function restoreWithRace(signal?: AbortSignal) {
     return await withClient(server().url, async (nc, jsm) => {
-      const made = new Promise<void>((resolve, reject) => {
+      const created = new Promise<void>((resolve, reject) => {
         const callback = () => {
           const make = async () => {
             await jsm.streams.add({ name: 'MID', subjects: ['other.>'] });
@@ -47,7 +47,7 @@ eachServerTiered('a stream that another client creates during a restore of the s
       await nc.flush();
       const request = restoreRequest(plainSettings(relay.url), set, { cleanUp: ['MID'] });
       const { result } = await runRestore(request, signal);
-      await made;
+      await created;
       assert.equal((await jsm.streams.info('MID')).state.messages, otherClientMessageCount);
       return result.streams[0];
     });

@@ -114,13 +114,17 @@ describe('UploadWindow', () => {
     await send(1);
     await arrived(1);
     received[0]?.respond(Buffer.from("-ERR 'storage failure during restore'"));
-    await rejects(window.drained(), 'serverError', /storage failure during restore\. Is the server's disk full\?/);
+    await rejects(
+      window.drained(),
+      'serverError',
+      /storage failure during restore\. Check whether the server's disk is full/,
+    );
   });
 
   it('fails if the chunk subject has no responders', async () => {
     open(patient);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
-    await rejects(window.drained(), 'stalled', /stopped taking data/);
+    await rejects(window.drained(), 'stalled', /stopped accepting data/);
   });
 
   it("stops sending and waits for the server's error if a no-responders status arrives first", async () => {
@@ -139,13 +143,13 @@ describe('UploadWindow', () => {
     open(patient);
     await send(1);
     await window.send(parseSubject('nobody.listens'), new Uint8Array(1), () => undefined);
-    await rejects(window.drained(), 'stalled', /stopped taking data/);
+    await rejects(window.drained(), 'stalled', /stopped accepting data/);
   });
 
   it('fails if no chunk is acknowledged within the idle timeout', async () => {
     open({ ...patient, idleTimeoutMs: 300 });
     await send(1);
-    await rejects(window.drained(), 'stalled', /acknowledged nothing/);
+    await rejects(window.drained(), 'stalled', /sent no acknowledgment/);
   });
 
   it('returns the reply to the final message, which has its own timeout', async () => {
@@ -156,6 +160,6 @@ describe('UploadWindow', () => {
     await new Promise((resolve) => setTimeout(resolve, 400));
     received[0]?.respond(Buffer.from('{"created":"now"}'));
     assert.equal(Buffer.from(await answer).toString(), '{"created":"now"}');
-    await rejects(window.sendEnd(subject, 200), 'timeout', /did not finish its part/);
+    await rejects(window.sendEnd(subject, 200), 'timeout', /did not finish the restore/);
   });
 });

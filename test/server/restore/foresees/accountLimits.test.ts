@@ -56,27 +56,27 @@ eachServerTiered(
         },
         { user: 'SOURCE', pass: 'x' },
       );
-      const wanted = { streams: [name] };
-      const { result } = await runBackup(backupRequest(settingsOf('SOURCE'), folder('backups'), wanted));
+      const selection = { streams: [name] };
+      const { result } = await runBackup(backupRequest(settingsOf('SOURCE'), folder('backups'), selection));
       assert.ok(result.directory);
       return result.directory;
     }
 
-    async function planOf(wanted: RestoreRequest): Promise<RestorePlan> {
-      return (await finishRun(planRestore(wanted, new AbortController().signal))).result;
+    async function planOf(options: RestoreRequest): Promise<RestorePlan> {
+      return (await finishRun(planRestore(options, new AbortController().signal))).result;
     }
 
-    async function assertRejected(wanted: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
-      const plan = await planOf(wanted);
-      const [forced] = await forceRejectedRestore(wanted, plan);
-      assert.equal(forced?.outcome, 'failed', 'the server takes it');
+    async function assertRejected(options: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
+      const plan = await planOf(options);
+      const [forced] = await forceRejectedRestore(options, plan);
+      assert.equal(forced?.outcome, 'failed', 'the server accepted the stream');
       assert.match(forced.error?.message ?? '', serverError);
       assert.equal(plan.streams[0]?.action, 'refused');
       assert.match(plan.streams[0].error?.message ?? '', text);
     }
 
-    async function assertRestored(wanted: RestoreRequest): Promise<void> {
-      const { result } = await runRestore(wanted);
+    async function assertRestored(options: RestoreRequest): Promise<void> {
+      const { result } = await runRestore(options);
       for (const each of result.streams) {
         assert.equal(each.outcome, 'restored', each.error?.message);
         assert.deepEqual(each.differences, []);
@@ -92,7 +92,7 @@ eachServerTiered(
       );
       await assertRejected(
         request('PENDING', set),
-        /Consumer A of stream JOBS.*max_ack_pending is at most 100/,
+        /Consumer A of stream JOBS.*limits max_ack_pending to 100/,
         /ack pending/,
       );
       await assertRejected(request('SIZED', set), /Stream JOBS.*Set max_bytes/, /10113|max bytes/);
@@ -102,10 +102,10 @@ eachServerTiered(
     });
 
     it('requires space for its data in addition to max_bytes if the server counts both', async () => {
-      const wanted = request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } });
+      const options = request('RESERVED', await backUp('ROOM'), { overrides: { config: { max_bytes: 70_000 } } });
       if (version.startsWith('2.14.'))
-        return await assertRejected(wanted, /Stream ROOM.*max_bytes/, /insufficient storage/);
-      await assertRestored(wanted);
+        return await assertRejected(options, /Stream ROOM.*max_bytes/, /insufficient storage/);
+      await assertRestored(options);
     });
 
     it('counts memory and file storage separately', async function () {

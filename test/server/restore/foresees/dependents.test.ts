@@ -76,8 +76,8 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     await deleteStream(server().url, 'ORDERS');
     const warnings = await warningsFor(set, 'ORDERS');
     const missed = (last: number) =>
-      `has read ORDERS up to sequence ${last}, .* ends at 5: .* 6 to ${last} .*never reaches`;
-    const again = 'copies all of ORDERS again';
+      `has read ORDERS up to sequence ${last}, .* ends at 5\\. .* will never receive .* 6 to ${last}\\b`;
+    const again = 'will copy all of ORDERS again';
     const parts = hasArchiveV2(version) ? [again] : isOld ? [missed(7)] : [missed(7), missed(8)];
     const expected = [
       `ALL ${hasArchiveV2(version) ? again : missed(8)}`,
@@ -87,11 +87,14 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     ];
     assert.equal(warnings.length, expected.length, warnings.join('\n'));
     for (const [index, text] of expected.entries()) assert.match(warnings[index] ?? '', new RegExp(`^${text}`));
-    assert.match(warnings[1] ?? '', /delete it, and create it again after the restore/);
-    if (isOld) return assert.match(warnings[0] ?? '', /before ALL reads it again.* Let nobody publish to ORDERS/);
+    assert.match(warnings[1] ?? '', /delete it, and recreate it after the restore/);
+    if (isOld) return assert.match(warnings[0] ?? '', /before ALL resumes reading.* Do not publish to ORDERS/);
 
-    assert.match(warnings[0] ?? '', /give the source ORDERS of ALL opt_start_seq 6/);
-    assert.equal(warnings[0]?.includes('another filter_subject'), !hasArchiveV2(version));
+    const advice = hasArchiveV2(version)
+      ? /set opt_start_seq 6 on source ORDERS of ALL/
+      : /update source ORDERS of ALL: set opt_start_seq 6/;
+    assert.match(warnings[0] ?? '', advice);
+    assert.equal(warnings[0]?.includes('a different filter_subject'), !hasArchiveV2(version));
     const filter = hasArchiveV2(version) ? {} : { filter_subject: 'orders.*' };
     await client(async (_, jsm) => {
       const { config } = await jsm.streams.info('ALL');
@@ -114,13 +117,19 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     const warnings = await warningsFor(set, 'ORDERS');
     if (!hasArchiveV2(version)) return assert.deepEqual(warnings, []);
     assert.equal(warnings.length, 1, warnings.join('\n'));
-    assert.match(warnings[0] ?? '', /^ALL copies all of ORDERS again.* opt_start_seq 6 before the restore/);
+    assert.match(
+      warnings[0] ?? '',
+      /^ALL will copy all of ORDERS again.* opt_start_seq 6 on source ORDERS of ALL before the restore/,
+    );
     await client(async (_, jsm) => {
       const { config } = await jsm.streams.info('ALL');
       await jsm.streams.update('ALL', { ...config, sources: [{ name: 'ORDERS', opt_start_seq: 8 }] });
     });
     const [late = ''] = await warningsFor(set, 'ORDERS');
-    assert.match(late, /^ALL .* gets next as sequences 6 to 7 never reaches ALL.* opt_start_seq 6 before the restore/);
+    assert.match(
+      late,
+      /^ALL .* ALL will never receive new messages .* sequences 6 to 7\b.* opt_start_seq 6 on source ORDERS of ALL before the restore/,
+    );
   });
 
   it('warns about mirrors and sourcing streams in the same restore that are ahead of it', async () => {
@@ -140,7 +149,7 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
       warningsByStream['MIRROR'] ?? '',
       /^MIRROR has read ORDERS up to sequence 8.*only the configuration of MIRROR/,
     );
-    const missed = /^ALL has read ORDERS up to sequence 8, .* ends at 5: .* 6 to 8 .*never reaches ALL/;
+    const missed = /^ALL has read ORDERS up to sequence 8, .* ends at 5\. ALL will never receive .* 6 to 8\b/;
     assert.match(warningsByStream['ALL'] ?? '', hasArchiveV2(version) ? /^$/ : missed);
 
     const plan = { ...first, streams: [...streams, ...first.streams] };
@@ -148,7 +157,7 @@ eachServerTiered('the restore of a stream that is mirrored or sourced @full', (s
     if (!hasArchiveV2(version) && !isOld) {
       assert.match(
         warningsByStream['ALL'] ?? '',
-        /given the source ORDERS of ALL opt_start_seq 6 and another filter_subject/,
+        /updated source ORDERS of ALL: set opt_start_seq 6 and a different filter_subject/,
       );
       const sources = [{ name: 'ORDERS', opt_start_seq: 6, filter_subject: 'orders.*' }];
       await client(async (_, jsm) => {

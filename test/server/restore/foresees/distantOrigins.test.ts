@@ -53,7 +53,7 @@ describe('a restored stream that sources another domain @full', () => {
         const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups')));
         await deleteStream(url, 'ALL');
         const { plan } = await runRestore(restoreRequest(plainSettings(url), result.directory ?? ''));
-        const advice = /restore ALL first, then give its source ORDERS opt_start_seq 6, and only then restore ORDERS/;
+        const advice = /restore ALL first, then set opt_start_seq 6 on its source ORDERS, and only then restore ORDERS/;
         assert.match(plan.streams[0]?.warnings.join() ?? '', advice);
       } finally {
         await both.stop();

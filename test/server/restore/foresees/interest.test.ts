@@ -40,7 +40,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   it('warns that messages can be lost if the backup has no consumers', async () => {
     assert.match(
       await restoreAndGetWarnings(await backUp({ consumers: false })),
-      /^JOBS keeps only what .* has none of them\. Let/,
+      /^JOBS keeps only messages .* contains no consumers\. Do not publish/,
     );
 
     // Confirm the warning: a new message is dropped, and a message that the first consumer acknowledges is removed.
@@ -57,7 +57,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
   it('warns only about consumers that must be created after the messages are restored', async () => {
     const warnings = await restoreAndGetWarnings(await backUp());
     if (hasArchiveV2(version)) assert.equal(warnings, '');
-    else assert.match(warnings, /^JOBS keeps only what .* the restore can create LATE only after the messages/);
+    else assert.match(warnings, /^JOBS keeps only messages .* LATE can be created only after the messages/);
   });
 
   it('counts the consumers that are missing from a NATS CLI backup', async () => {
@@ -65,6 +65,7 @@ eachServerTiered('the restore of an interest stream', (server, version) => {
     await natsCliOk(['--server', server().url, 'stream', 'backup', 'JOBS', saved, '--no-progress']);
     const warnings = await restoreAndGetWarnings(saved);
     if (hasArchiveV2(version)) assert.equal(warnings, '');
-    else assert.match(warnings, /^JOBS keeps only what .* the backup has 1 of 2\. Let nobody publish/);
+    else
+      assert.match(warnings, /^JOBS keeps only messages .* the backup contains only 1 of 2 consumers\. Do not publish/);
   });
 });

@@ -58,11 +58,11 @@ eachServerTiered('limits on a restored stream', (server, version) => {
 
     const perSubject = await restoreWith(set, { max_msgs_per_subject: 5 });
     assert.equal(perSubject.left, 5 * subjects);
-    assert.equal(perSubject.warnings, 'max_msgs_per_subject is 5: 1,800 of 2,000 messages are removed.');
+    assert.equal(perSubject.warnings, 'max_msgs_per_subject is 5: 1,800 of 2,000 messages will be removed.');
     assert.equal(perSubject.because, 'max_msgs_per_subject is 5');
 
     const bytes = await restoreWith(set, { max_bytes: 50_000 });
-    const [, most] = /up to ([\d,]+) of 2,000 messages are removed/.exec(bytes.warnings) ?? [];
+    const [, most] = /up to ([\d,]+) of 2,000 messages will be removed/.exec(bytes.warnings) ?? [];
     const slack = Number(most?.replace(',', '')) - (count - bytes.left);
     assert.ok(slack >= 0 && slack < 5, `${bytes.warnings} ${bytes.left} were left`);
     assert.equal(bytes.because, 'max_bytes is 50,000');
@@ -103,7 +103,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     const same = await restoreWith(set, {});
     assert.deepEqual(same, { warnings: '', left: 3 * subjects, because: undefined });
     const fewer = await restoreWith(set, { max_msgs_per_subject: 2 });
-    assert.equal(fewer.warnings, 'max_msgs_per_subject is 2: 40 of 120 messages are removed.');
+    assert.equal(fewer.warnings, 'max_msgs_per_subject is 2: 40 of 120 messages will be removed.');
     assert.equal(fewer.left, 2 * subjects);
   });
 
@@ -116,7 +116,7 @@ eachServerTiered('limits on a restored stream', (server, version) => {
     const set = await writeStreamFolder(folder('old'), archive);
     const { plan, result } = await runRestore(restoreRequest(settings(), set));
     const warning = plan.streams[0]?.warnings.join('\n') ?? '';
-    assert.match(warning, /^max_age is 2 d: 100 of 300 messages are older by now, and removed at once\./);
+    assert.match(warning, /^max_age is 2 d: 100 of 300 messages will be removed immediately as expired\./);
     const [stream] = result.streams;
     assert.deepEqual([stream?.outcome, stream?.differences], ['restored', []]);
     // With a V2 archive, the server restores all messages and checks their age right after it replies.

@@ -73,7 +73,7 @@ describe('a restore to an older server', () => {
   it('predicts how many messages reappear if the server does not support the index', async () => {
     await withNatsServer({ version: '2.9.10' }, async ({ url }) => {
       const { plan, result } = await runRestore(restoreRequest(plainSettings(url), set));
-      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /Up to 20 messages .* come back .* 2\.10 or later/);
+      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /Up to 20 messages .* will reappear .* 2\.10 or later/);
       const messages = result.streams[0]?.differences.find(({ what }) => what === 'messages');
       assert.deepEqual(messages, { what: 'messages', expected: '10', actual: '30' });
     });
@@ -99,7 +99,7 @@ describe('a restore to an older server', () => {
         assert.ok((await jsm.streams.info('LATEST')).state.messages > 60);
         await assert.rejects(jsm.streams.getMessage('LATEST', { last_by_subj: 'kv.9' }), /no message found/);
       });
-      assert.match(plan.streams[0]?.error?.message ?? '', /cannot read the messages behind such gaps/);
+      assert.match(plan.streams[0]?.error?.message ?? '', /cannot read the messages after such a gap/);
     });
   });
 });

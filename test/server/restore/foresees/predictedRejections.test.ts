@@ -23,25 +23,25 @@ const refused = {
   SHARED: {
     config: { retention: 'workqueue' },
     consumers: [consumer('A', { filter_subject: 'SHARED.>' }), consumer('B', { filter_subject: 'SHARED.1' })],
-    said: /10100|not unique/,
-    plan: /Consumer B of stream SHARED.*must not overlap.*consumer A/,
+    serverError: /10100|not unique/,
+    plan: /Consumer B of stream SHARED.*overlaps consumer A, which is not allowed/,
   },
   UNACKNOWLEDGED: {
     config: { retention: 'workqueue' },
     consumers: [consumer('A', { ack_policy: 'none' })],
-    said: /requires (explicit )?ack/,
+    serverError: /requires (explicit )?ack/,
     plan: /Consumer A of stream UNACKNOWLEDGED.*acknowledge/,
   },
   REPLICATED: {
     config: {},
     consumers: [consumer('A', { num_replicas: 3 })],
-    said: /replica/,
+    serverError: /replica/,
     plan: /Consumer A of stream REPLICATED.*replicas/,
   },
   WINDOW: {
     config: { max_age: 3000 * day, duplicate_window: 4000 * day },
     consumers: [],
-    said: /duplicates window/,
+    serverError: /duplicates window/,
     plan: /Stream WINDOW.*duplicates window.*"config"/,
   },
 };
@@ -84,9 +84,9 @@ eachServerTiered('predicting server rejections', (server, version) => {
     const request = await write(folder('refused'), refused);
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const forced = await forceRejectedRestore(request, plan);
-    for (const [name, { said, plan: text }] of Object.entries(refused)) {
+    for (const [name, { serverError, plan: text }] of Object.entries(refused)) {
       const result = forced.find((each) => each.name === name);
-      assert.match(result?.error?.message ?? `the server takes ${name}`, said);
+      assert.match(result?.error?.message ?? `the server accepted ${name}`, serverError);
       const planned = plan.streams.find((each) => each.name === name);
       assert.equal(planned?.action, 'refused', name);
       assert.match(planned.error?.message ?? '', text);
@@ -97,7 +97,7 @@ eachServerTiered('predicting server rejections', (server, version) => {
     const consumers = [{ ...consumer('OTHER'), name: 'OWN' }];
     const request = await write(folder('renamed'), { RENAMED: { config: {}, consumers } });
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
-    assert.match(plan.streams[0]?.error?.message ?? '', /configuration of consumer OWN names it "OTHER"/);
+    assert.match(plan.streams[0]?.error?.message ?? '', /configuration of consumer OWN has a different name, "OTHER"/);
   });
 
   it("raises max_consumers if the stream has more consumers than the server's default limit", async function () {
@@ -109,14 +109,14 @@ eachServerTiered('predicting server rejections', (server, version) => {
     };
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const [planned] = plan.streams;
-    assert.match(planned?.warnings.join() ?? '', /max_consumers 1,000,000.*takes 1,000 consumers.* has 1,001/);
+    assert.match(planned?.warnings.join() ?? '', /max_consumers 1,000,000.*has 1,001 consumers.*allows only 1,000/);
     assert.ok(planned?.upload);
     const unlimited = {
       ...planned,
       upload: { ...planned.upload, config: { ...planned.upload.config, max_consumers: -1 } },
     };
     const [forced] = await forceRejectedRestore(request, { ...plan, streams: [unlimited] });
-    assert.match(forced?.error?.message ?? 'the server takes them', /maximum consumers limit reached/);
+    assert.match(forced?.error?.message ?? 'the server accepted the consumers', /maximum consumers limit reached/);
     const [whole] = await forceRejectedRestore(request, plan);
     assert.deepEqual([whole?.outcome, whole?.differences], ['restored', []], whole?.error?.message);
   });

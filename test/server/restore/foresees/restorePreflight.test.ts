@@ -33,8 +33,8 @@ eachServer('a restore plan @full', (server, version) => {
   const client = <T>(body: Parameters<typeof withClient<T>>[1]) => withClient(server().url, body);
   const addStream = (config: Partial<StreamConfig> & { name: string }) =>
     client(async (nc, jsm) => {
-      const wanted = { subjects: [`${config.name}.*`], storage: StorageType.File, ...config };
-      await jsm.streams.add(wanted);
+      const options = { subjects: [`${config.name}.*`], storage: StorageType.File, ...config };
+      await jsm.streams.add(options);
       for (let id = 1; id <= 20; id += 1) await nc.jetstream().publish(`${config.name}.${id % 3}`, `body ${id}`);
     });
   const request = (more: Partial<RestoreRequest> = {}) => restoreRequest(plainSettings(server().url), set, more);
@@ -70,7 +70,7 @@ eachServer('a restore plan @full', (server, version) => {
 
   it('rejects an existing stream, or skips it if requested', async () => {
     await addStream({ name: 'ORDERS' });
-    await assertRestoreRejected({}, 'streamExists', /^Stream ORDERS already exist$/);
+    await assertRestoreRejected({}, 'streamExists', /^Stream ORDERS already exists$/);
     const { plan, result } = await runRestore(request({ existing: 'skip' }));
     assert.equal(plan.streams[0]?.action, 'skip');
     assert.deepEqual(
@@ -107,7 +107,7 @@ eachServer('a restore plan @full', (server, version) => {
     await assertRestoreRejected(
       { overrides: { replicas: 3 } },
       'notSupported',
-      /3 replicas.*not in a cluster.*replicas 1/,
+      /3 replicas.*not in a cluster.*replicas set to 1/,
     );
   });
 
@@ -122,7 +122,7 @@ eachServer('a restore plan @full', (server, version) => {
   });
 
   it('rejects a max_age that would drop every message, but accepts one that drops none', async () => {
-    await assertRestoreRejected(aged(1e8), 'archiveMismatch', /max_age is 100 ms .* drop all/);
+    await assertRestoreRejected(aged(1e8), 'archiveMismatch', /delete all messages .* max_age is 100 ms /);
     const refused = request(aged(1e8));
     const { result: planned } = await finishRun(planRestore(refused, new AbortController().signal));
     await forceRejectedRestore(refused, planned);
@@ -146,13 +146,13 @@ eachServer('a restore plan @full', (server, version) => {
       for (let id = 1; id <= 3; id += 1) await nc.jetstream().publish(`AGED.${id}`, 'body');
       assert.equal((await jsm.streams.info('AGED')).state.messages, 5);
     });
-    const wanted = { streams: ['AGED'] };
-    const backedUp = await runBackup(backupRequest(plainSettings(server().url), folder('aged'), wanted));
+    const options = { streams: ['AGED'] };
+    const backedUp = await runBackup(backupRequest(plainSettings(server().url), folder('aged'), options));
     await client((_, jsm) => jsm.streams.delete('AGED'));
     const { plan, result } = await runRestore({ ...request(aged(day)), source: backedUp.result.directory ?? '' });
     assert.match(
       plan.streams[0]?.warnings.join() ?? '',
-      /^max_age is 24 h: 2 of 5 messages are older by now, and removed at once/,
+      /^max_age is 24 h: 2 of 5 messages will be removed immediately as expired/,
     );
     assert.equal(plan.streams[0]?.trimmed, true);
     assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
@@ -168,7 +168,10 @@ eachServer('a restore plan @full', (server, version) => {
 
   it('rejects an override that differs from a known field only in case', async () => {
     const overrides = { config: { description: 'restored', MAX_MSGS: 1 } };
-    await assert.rejects(runRestore(request({ overrides })), /"config" has "MAX_MSGS", which .* for "max_msgs"/);
+    await assert.rejects(
+      runRestore(request({ overrides })),
+      /"config" has "MAX_MSGS", which the server reads as "max_msgs"/,
+    );
   });
 
   it('accepts configuration and tag overrides', async () => {
@@ -200,7 +203,7 @@ eachServer('a restore plan @full', (server, version) => {
   });
 
   it('warns about missing information but still restores if the manifest is damaged', async () => {
-    const unknown = /manifest .* cannot be read.*which consumers.*left out.*SHA-256.*manifest\.json is damaged/;
+    const unknown = /manifest cannot be read.*consumers that the snapshot omitted.*SHA-256.*manifest\.json is damaged/;
     writeFileSync(join(set, 'manifest.json'), '{"kind": "jetstream-backup-set", "version": 1, "streams": 7}');
     const planOf = async (source: string) => {
       const plan = (await finishRun(planRestore({ ...request(), source }, new AbortController().signal))).result;
@@ -221,7 +224,7 @@ eachServer('a restore plan @full', (server, version) => {
   it('reports a requested stream that is not in the backup', async () => {
     const { result } = await runRestore(request({ streams: ['NONE'] }));
     assert.equal(result.streams[0]?.error?.code, 'streamNotFound');
-    assert.match(result.streams[0].error.message, /NONE is not in .*It holds: ORDERS/);
+    assert.match(result.streams[0].error.message, /NONE is not in .*Available streams: ORDERS/);
   });
 
   it('accounts for streams from another backup in the same restore', async () => {
@@ -233,7 +236,7 @@ eachServer('a restore plan @full', (server, version) => {
     await assertRestoreRejected(
       { source, before },
       'serverError',
-      /OTHER takes subject ORDERS\.1, which overlaps .* of stream ORDERS/,
+      /OTHER uses subject ORDERS\.1, which overlaps .* of stream ORDERS/,
     );
   });
 
@@ -265,7 +268,8 @@ eachServer('a restore plan @full', (server, version) => {
         const onOther = restoreRequest(plainSettings(other.url), source);
         const { plan, result } = await runRestore(onOther);
         if (hasArchiveV2(version)) return assertRefused(plan, result, 'notSupported', /2\.15 or later/);
-        if (target.startsWith('2.9.')) return assertRefused(plan, result, 'notSupported', /deletes.*2\.10 or later/);
+        if (target.startsWith('2.9.'))
+          return assertRefused(plan, result, 'notSupported', /deletion markers.*2\.10 or later/);
         assert.equal(result.streams[0]?.outcome, 'restored', result.streams[0]?.error?.message);
         assert.deepEqual(result.streams[0].differences, []);
         assert.deepEqual(await readStream(other.url, 'HOLES'), before);

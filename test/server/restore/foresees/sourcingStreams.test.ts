@@ -197,6 +197,6 @@ eachServerTiered('a restored sourcing stream', (server, version) => {
     const { streams } = (await finishRun(planRestore(restoreRequest(settings(), set), never))).result;
     const warnings = streams[0]?.warnings.join() ?? '';
     if (!hasArchiveV2(version)) return assert.equal(warnings, '');
-    assert.match(warnings, /^ALL reads ORDERS, which is not there yet. Restore ORDERS before ALL or with it/);
+    assert.match(warnings, /^ALL reads ORDERS, which does not exist yet\. Restore ORDERS before or together with ALL/);
   });
 });

@@ -45,8 +45,8 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
 
   /** Backs up the stream and deletes it from the server. */
   async function backUpAndDelete(url: string, name: string): Promise<string> {
-    const wanted = { streams: [name] };
-    const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups'), wanted));
+    const options = { streams: [name] };
+    const { result } = await runBackup(backupRequest(plainSettings(url), folder('backups'), options));
     await withClient(url, (_, jsm) => jsm.streams.delete(name));
     return result.directory ?? '';
   }
@@ -54,7 +54,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
   async function assertRejected(request: RestoreRequest, text: RegExp, serverError: RegExp): Promise<void> {
     const plan = (await finishRun(planRestore(request, new AbortController().signal))).result;
     const [forced] = await forceRejectedRestore({ ...request, cleanUp: plan.streams.map(({ name }) => name) }, plan);
-    assert.match(forced?.error?.message ?? 'the server takes it', serverError);
+    assert.match(forced?.error?.message ?? 'the server accepted the stream', serverError);
     assert.equal(plan.streams[0]?.action, 'refused');
     assert.match(plan.streams[0].error?.message ?? '', text);
   }
@@ -69,9 +69,9 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
   async function assertNotReplaced(name: string): Promise<void> {
     await fill(server.url, 'OTHER', 10);
     const source = await backUpAndDelete(server.url, 'OTHER');
-    const wanted = { renameTo: name, existing: 'replace' as const, cleanUp: [name] };
+    const options = { renameTo: name, existing: 'replace' as const, cleanUp: [name] };
     const request = {
-      ...restoreRequest(plainSettings(server.url), source, wanted),
+      ...restoreRequest(plainSettings(server.url), source, options),
       ...{ toolVersion: '0.0.0', safetyFolder: folder('safe') },
     };
     const never = new AbortController().signal;
@@ -79,7 +79,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     assert.equal(plan.streams[0]?.action, 'replace');
     const [stream] = (await finishRun(restore(request, plan, never))).result.streams;
     assert.equal(stream?.replaced?.now, 'asItWas');
-    assert.match(stream.error?.message ?? '', /is left as it is, because the backup .* could not be restored/);
+    assert.match(stream.error?.message ?? '', /is unchanged, because its safety backup would fail to restore/);
   }
 
   it('is rejected by the plan if it exceeds the size limit of the stream or the server', async () => {
@@ -89,14 +89,14 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     const onOwn = restoreRequest(plainSettings(server.url), set);
     await assertRejected(
       { ...onOwn, ...limited },
-      /message 2 has .*max_msg_size is 30000/,
+      /message 2 is .*max_msg_size is 30000/,
       /exceeds maximum message size/,
     );
     await withNatsServer({ version, config: 'max_payload: 30000' }, async (small) => {
       const onSmall = { ...onOwn, settings: plainSettings(small.url) };
       await assertRejected(
         onSmall,
-        /message 2 has .*takes 30000 bytes \(max_payload\)/,
+        /message 2 is .*accepts at most 30000 bytes \(max_payload\)/,
         /exceeds maximum payload size/,
       );
     });
@@ -110,10 +110,10 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
       await assertRestored(restoreRequest(plainSettings(server.url), await backUpAndDelete(old.url, 'FLEETING')));
     });
     const { result, messages } = await runBackup(
-      backupRequest(plainSettings(server.url), folder('told'), { streams: ['FLEETING'] }),
+      backupRequest(plainSettings(server.url), folder('reported'), { streams: ['FLEETING'] }),
     );
     const expectedWarning =
-      /^Stream FLEETING is whole, but cannot be restored as it is: message 2 has .* --exclude-header Nats-TTL"/;
+      /^Stream FLEETING is intact, but cannot be restored as is: message 2 has .* --exclude-header Nats-TTL"/;
     assert.match(result.streams[0]?.notRestorable ?? '', expectedWarning);
     assert.ok(messages.some((text) => expectedWarning.test(text)));
     await assertNotReplaced('FLEETING');
@@ -125,7 +125,7 @@ describe(`a single message that nats-server ${version} does not restore @full`, 
     assert.match(verified.result.archives[0]?.notRestorable ?? '', expectedWarning);
     assert.ok(verified.messages.some((text) => expectedWarning.test(text)));
     const request = restoreRequest(plainSettings(server.url), set);
-    await assertRejected(request, /message 2 has the header Nats-TTL "soon"/, /failed to parse message TTL/);
+    await assertRejected(request, /message 2 has the invalid header Nats-TTL "soon"/, /failed to parse message TTL/);
     const copy = folder('copy');
     await natsCliOk(['backup', 'edit', `${set}/data/FLEETING`, copy, '--exclude-header', 'Nats-TTL']);
     await assertRestored({ ...request, source: copy });

@@ -27,7 +27,7 @@ describe('a planned deletion of streams @full', () => {
           await jsm.streams.delete('A');
           await jsm.streams.add({ name: 'A' });
           const [result] = (await finishRun(removeFromStreams({ ...request, server }, never))).result.streams;
-          assert.match(result?.error?.message ?? '', /has been recreated since the plan/);
+          assert.match(result?.error?.message ?? '', /was recreated at .*, after the plan was created/);
           assert.deepEqual(await jsm.streams.names().next(), ['A']);
         }),
       ));

@@ -131,8 +131,8 @@ describe('replacing a stream that is listed as missing', () => {
     await eventually(() =>
       withClient(url, async (nc) => (await nc.jetstreamManager({ timeout: 2000 })).getAccountInfo()),
     );
-    const wanted = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
-    const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...wanted }, never));
+    const options = { stream: 'COPY', as: 'COPY', subjects: ['orders'], confirmed: ['COPY', 'ORDERS'] };
+    const promoted = finishRun(promoteInPlace({ settings: plainSettings(url), ...options }, never));
     await assert.rejects(promoted, { code: 'confirmationRequired', option: 'assumeLost' });
     keep(await returned.restart());
     assert.equal((await readInfo(url)).state.messages, 100);

@@ -58,16 +58,16 @@ describe('a stream whose only server is lost', () => {
         return { request, plan: (await finishRun(planRestore(request, never))).result };
       };
       const overrides = { config: { placement: null } };
-      const [left, same, { request, plan: made }] = await Promise.all([
+      const [left, same, { request, plan: accepted }] = await Promise.all([
         plan({}),
         plan({ existing: 'replace' }),
         plan({ existing: 'replace', overrides }),
       ]);
       assert.match(left.plan.streams[0]?.error?.message ?? '', /LOST exists, but none of its servers replied/);
       assert.match(same.plan.streams[0]?.error?.message ?? '', /not be deleted for a restore that may fail.*tags n3/);
-      assert.match(made.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
+      assert.match(accepted.streams[0]?.warnings[0] ?? '', /will be deleted without a safety backup/);
       const places = { safetyFolder: folder('safe'), toolVersion: '0.0.0' };
-      const { result } = await finishRun(restore({ ...request, ...places }, made, never));
+      const { result } = await finishRun(restore({ ...request, ...places }, accepted, never));
       const [stream] = result.streams;
       assert.deepEqual([stream?.outcome, stream?.compared], ['restored', 'equal'], stream?.error?.message);
       assert.deepEqual(stream?.replaced, { now: 'replaced', steps: [{ step: 'delete' }, { step: 'restore' }] });

@@ -84,8 +84,8 @@ describe('an operation whose context points to a different server than it was pl
     const mirror = { settings: plainSettings(planned.url), stream: 'MIRROR' };
     const { server } = (await finishRun(inspectMirror(mirror, never))).result;
     assert.ok(server);
-    const wanted = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
-    const promotion = promoteInPlace({ ...mirror, ...wanted, server, settings: plainSettings(other.url) }, never);
+    const options = { as: 'MIRROR', subjects: ['gone'], confirmed: ['MIRROR'] };
+    const promotion = promoteInPlace({ ...mirror, ...options, server, settings: plainSettings(other.url) }, never);
     await assert.rejects(finishRun(promotion), { code: 'changedMeanwhile' });
     assert.deepEqual(await readOther(), untouched);
   });

@@ -60,7 +60,7 @@ for (const version of natsServerVersions) {
       const { result } = await finishRun(planRestore(request({ streams: ['ORDERS'], renameTo: 'TWIN' }), never));
       const [planned] = result.streams;
       assert.deepEqual([planned?.name, planned?.renamedFrom, planned?.action], ['TWIN', 'ORDERS', 'refused']);
-      assert.match(planned?.error?.message ?? '', /Stream TWIN takes subject .* overlaps .* of stream ORDERS/);
+      assert.match(planned?.error?.message ?? '', /Stream TWIN uses subject .* overlaps .* of stream ORDERS/);
     });
 
     it('has every message while the original exists, including after a server restart', async () => {

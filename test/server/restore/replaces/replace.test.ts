@@ -48,8 +48,8 @@ const body = (server: () => NatsServer) => {
     for (const stream of ['EVENTS', 'KV_settings']) await deleteStream(server().url, stream).catch(() => undefined);
     await createSampleStreams(server().url);
     const backedUp = await current();
-    const wanted = { streams: ['ORDERS'] };
-    const { result } = await runBackup(backupRequest(settings(), temp('sets'), wanted));
+    const options = { streams: ['ORDERS'] };
+    const { result } = await runBackup(backupRequest(settings(), temp('sets'), options));
     await publish(2);
     return { source: result.directory ?? '', backedUp };
   };
@@ -59,13 +59,13 @@ const body = (server: () => NatsServer) => {
     before: () => void | Promise<void> = () => undefined,
     signal = never,
   ): Promise<{ warnings: string[]; target: string; result: StreamRestoreResult }> => {
-    const wanted = {
+    const options = {
       existing: 'replace' as const,
       cleanUp: ['ORDERS'],
       toolVersion: '0.0.0',
       safetyFolder: temp('safe'),
     };
-    const request = { ...restoreRequest(settings(), source), ...wanted, ...more };
+    const request = { ...restoreRequest(settings(), source), ...options, ...more };
     const plan = (await finishRun(planRestore(request, never))).result;
     await before();
     const { result } = await finishRun(restore(request, plan, signal));
@@ -90,7 +90,7 @@ const body = (server: () => NatsServer) => {
 
     const undone = await replace(result.replaced?.savedIn ?? '');
     assert.equal(undone.result.outcome, 'restored');
-    assert.deepEqual(await current(), grown, 'the saved backup has all that was there');
+    assert.deepEqual(await current(), grown, 'the safety backup contains the entire replaced stream');
   });
 
   it('is unchanged if its name is not confirmed or the safety backup fails', async () => {

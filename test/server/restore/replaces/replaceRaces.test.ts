@@ -74,7 +74,7 @@ describe('a stream with concurrent events during a replace', () => {
         server.signal('SIGKILL');
         killed = true;
       }
-      if (event.kind === 'message' && event.text.startsWith('Stream ORDERS is put back as soon as')) {
+      if (event.kind === 'message' && event.text.startsWith('Stream ORDERS will be rolled back as soon as')) {
         server = await server.restart();
       }
     });
