@@ -101,7 +101,7 @@ eachCluster('backup and restore', (cluster, version) => {
       names,
     );
     const { backedUp, set, log } = await backUp('WIDE');
-    assert.deepEqual(backedUp.missingConsumers, [], 'all consumers are on the stream's server');
+    assert.deepEqual(backedUp.missingConsumers, [], 'all consumers are on the same server as the stream');
     const behind = /consumer DURABLE-07 at sequence 20, but sequence 30 was delivered .* redelivered/;
     assert.equal(behind.test(log), hasArchiveV2(version), log);
 
