@@ -5,7 +5,7 @@ import { extensions } from 'vscode';
 describe('the extension', () => {
   it('is installed as a bundle and activates', async () => {
     const extension = extensions.getExtension('jetstream-backup.jetstream-backup');
-    assert.ok(extension, 'VS Code does not know the extension');
+    assert.ok(extension, 'the extension is not installed');
     assert.ok(existsSync(`${extension.extensionPath}/dist/extension.js`), `no bundle in ${extension.extensionPath}`);
     await extension.activate();
     assert.equal(extension.isActive, true);

@@ -84,11 +84,11 @@ describe('language model tools', () => {
     try {
       await settings.update('protectedContexts', [locked], true);
       await settings.update('systemContexts', { [context]: locked }, true);
-      const refusal = /agents-locked connects only when a person asks/;
+      const rejection = /agents-locked does not connect automatically/;
       for (const tool of ['compare', 'plan', 'recovery']) {
-        await assert.rejects(invokeTool(tool, { context: locked, source: '.' }), refusal);
+        await assert.rejects(invokeTool(tool, { context: locked, source: '.' }), rejection);
       }
-      await assert.rejects(invokeTool('recovery', { context }), refusal);
+      await assert.rejects(invokeTool('recovery', { context }), rejection);
       assert.equal(link.sent + link.received, 0);
     } finally {
       await settings.update('protectedContexts', undefined, true);

@@ -47,7 +47,7 @@ describe('automation', () => {
 
     it('is rejected if its interval or context is invalid, or if it is stored in workspace settings', async () => {
       await assert.rejects(schedule({ hours: 0.1 }), /"hours"/);
-      await assert.rejects(schedule({ hours: 1, context: 'nobody' }), /no context "nobody"/);
+      await assert.rejects(schedule({ hours: 1, context: 'missing' }), /Context "missing" does not exist/);
       await assert.rejects(async () => setting().update('schedules', {}, ConfigurationTarget.Workspace), /User/);
     });
   });
@@ -61,12 +61,14 @@ describe('automation', () => {
     async function exitCodeOf(action: string): Promise<number | undefined> {
       const task = await eventually(async () => {
         const offered = await tasks.fetchTasks({ type: 'jetstream' });
-        return offered.find(({ name }) => name === `${action} ${context}`) ?? assert.fail('it is not offered');
+        return offered.find(({ name }) => name === `${action} ${context}`) ?? assert.fail('the task is not offered');
       });
       const codes: (number | undefined)[] = [];
       const listener = tasks.onDidEndTaskProcess(({ exitCode }) => codes.push(exitCode));
       await tasks.executeTask(task);
-      await eventually(() => assert.ok(codes.length > 0 && tasks.taskExecutions.length === 0, 'it has not ended'));
+      await eventually(() =>
+        assert.ok(codes.length > 0 && tasks.taskExecutions.length === 0, 'the task has not ended'),
+      );
       listener.dispose();
       return codes[0];
     }
@@ -93,9 +95,9 @@ describe('automation', () => {
       try {
         writeContext(context, { url: link.url });
         const before = readdirSync(sets);
-        const asked = link.dropRepliesAfter('STREAM.SNAPSHOT');
+        const snapshotRequested = link.dropRepliesAfter('STREAM.SNAPSHOT');
         const code = exitCodeOf('backup');
-        await Promise.race([asked, code]);
+        await Promise.race([snapshotRequested, code]);
         for (const terminal of window.terminals) terminal.sendText('\x03', false);
         assert.equal(await code, 130);
         await eventually(() => assert.deepEqual(readdirSync(sets), before));

@@ -32,12 +32,14 @@ describe('the backup and restore commands', () => {
     it(`restore a deleted stream with progress style ${progress}`, async () => {
       await workspace.getConfiguration('jetstream').update('progress', progress, true);
       const before = await readStream(server.url, 'ORDERS');
-      const made = await backup({ context: 'host', streams: ['ORDERS'] });
-      assert.ok(made.directory !== undefined && existsSync(join(made.directory, 'data', 'ORDERS', 'backup.json')));
+      const created = await backup({ context: 'host', streams: ['ORDERS'] });
+      assert.ok(
+        created.directory !== undefined && existsSync(join(created.directory, 'data', 'ORDERS', 'backup.json')),
+      );
       const root = workspace.workspaceFolders?.[0]?.uri.fsPath ?? '';
-      assert.ok(made.directory.startsWith(join(root, 'jetstream-backups', 'host')), made.directory);
+      assert.ok(created.directory.startsWith(join(root, 'jetstream-backups', 'host')), created.directory);
       await deleteStream(server.url, 'ORDERS');
-      const restored = await restore({ context: 'host', source: made.directory });
+      const restored = await restore({ context: 'host', source: created.directory });
       assert.deepEqual(
         restored.streams.map(({ name, outcome, differences }) => ({ name, outcome, differences })),
         [{ name: 'ORDERS', outcome: 'restored', differences: [] }],
@@ -50,17 +52,17 @@ describe('the backup and restore commands', () => {
     const account = (options: object) => commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
     const plain = await account({ context: 'host' });
     assert.deepEqual(new Set(plain.streams.map(({ outcome }) => outcome)), new Set(['configurationOnly']));
-    const whole = await account({ context: 'host', data: true });
-    assert.equal(whole.streams.length, 3);
-    assert.ok(whole.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
+    const withData = await account({ context: 'host', data: true });
+    assert.equal(withData.streams.length, 3);
+    assert.ok(withData.streams.every(({ outcome, verified }) => outcome === 'backedUp' && verified));
   });
 
   it('fail or skip a stream that already exists', async () => {
-    const made = await backup({ context: 'host', streams: 'EVENTS' });
-    const refused = await restore({ context: 'host', source: made.directory });
-    assert.equal(refused.streams[0]?.outcome, 'failed');
-    assert.equal(refused.streams[0]?.error?.message, 'Stream EVENTS already exist');
-    const skipped = await restore({ context: 'host', source: made.directory, existing: 'skip' });
+    const created = await backup({ context: 'host', streams: 'EVENTS' });
+    const rejected = await restore({ context: 'host', source: created.directory });
+    assert.equal(rejected.streams[0]?.outcome, 'failed');
+    assert.equal(rejected.streams[0]?.error?.message, 'Stream EVENTS already exists');
+    const skipped = await restore({ context: 'host', source: created.directory, existing: 'skip' });
     assert.equal(skipped.streams[0]?.outcome, 'skipped');
   });
 
@@ -81,9 +83,9 @@ describe('the backup and restore commands', () => {
   });
 
   it('report a stream that does not exist and back up the others', async () => {
-    const made = await backup({ context: 'host', streams: ['EVENTS', 'NOT_THERE'] });
+    const created = await backup({ context: 'host', streams: ['EVENTS', 'NOT_THERE'] });
     assert.deepEqual(
-      made.streams.map(({ name, outcome, error }) => ({ name, outcome, code: error?.code })),
+      created.streams.map(({ name, outcome, error }) => ({ name, outcome, code: error?.code })),
       [
         { name: 'EVENTS', outcome: 'backedUp', code: undefined },
         { name: 'NOT_THERE', outcome: 'failed', code: 'streamNotFound' },

@@ -39,7 +39,7 @@ describe('commands on the rows of the Backups view', () => {
     const { url } = await backUpSampleServer();
     await natsCliOk(['--server', url, 'stream', 'backup', 'ORDERS', temp('by-cli')]);
     await prompts.run('verifyBackup', setRow(temp('by-cli')));
-    await prompts.notification(/by-cli is whole: 1 stream, 500 messages\./);
+    await prompts.notification(/by-cli is intact: 1 stream, 500 messages\./);
   });
 
   it('name the damaged file of a set that is picked for verification', async () => {
@@ -48,7 +48,9 @@ describe('commands on the rows of the Backups view', () => {
     await refresh();
     const command = prompts.run('verifyBackup');
     await prompts.pick(/^2026-01-0/);
-    await prompts.notification(/backup of rows of 2026-01-0.* is not whole\. data\/EVENTS\/stream\.\w+\.s2: /);
+    await prompts.notification(
+      /backup of rows taken at 2026-01-0.* failed verification\. data\/EVENTS\/stream\.\w+\.s2: /,
+    );
     await command;
   });
 
@@ -72,7 +74,7 @@ describe('commands on the rows of the Backups view', () => {
       const document = window.activeTextEditor?.document;
       assert.ok(document, 'no editor is active');
       assert.match(document.getText(), /"name": "ORDERS"/);
-      assert.deepEqual(await readLensTitles(document.uri), ['Compare with Live', 'Restore Configuration…']);
+      assert.deepEqual(await readLensTitles(document.uri), ['Compare with Server', 'Restore Configuration…']);
     });
   });
 
@@ -82,8 +84,8 @@ describe('commands on the rows of the Backups view', () => {
     await refresh();
     const command = prompts.run('pruneBackups', setRow(sets[1]));
     await prompts.pick('Other…');
-    await prompts.type(/^How many of each stay/, 'last 1');
-    const [removed] = await prompts.items(/^What is ticked is deleted, 1 of 2 backups/);
+    await prompts.type(/^Enter the number of most recent, daily, weekly and monthly backups to keep/, 'last 1');
+    const [removed] = await prompts.items(/^The selected backups will be deleted \(1 of 2 backups\)/);
     assert.match(removed?.label ?? '', /^2026-01-0/);
     assert.equal(removed?.detail, 'Newer verified backups replace everything in it.');
     prompts.escape();
@@ -109,7 +111,7 @@ describe('commands on the rows of the Backups view', () => {
     const command = prompts.run('exportTgz', setRow(set));
     await prompts.acceptSelection(/^Which streams\?/);
     await prompts.chooseFolder(temp('files'));
-    await prompts.notification(/3 streams are written to .*files/);
+    await prompts.notification(/3 streams were exported to .*files/);
     await command;
     const files = ['EVENTS', 'KV_settings', 'ORDERS'].map((name) => `stream_${name}.tgz`);
     assert.deepEqual(readdirSync(temp('files')).sort(), ['other', ...files]);
@@ -119,7 +121,7 @@ describe('commands on the rows of the Backups view', () => {
     if (!hasArchiveV2(newestVersion)) this.skip();
     const { set } = await backUpSampleServer();
     const command = prompts.run('exportTgz', streamRow(set, 'ORDERS'));
-    await prompts.notification(/in another form than any server has on its disk/);
+    await prompts.notification(/in a format that servers cannot load from a data directory/);
     await command;
   });
 
@@ -131,13 +133,15 @@ describe('commands on the rows of the Backups view', () => {
     mkdirSync(join(storeDirectory, 'jetstream'), { recursive: true });
     const command = prompts.run('extractToStore', streamRow(set, 'ORDERS'));
     await prompts.chooseFolder(storeDirectory);
-    await prompts.type(/^The account: \$G where the server has none/, '$G');
+    await prompts.type(/^Enter the account name .* or \$G if the server has no accounts/, '$G');
     const isLinux = process.platform === 'linux';
     await prompts.type(
-      isLinux ? /^Running here, with a data directory .* type "stopped"/ : /type "stopped"/,
+      isLinux
+        ? /^Could not determine the data directory of these running servers: .* type "stopped"/
+        : /type "stopped"/,
       'stopped',
     );
-    await prompts.notification(/ORDERS is laid into .*; start the server to use it\./);
+    await prompts.notification(/ORDERS was extracted to .*\. Start the server to use it\./);
     await command;
     await withNatsServer({ version: olderVersion, storeDirectory }, async (started) => {
       assert.deepEqual(await readStream(started.url, 'ORDERS'), await readStream(url, 'ORDERS'));

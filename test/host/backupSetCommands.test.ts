@@ -77,9 +77,9 @@ describe('the backup set commands', () => {
 
   it('prune sets but keep the last verified backup of every stream', async () => {
     const [first = '', second = '', third = ''] = sets;
-    const asked = { context: 'sets', keepLast: 1 };
+    const options = { context: 'sets', keepLast: 1 };
     const planned = await run<PruneBackupsResult>('pruneBackups', {
-      ...asked,
+      ...options,
       dryRun: true,
       confirm: basename(second),
     });
@@ -92,7 +92,7 @@ describe('the backup set commands', () => {
       ],
     );
     assert.ok(sets.every((set) => existsSync(set)));
-    const confirmed = { ...asked, confirm: sets.map((set) => basename(set)), forGood: true };
+    const confirmed = { ...options, confirm: sets.map((set) => basename(set)), forGood: true };
     const { sets: pruned } = await run<PruneBackupsResult>('pruneBackups', confirmed);
     assert.deepEqual(
       pruned.map(({ outcome, error }) => [outcome !== undefined, error]),
@@ -122,11 +122,11 @@ describe('the backup set commands', () => {
   });
 
   const invalidCalls: [name: string, verb: string, options: object, code: string, option?: string][] = [
-    ['a rule without a number', 'pruneBackups', { dryRun: true }, 'invalidOption', 'keepLast'],
-    ['to keep none', 'pruneBackups', { keepLast: 0 }, 'invalidOption', 'keepLast'],
+    ['a retention rule without a count', 'pruneBackups', { dryRun: true }, 'invalidOption', 'keepLast'],
+    ['a retention rule that keeps no backups', 'pruneBackups', { keepLast: 0 }, 'invalidOption', 'keepLast'],
     ['a name that is a path', 'renameBackup', { source: '/tmp', name: '../x' }, 'notABackup'],
-    ['to copy nowhere', 'copyBackup', { source: '/tmp' }, 'invalidOption', 'target'],
-    ['what is not named', 'deleteBackup', { source: '/tmp' }, 'confirmationRequired', 'confirm'],
+    ['a copy without a target', 'copyBackup', { source: '/tmp' }, 'invalidOption', 'target'],
+    ['a deletion without confirmation', 'deleteBackup', { source: '/tmp' }, 'confirmationRequired', 'confirm'],
   ];
   for (const [name, verb, options, code, option] of invalidCalls) {
     it(`reject invalid input: ${name}`, async () => {

@@ -72,7 +72,7 @@ describe('jetstream.verifyBackup', () => {
   const invalidCalls: [name: string, options: object, code: string, option?: string][] = [
     ['no source', {}, 'invalidOption', 'source'],
     ['a relative source', { source: 'backups' }, 'invalidOption', 'source'],
-    ['an option that it does not know', { source: '/x', streams: ['ORDERS'] }, 'invalidOption', 'streams'],
+    ['an unknown option', { source: '/x', streams: ['ORDERS'] }, 'invalidOption', 'streams'],
     ['a folder without a backup', { source: __dirname }, 'notABackup'],
     ['a folder that does not exist', { source: join(tmpdir(), 'nowhere') }, 'fileAccess'],
   ];

@@ -34,13 +34,13 @@ import { archiveBytes, content, newSet, writeData } from '../unit/backupSet/samp
 /** Returns the visible text of the rows at a path in the tree. */
 async function read(tree: RowTree, ...path: RegExp[]): Promise<string[]> {
   let rows = await tree.getChildren();
-  for (const wanted of path) rows = await tree.getChildren(row(rows, wanted));
+  for (const pattern of path) rows = await tree.getChildren(row(rows, pattern));
   return rows.map(textOf);
 }
 
-function row(rows: Row[], wanted: RegExp): Row {
-  const found = rows.find((each) => wanted.test(textOf(each)));
-  assert.ok(found, `no row matches ${wanted} among: ${rows.map(textOf).join(' | ')}`);
+function row(rows: Row[], pattern: RegExp): Row {
+  const found = rows.find((each) => pattern.test(textOf(each)));
+  assert.ok(found, `no row matches ${pattern} among: ${rows.map(textOf).join(' | ')}`);
   return found;
 }
 
@@ -142,7 +142,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => {
       const [damaged] = await below();
       assert.match(accessibleLabelOf(damaged!), /, damaged/);
-      assert.match(damaged!.tooltip()?.value ?? '', /no stream can be called so/);
+      assert.match(damaged!.tooltip()?.value ?? '', /has the stream name .*, which is invalid because it/);
     });
   });
 
@@ -155,12 +155,12 @@ describe('the rows of the Backups view', () => {
     const path = await set.finish(content(['ORDERS', 'EVENTS']));
     const readLabels = async (...of: RegExp[]) => {
       let rows = await tree.getChildren();
-      for (const wanted of of) rows = await tree.getChildren(row(rows, wanted));
+      for (const pattern of of) rows = await tree.getChildren(row(rows, pattern));
       return rows.map((each) => withoutAge(accessibleLabelOf(each)));
     };
-    const show = async (whole: string, ...streams: string[]) =>
+    const show = async (setLabel: string, ...streams: string[]) =>
       await eventually(async () => {
-        assert.deepEqual(await readLabels(), [whole]);
+        assert.deepEqual(await readLabels(), [setLabel]);
         assert.deepEqual(await readLabels(/local/), streams);
       });
     const [orders, events] = ['ORDERS, verified, 3 messages · 120 B', 'EVENTS, verified, 3 messages · 120 B'];
@@ -350,7 +350,7 @@ describe('the rows of the Backups view', () => {
       'Before changes | saved 1 time',
     ]);
     const [saved = ''] = await read(tree, /prod/, /Before/);
-    assert.match(saved, /^Before the change of 2026-11-2\d \d\d:\d\d:00$/);
+    assert.match(saved, /^Before the change at 2026-11-2\d \d\d:\d\d:00$/);
     assert.deepEqual(await read(tree, /prod/, /Before/, /Before/), ['stream_A.json | 12 B']);
     rmSync(join(context, 'config'), { recursive: true });
     await eventually(async () => {
@@ -372,7 +372,7 @@ describe('the rows of the Backups view', () => {
     await sets.openFolder(account);
     const rows = await tree.getChildren();
     const row = rows.find((each) => each.source === account);
-    assert.ok(row, 'the account has no row of its own');
+    assert.ok(row, 'the account has no row');
     assert.match(textOf(row), /^account \| just now · 2 streams$/);
     assert.match(row.item().contextValue ?? '', / opened/);
     assert.equal(row.item().collapsibleState, TreeItemCollapsibleState.Collapsed);
@@ -419,7 +419,7 @@ describe('the rows of the Backups view', () => {
       row(rows, /^by-cli \| just now · ORDERS · 500 messages · \d+ KiB$/);
       const set = row(rows, /^local \| just now · 3 streams · 154 KiB$/);
       const orders = row(await tree.getChildren(set), /^ORDERS \| 500 messages · \d+ KiB$/);
-      assert.match(tooltipOf(orders), /State: Verified to the last record while it was backed up\.\s.*Consumers: 2\s/s);
+      assert.match(tooltipOf(orders), /State: Fully verified during the backup\.\s.*Consumers: 2\s/s);
     });
   });
 
@@ -434,7 +434,7 @@ describe('the rows of the Backups view', () => {
     await eventually(async () => {
       const orders = row(await tree.getChildren(row(await tree.getChildren(), /^local/)), /^ORDERS/);
       assert.match(accessibleLabelOf(orders), /^ORDERS, damaged, 3 messages/);
-      assert.match(tooltipOf(orders), /5 bytes long, but the manifest says 10\./);
+      assert.match(tooltipOf(orders), /5 bytes long, but the manifest lists 10\./);
     });
   });
 

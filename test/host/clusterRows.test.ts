@@ -87,7 +87,7 @@ describe('Contexts tree rows of a cluster', () => {
     await createInterruptedRestores(cluster.url, restoring, temp('backups'));
     const expectNote = (stream: string, note: RegExp) =>
       eventually(async () => assert.match((await tree.rows(context, stream)).join('\n'), note));
-    await expectNote('NAME', /^The name is taken, and nothing is there: a restore of it failed, or goes on$/);
-    await expectNote('SAVED', /^\d+ messages, and it takes no others/);
+    await expectNote('NAME', /^The name is in use, but the stream does not exist: a restore failed or is in progress$/);
+    await expectNote('SAVED', /^Contains \d+ messages and accepts no new ones/);
   });
 });

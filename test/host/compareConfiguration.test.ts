@@ -58,7 +58,7 @@ describe('the configuration comparison commands', () => {
     eventually(() => {
       const [tab, ...others] = tabs();
       assert.deepEqual(others, []);
-      assert.ok(tab?.input instanceof TabInputTextDiff, `the tab is no diff: ${tab?.label}`);
+      assert.ok(tab?.input instanceof TabInputTextDiff, `the tab is not a diff: ${tab?.label}`);
       return { label: tab.label, left: tab.input.original, right: tab.input.modified };
     });
   const textOf = async (uri: Uri) => (await workspace.openTextDocument(uri)).getText();
@@ -129,7 +129,7 @@ describe('the configuration comparison commands', () => {
       );
       const shown = window.visibleTextEditors.map(({ document }) => document.uri);
       const live = shown.filter(({ scheme }) => scheme === 'jetstream-live').map(({ path }) => path);
-      assert.ok(live.includes('/live in compared/stream_ADDED.json'), `shown are ${shown.join(' ')}`);
+      assert.ok(live.includes('/live in compared/stream_ADDED.json'), `visible editors: ${shown.join(' ')}`);
     });
   });
 
@@ -159,8 +159,8 @@ describe('the configuration comparison commands', () => {
   });
 
   it('compare a set with the server and with a folder, and label each side', async () => {
-    const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', { context });
-    const set = made.directory ?? '';
+    const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', { context });
+    const set = backup.directory ?? '';
     await deleteStream(server.url, 'EVENTS');
     await withLive({ source: set });
     const first = await diff();

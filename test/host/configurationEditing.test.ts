@@ -83,7 +83,7 @@ describe('the editor for configuration files', () => {
     await expectDiagnostics(document, [
       /^"forever": Value is not accepted\. Valid values: "limits", "interest", "workqueue"\./,
       /^"24h": Incorrect type\. Expected "integer"\./,
-      /^"max_mesages": 5: No nats-server up to 2\.15 knows this field\./,
+      /^"max_mesages": 5: This field is unknown to nats-server 2\.15 and earlier\./,
     ]);
   });
 
@@ -92,7 +92,7 @@ describe('the editor for configuration files', () => {
     const document = await open('stream_WRONG_consumer_NEW.json', wrong);
     await expectDiagnostics(document, [
       /^"some": Value is not accepted\. Valid values: "none", "all", "explicit", "flow_control"\./,
-      /^"subjects": \[\s*"a"\s*\]: No nats-server up to 2\.15 knows this field\./,
+      /^"subjects": \[\s*"a"\s*\]: This field is unknown to nats-server 2\.15 and earlier\./,
     ]);
   });
 
@@ -116,7 +116,7 @@ describe('the editor for configuration files', () => {
       const texts = await hoverTexts(document, '86400000000000');
       assert.ok(texts.includes('**24 h**'), texts.join('\n'));
       assert.ok(
-        texts.some((text) => /How old a message may become[^]*Unit: nanoseconds/.test(text)),
+        texts.some((text) => /Maximum age of a message[^]*Unit: nanoseconds/.test(text)),
         texts.join('\n'),
       );
     });
@@ -143,7 +143,7 @@ describe('the editor for configuration files', () => {
     await workspace.fs.writeFile(uri, Buffer.from(text));
     const document = await workspace.openTextDocument(uri);
     await window.showTextDocument(document, { preview: false });
-    await expectDiagnostics(document, [/^"max_mesages": 5: No nats-server up to 2\.15 knows this field\./]);
+    await expectDiagnostics(document, [/^"max_mesages": 5: This field is unknown to nats-server 2\.15 and earlier\./]);
     assert.ok((await hoverTexts(document, '86400000000000')).includes('**24 h**'));
   });
 

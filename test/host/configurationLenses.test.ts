@@ -54,7 +54,7 @@ describe('the CodeLenses of configuration files', () => {
       return [command?.title, command?.command, target?.context, target?.source];
     });
   const expected = (source: string, context: string) => [
-    ['Compare with Live', 'jetstream.compareWithLive', context, source],
+    ['Compare with Server', 'jetstream.compareWithLive', context, source],
     [`Apply to ${context}`, 'jetstream.restoreConfiguration', context, source],
   ];
 
@@ -76,7 +76,7 @@ describe('the CodeLenses of configuration files', () => {
     // A file in a backup is not editable, so it offers a restore instead of Apply.
     await eventually(async () =>
       assert.deepEqual(await read(Uri.file(file)), [
-        ['Compare with Live', 'jetstream.compareWithLive', 'lens one', file],
+        ['Compare with Server', 'jetstream.compareWithLive', 'lens one', file],
         ['Restore Configuration…', 'jetstream.restoreConfiguration', 'lens one', file],
       ]),
     );
@@ -85,8 +85,8 @@ describe('the CodeLenses of configuration files', () => {
   it('prompt for a context if the folder names one that does not exist', async () => {
     const file = await open(['gone', 'config', 'stream_ORDERS.json'], stream);
     assert.deepEqual(await read(file.uri), [
-      ['Compare with Live…', 'jetstream.compareWithLive', undefined, file.fileName],
-      ['Apply to… (there is no context gone)', 'jetstream.restoreConfiguration', undefined, file.fileName],
+      ['Compare with Server…', 'jetstream.compareWithLive', undefined, file.fileName],
+      ['Apply to… (context gone does not exist)', 'jetstream.restoreConfiguration', undefined, file.fileName],
     ]);
   });
 

@@ -55,12 +55,15 @@ describe('interactive configuration commands', () => {
       await writeFiles();
       await deleteStream(sample.url(), 'EVENTS');
       await prompts.run('backupConfiguration', { context });
-      await prompts.notification(/1 file of what is gone from the server: stream_EVENTS\.json\./, 'Remove Gone…');
-      const question = /^Remove 1 file of what is gone from prompted\?/;
+      await prompts.notification(
+        /Found 1 file for streams or consumers that no longer exist on the server: stream_EVENTS\.json\./,
+        'Remove Obsolete Files…',
+      );
+      const question = /^Remove 1 file for streams or consumers that no longer exist in prompted\?/;
       await prompts.waitFor('dialog', question);
       assert.ok(existsSync(file));
       await prompts.answerDialog(question, 'Remove');
-      await prompts.notification(/Removed 1 file of what is gone/);
+      await prompts.notification(/Removed 1 file for deleted streams or consumers/);
       assert.ok(!existsSync(file));
     });
   });
@@ -72,7 +75,7 @@ describe('interactive configuration commands', () => {
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100000');
       const running = prompts.run('restoreConfiguration', { context });
       await prompts.pick('Configuration files of prompted');
-      await clickLens(/^Update Streams That Exist: Off/);
+      await clickLens(/^Update Existing Streams: Off/);
       await clickLens('Apply (2)');
       await prompts.notification(/Configuration of prompted: 1 created, 1 updated/);
       await running;
@@ -83,7 +86,7 @@ describe('interactive configuration commands', () => {
         const { config, state } = await sample.readOrders();
         return { maxMsgs: config.max_msgs, maxAge: config.max_age, messages: state.messages };
       };
-      const warning = /^Applying this deletes messages in prompted\./;
+      const warning = /^Applying this plan will delete messages in prompted\./;
       await writeFiles();
       sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
       const running = prompts.run('restoreConfiguration', { context, source: sample.path('config') });
@@ -92,7 +95,7 @@ describe('interactive configuration commands', () => {
 
       await clickLens('Apply (1)');
       await prompts.answerDialog(warning, 'Back Up First');
-      const confirmation = /ORDERS loses 400 messages\. Type the name of the stream/;
+      const confirmation = /ORDERS will lose 400 messages\. Type the name of the stream/;
       await prompts.typeInvalid(confirmation, 'orders', /^Type ORDERS to confirm/);
       assert.ok(existsSync(join(await newestSetOf(sample.path('..'), context), 'data', 'ORDERS')));
       assert.deepEqual(await readOrders(), { maxMsgs: -1, maxAge: 0, messages: 500 });
@@ -120,7 +123,7 @@ describe('interactive configuration commands', () => {
 
     it('opens a diff and restores nothing if the user compares first', async () => {
       const running = prompts.run('restoreStream', { context, source });
-      await prompts.pick('Compare with live first');
+      await prompts.pick('Compare with the server first');
       await running;
       assert.match((await readDiff()).label, /stream_ORDERS\.json.*live in prompted/);
       assert.equal((await sample.readOrders()).config.max_msgs, 100);

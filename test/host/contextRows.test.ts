@@ -57,12 +57,12 @@ describe('Contexts tree rows', () => {
       'wrong-user': { url: server.url, user: 'shop', password: 'not-the-password' },
     });
     const errors = {
-      damaged: 'Invalid context | The file of context "damaged" is not JSON.',
+      damaged: 'Invalid context | The file for context "damaged" is not valid JSON.',
       'no-jetstream':
         'JetStream is not enabled | Reading the JetStream account: JetStream not enabled for account (10039). Enable JetStream on the server or for this account.',
-      stalled: `No answer in time | cannot connect to 127.0.0.1:${stalled.port}: no answer in time. Check the address, the network and whether the server is stalled; one with TLS first needs "tls_first".`,
-      stopped: `Connection refused | cannot connect to 127.0.0.1:${stopped.port}: nobody listens there. Start the server or correct the address.`,
-      'wrong-user': `Not authorised | cannot connect to 127.0.0.1:${server.port}: the server refuses the user or the password ("Authorization Violation"). Check the credentials of the context.`,
+      stalled: `Timed out | cannot connect to 127.0.0.1:${stalled.port}: the connection timed out. Check the address, the network and whether the server is stalled. If the server expects the TLS handshake first, set "tls_first".`,
+      stopped: `Connection refused | cannot connect to 127.0.0.1:${stopped.port}: connection refused. Start the server or correct the address.`,
+      'wrong-user': `Not authorized | cannot connect to 127.0.0.1:${server.port}: the server rejected the user name or password ("Authorization Violation"). Check the context's credentials.`,
     };
     await Promise.all(
       Object.entries(errors).map(([name, error]) =>
@@ -76,7 +76,7 @@ describe('Contexts tree rows', () => {
       `stopped | not connected · ${stopped.url}`,
       `wrong-user | not connected · ${server.url}`,
     ]);
-    assert.match(await tree.tooltip('damaged'), /^damaged\nError: .* is not JSON\.\nFile: \S+$/);
+    assert.match(await tree.tooltip('damaged'), /^damaged\nError: .* is not valid JSON\.\nFile: \S+$/);
     const rejected = await tree.tooltip('wrong-user');
     assert.match(rejected, /Connection: cannot connect/);
     assert.doesNotMatch(rejected, /not-the-password/);
@@ -89,7 +89,7 @@ describe('Contexts tree rows', () => {
       pasted: { url: `nats://joe:p@ss/word@${address}`, nkey: seed.value, description: seed.value },
     });
     assert.deepEqual(await tree.rows('pasted'), [
-      'Invalid context | "nkey" holds a key itself, not the path of a file: save the key in a file that only you can read. Edit the context.',
+      'Invalid context | "nkey" contains a key instead of a file path; save the key in a file that only you can read. Edit the context.',
     ]);
     assert.deepEqual(await tree.rows(), [`pasted | not connected · ${address}`]);
     const tooltip = await tree.tooltip('pasted');

@@ -61,8 +61,8 @@ describe('commands that use two contexts', () => {
   });
 
   it('copy a stream within one context under a new name', async () => {
-    const beside = { renameTo: 'AGAIN', config: { subjects: ['again'] } };
-    const { streams } = await copy({ from: 'old', to: 'old', streams: 'EVENTS', ...beside });
+    const renaming = { renameTo: 'AGAIN', config: { subjects: ['again'] } };
+    const { streams } = await copy({ from: 'old', to: 'old', streams: 'EVENTS', ...renaming });
     assert.deepEqual(
       streams.map(({ restoredAs, compared }) => [restoredAs, compared]),
       [['AGAIN', 'equal']],
@@ -83,19 +83,19 @@ describe('commands that use two contexts', () => {
       });
       const { messages } = await readStream(server.url, 'LOST');
       const promote = async (options: object) => {
-        const wanted = { context, stream: 'MIRROR', ...options };
-        const { streams } = await commands.executeCommand<RestoreResult>('jetstream.promoteMirror', wanted);
+        const request = { context, stream: 'MIRROR', ...options };
+        const { streams } = await commands.executeCommand<RestoreResult>('jetstream.promoteMirror', request);
         return streams.map(({ restoredAs, outcome, error }) => [restoredAs, outcome, error?.message]);
       };
-      await assert.rejects(promote({}), /LOST is not lost, so that its mirror MIRROR need not take its place/);
+      await assert.rejects(promote({}), /LOST is not lost, so its mirror MIRROR does not need to be promoted/);
       await deleteStream(server.url, 'LOST');
       assert.deepEqual(await promote({}), [['LOST', 'restored', undefined]]);
       assert.deepEqual((await readStream(server.url, 'LOST')).messages, messages);
 
       await deleteStream(server.url, 'LOST');
-      await assert.rejects(promote({ as: 'MIRROR' }), /Name MIRROR in the option "confirm"/);
-      const itself = { as: 'MIRROR', subjects: ['lost.*'], confirm: 'MIRROR' };
-      assert.deepEqual(await promote(itself), [['MIRROR', changed, undefined]]);
+      await assert.rejects(promote({ as: 'MIRROR' }), /Specify MIRROR in the option "confirm"/);
+      const inPlace = { as: 'MIRROR', subjects: ['lost.*'], confirm: 'MIRROR' };
+      assert.deepEqual(await promote(inPlace), [['MIRROR', changed, undefined]]);
       assert.deepEqual((await readStream(server.url, 'MIRROR')).messages, messages);
       const { stream, seq } = await withClient(server.url, (nc) => nc.jetstream().publish('lost.4'));
       assert.deepEqual([stream, seq], ['MIRROR', 4]);
@@ -104,9 +104,9 @@ describe('commands that use two contexts', () => {
   });
 
   it('back up several contexts in one operation even if one is unreachable', async () => {
-    writeContext('away', { url: 'nats://127.0.0.1:1' });
+    writeContext('unreachable', { url: 'nats://127.0.0.1:1' });
     const result = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
-      context: ['old', 'away', 'new'],
+      context: ['old', 'unreachable', 'new'],
       data: true,
     });
     const { accounts = [], streams } = result;
@@ -114,7 +114,7 @@ describe('commands that use two contexts', () => {
       accounts.map(({ context, directory, error }) => [context, directory !== undefined, error?.code]),
       [
         ['old', true, undefined],
-        ['away', false, 'connectionRefused'],
+        ['unreachable', false, 'connectionRefused'],
         ['new', true, undefined],
       ],
     );

@@ -3,7 +3,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AckPolicy } from 'nats';
 import { commands, workspace } from 'vscode';
-import { canonicalStreamConfig, parseJson, type StreamConfig } from '../../src/engine';
+import { canonicalStreamConfig, type StreamConfig } from '../../src/engine';
+import { parseJson } from '../../src/engine/helpers';
 import { Disposables } from '../../src/extension/services/disposables';
 import type { Drift } from '../../src/extension/services/configuration/drift';
 import type { ContextsTree } from '../../src/extension/views/contexts/contextsView';
@@ -93,9 +94,9 @@ describe('configuration drift in the Contexts tree', () => {
   it('is shown only while the context has a configuration folder', async () => {
     assert.deepEqual(await tree.marks(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']);
     await backUp();
-    await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
+    await eventually(async () => assert.equal(await tree.files(), 'in sync'));
     assert.deepEqual(await tree.marks(), ['Account', 'Configuration files', 'EVENTS', 'KV_settings', 'ORDERS']);
-    assert.deepEqual(await tree.marks('Configuration files'), ['No file differs from what is live']);
+    assert.deepEqual(await tree.marks('Configuration files'), ['No file differs from the server']);
     rmSync(config, { recursive: true });
     await eventually(async () => assert.deepEqual(await tree.marks(), ['Account', 'EVENTS', 'KV_settings', 'ORDERS']));
   });
@@ -103,7 +104,7 @@ describe('configuration drift in the Contexts tree', () => {
   it('updates when files are changed, added or deleted, without querying the server', async () => {
     await backUp();
     const { subjects, connection } = await watchRequests(server.url);
-    await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
+    await eventually(async () => assert.equal(await tree.files(), 'in sync'));
     assert.deepEqual(await tree.marks('ORDERS'), ['DISPATCH', 'NEW']);
     const expectedRequests = ['INFO', 'STREAM.LIST', 'STREAM.INFO.ORDERS', 'CONSUMER.LIST.ORDERS'].sort();
     await eventually(() => assert.deepEqual([...subjects].sort(), expectedRequests));
@@ -111,7 +112,7 @@ describe('configuration drift in the Contexts tree', () => {
     edit(join(config, 'stream_ORDERS.json'), '"max_msgs": -1', '"max_msgs": 5');
     await eventually(async () => assert.equal(await tree.files(), '1 differs'));
     const tooltip = (await tree.row('ORDERS')).tooltip()?.value ?? '';
-    assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Compare/);
+    assert.match(tooltip, /Differs from stream\\_ORDERS\.json in 1 field\. Run Compare with Server/);
     assert.match(tooltip, /max\\_msgs: 5&nbsp;→&nbsp;-1/);
     edit(join(config, 'stream_ORDERS_consumer_NEW.json'), '"max_ack_pending": 1000', '"max_ack_pending": 7');
     rmSync(join(config, 'stream_ORDERS_consumer_DISPATCH.json'));
@@ -142,7 +143,7 @@ describe('configuration drift in the Contexts tree', () => {
       'stream_KV_settings.json',
       'Without a file: EVENTS, DISPATCH of ORDERS',
     ]);
-    assert.deepEqual([...subjects].sort(), expectedRequests, 'the server was asked for more');
+    assert.deepEqual([...subjects].sort(), expectedRequests, 'the server received additional requests');
     await connection.close();
   });
 
@@ -162,7 +163,7 @@ describe('configuration drift in the Contexts tree', () => {
 
   it('is recomputed when the streams are listed again', async () => {
     await backUp();
-    await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
+    await eventually(async () => assert.equal(await tree.files(), 'in sync'));
     await withClient(server.url, async (_, jsm) => {
       await jsm.streams.add({ name: 'NEWER', subjects: ['newer'] });
       await jsm.consumers.add('NEWER', { durable_name: 'D', ack_policy: AckPolicy.Explicit });
@@ -192,7 +193,7 @@ eachServer('exported configuration', (server, version) => {
     const tree = new Tree(context);
     try {
       for (const row of await (await tree.row()).children()) await row.children();
-      await eventually(async () => assert.equal(await tree.files(), 'as on the server'));
+      await eventually(async () => assert.equal(await tree.files(), 'in sync'));
     } finally {
       tree.dispose();
       rmSync(join(backupFolder, context), { recursive: true, force: true });

@@ -51,26 +51,30 @@ describe('the last verified backup in the Contexts tree', () => {
      */
     const shown = async () =>
       (await streams()).map((row) => {
-        const said = /backup (?:overdue: )?[^·]+/.exec(String(row.item().description));
+        const status = /backup (?:overdue: )?[^·]+/.exec(String(row.item().description));
         // On a busy machine, a minute can pass before the row is read.
-        return `${row.stream} ${said?.[0] ?? ''}`.trim().replace(/\d+ min ago$/, 'just now');
+        return `${row.stream} ${status?.[0] ?? ''}`.trim().replace(/\d+ min ago$/, 'just now');
       });
     const show = async (...expected: string[]) =>
       await eventually(async () => assert.deepEqual(await shown(), expected));
-    const drawn: unknown[] = [];
-    owned.add(tree.onDidChangeTreeData((row) => void drawn.push(row?.stream)));
+    const rendered: unknown[] = [];
+    owned.add(tree.onDidChangeTreeData((row) => void rendered.push(row?.stream)));
 
     await show('CACHE', 'COPY', 'KV_settings', 'ORDERS');
-    const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
+    const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', {
       context: 'reminded',
       data: true,
     });
     await show('CACHE', 'COPY backup just now', 'KV_settings backup just now', 'ORDERS backup just now');
-    assert.deepEqual(drawn.filter(Boolean).sort(), ['COPY', 'KV_settings', 'ORDERS'], 'others were drawn again');
+    assert.deepEqual(
+      rendered.filter(Boolean).sort(),
+      ['COPY', 'KV_settings', 'ORDERS'],
+      'other rows were rendered again',
+    );
     const tooltip = (await streams()).at(-1)?.tooltip()?.value.replaceAll('&nbsp;', ' ') ?? '';
     assert.match(tooltip, /Last verified backup: \d{4}.*, (just now|\d+ min ago), 0 messages/);
 
-    const manifest = join(made.directory ?? '', 'manifest.json');
+    const manifest = join(backup.directory ?? '', 'manifest.json');
     const old = readFileSync(manifest, 'utf8').replaceAll(/"(started|takenAt)": "\d{4}/g, '"$1": "2020');
     writeFileSync(manifest, old);
     const age = /\d+ days ago/;
@@ -78,13 +82,13 @@ describe('the last verified backup in the Contexts tree', () => {
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], []);
     await remindAfter(7);
     await eventually(async () => {
-      const said = (await shown()).map((text) => text.replace(age, 'long ago'));
+      const statuses = (await shown()).map((text) => text.replace(age, 'long ago'));
       const late = 'backup overdue: long ago';
-      assert.deepEqual(said, ['CACHE', `COPY ${late}`, `KV_settings ${late}`, `ORDERS ${late}`]);
+      assert.deepEqual(statuses, ['CACHE', `COPY ${late}`, `KV_settings ${late}`, `ORDERS ${late}`]);
     });
-    assert.match((await streams()).at(-1)?.tooltip()?.value ?? '', /no verified backup of the last 7 days/);
+    assert.match((await streams()).at(-1)?.tooltip()?.value ?? '', /No verified backup in the last 7 days/);
 
-    rmSync(made.directory ?? '', { recursive: true });
+    rmSync(backup.directory ?? '', { recursive: true });
     const none = 'backup overdue: none verified';
     await show('CACHE', `COPY ${none}`, `KV_settings ${none}`, `ORDERS ${none}`);
     assert.deepEqual([...(lastBackups.allOverdue().get('reminded') ?? [])], ['COPY', 'KV_settings', 'ORDERS']);

@@ -78,13 +78,13 @@ describe('live updates of the Contexts tree @full', () => {
     const rowsOf = async (stream?: string) => (await open(shown, 'live', stream)).map(textOf);
     const before = await open(shown, 'live');
     await eventually(async () => assert.match((await rowsOf()).at(-1) ?? '', /^ORDERS 500 messages/));
-    const drawn: (string | undefined)[] = [];
-    owned.add(shown.tree.onDidChangeTreeData((row) => void drawn.push(row && labelOf(row))));
+    const rendered: (string | undefined)[] = [];
+    owned.add(shown.tree.onDidChangeTreeData((row) => void rendered.push(row && labelOf(row))));
     await withClient(server.url, async (nc) => void (await nc.jetstream().publish('orders.new', 'x')));
     await eventually(async () => assert.match((await rowsOf()).at(-1) ?? '', /^ORDERS 501 messages/));
     await waitForPolls();
-    assert.deepEqual([...new Set(drawn)].sort(), ['ORDERS']);
-    assert.equal((await open(shown, 'live')).at(-1), before.at(-1), 'another row stands for the stream');
+    assert.deepEqual([...new Set(rendered)].sort(), ['ORDERS']);
+    assert.equal((await open(shown, 'live')).at(-1), before.at(-1), "the stream's row was replaced");
 
     await rowsOf('ORDERS');
     await withClient(server.url, async (_, jsm) => {

@@ -58,7 +58,9 @@ describe('a live document @full', () => {
       const document = await workspace.openTextDocument(liveUri({ context: 'live-pasted', stream: key.kind }));
       // VS Code may report the context change late, which aborts a read. A visible document is then read again.
       await window.showTextDocument(document);
-      await eventually(() => assert.match(document.getText(), /cannot be read\.\n\/\/ .*"nkey" holds a key itself/));
+      await eventually(() =>
+        assert.match(document.getText(), /cannot be read\.\n\/\/ .*"nkey" contains a key instead of a file path/),
+      );
       assertNoSecret(document.getText(), key, 'a live document');
     }
   });
@@ -69,7 +71,10 @@ describe('a live document @full', () => {
     const missing = { context, stream: 'EVENTS', consumer: 'NOBODY' };
     await assert.rejects(async () => commands.executeCommand('jetstream.showInformation', missing), /has no consumer/);
     const unknown = { context, stream: 'NOTHING' };
-    await assert.rejects(async () => commands.executeCommand('jetstream.showInformation', unknown), /no such stream/);
+    await assert.rejects(
+      async () => commands.executeCommand('jetstream.showInformation', unknown),
+      /the stream does not exist/,
+    );
   });
 
   it('shows human-readable stream details and keeps them up to date', async () => {
@@ -170,7 +175,7 @@ describe('a live document @full', () => {
     await other.stop();
     await eventually(() => assert.match(document.getText(), /^\/\/ The configuration of stream EVENTS/));
     writeContext('comes-and-goes', { url: other.url, description: 'changed' });
-    await eventually(() => assert.match(document.getText(), /nobody listens there/));
+    await eventually(() => assert.match(document.getText(), /connection refused/));
     const back = await startNatsServer({ version, port: other.port });
     try {
       await withClient(back.url, (_, jsm) => jsm.streams.add({ name: 'EVENTS', subjects: ['events'] }));

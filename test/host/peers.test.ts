@@ -26,7 +26,7 @@ describe('the cluster commands', () => {
   const context = 'app';
   const run = async <T>(verb: string, options: object) =>
     await commands.executeCommand<T>(`jetstream.${verb}`, { context, ...options });
-  const refusal = (code: string, option: string) => (error: unknown) => {
+  const isRejection = (code: string, option: string) => (error: unknown) => {
     const { code: found, option: named } = error as { code: string; option?: string };
     assert.deepEqual([found, named], [code, option], String(error));
     return true;
@@ -36,7 +36,7 @@ describe('the cluster commands', () => {
     const { streams } = await run<ScaleReplicasResult>('scaleReplicas', { stream: 'ORDERS', replicas: 3 });
     assert.deepEqual(streams, [{ name: 'ORDERS', outcome: 'current', replicas: 3, current: 3 }]);
     const fewer = { stream: 'ORDERS', replicas: 1 };
-    await assert.rejects(run('scaleReplicas', fewer), refusal('confirmationRequired', 'confirm'));
+    await assert.rejects(run('scaleReplicas', fewer), isRejection('confirmationRequired', 'confirm'));
     const { from, to } = await run<StepDownResult>('stepDown', { stream: 'ORDERS', peer: 'n3' }).catch(() =>
       // n3 may already be the leader.
       run<StepDownResult>('stepDown', { stream: 'ORDERS' }),
@@ -49,18 +49,18 @@ describe('the cluster commands', () => {
 
   it('remove a server only if it is offline and the caller confirms the streams at risk', async () => {
     const peer = (await cluster.assess()).streams[0]?.leader ?? '';
-    await assert.rejects(run('removePeer', { peer }), refusal('confirmationRequired', 'confirm'));
-    await assert.rejects(run('removePeer', { peer, confirm: peer }), refusal('invalidOption', 'systemContext'));
+    await assert.rejects(run('removePeer', { peer }), isRejection('confirmationRequired', 'confirm'));
+    await assert.rejects(run('removePeer', { peer, confirm: peer }), isRejection('invalidOption', 'systemContext'));
     const removal = { peer, confirm: peer, systemContext: 'sys' };
-    await assert.rejects(run('removePeer', removal), refusal('notSupported', 'force'));
+    await assert.rejects(run('removePeer', removal), isRejection('notSupported', 'force'));
 
     const bills = { name: 'BILLS', num_replicas: 1, placement: { cluster: '', tags: [peer] } };
     await withClient(cluster.cluster.url, (_, jsm) => jsm.streams.add(bills), { user: 'billing', pass: 'billing' });
     await cluster.server(peer).stop();
-    await eventually(() => assert.rejects(run('removePeer', removal), refusal('confirmationRequired', 'atStake')));
-    await assert.rejects(run('removePeer', { ...removal, atStake: 1 }), refusal('confirmationRequired', 'unseen'));
+    await eventually(() => assert.rejects(run('removePeer', removal), isRejection('confirmationRequired', 'atStake')));
+    await assert.rejects(run('removePeer', { ...removal, atStake: 1 }), isRejection('confirmationRequired', 'unseen'));
     const all = { ...removal, contexts: 'billing', atStake: 2 };
-    await assert.rejects(run('removePeer', all), refusal('confirmationRequired', 'confirmContext'));
+    await assert.rejects(run('removePeer', all), isRejection('confirmationRequired', 'confirmContext'));
     const { streams } = await run<RemovePeerResult>('removePeer', { ...all, confirmContext: 'billing' });
     assert.deepEqual(
       streams.map(({ name, outcome }) => [name, outcome]),

@@ -47,11 +47,11 @@ describe('the CodeLenses of a plan', () => {
     sample.editFile('stream_KV_settings.json', '"storage": "file"', '"storage": "memory"');
     void prompts.run('restoreConfiguration', { context, source: sample.path('config') });
     const plan = await findDocument(uriSchemes.plan);
-    await clickLens(/^Update Streams That Exist: Off/, plan);
-    await findLens(/^Update Streams That Exist: On/, plan);
+    await clickLens(/^Update Existing Streams: Off/, plan);
+    await findLens(/^Update Existing Streams: On/, plan);
     await waitForText(plan, /max_msgs\s+-1 → 100000\s+\(unlimited → 100,000 messages\)/);
     await clickLens('Apply (2)', plan);
-    await waitForText(plan, /Applied: 1 created, 1 updated, 1 refused, 2 unchanged/);
+    await waitForText(plan, /Applied: 1 created, 1 updated, 1 rejected, 2 unchanged/);
     assert.equal((await sample.readOrders()).config.max_msgs, 100000);
 
     void clickLens('Undo Updates', plan);
@@ -65,9 +65,9 @@ describe('the CodeLenses of a plan', () => {
     sample.editFile('stream_ORDERS.json', '"max_msgs": -1', '"max_msgs": 100');
     const plan = await openPlanOfOrders();
     assert.equal(plan.path, '/Plan for planned');
-    await findLens(/^Update Streams That Exist: On/, plan);
+    await findLens(/^Update Existing Streams: On/, plan);
     await findLens('Apply (1)', plan);
-    await waitForText(plan, /DELETES 400 messages of ORDERS/);
+    await waitForText(plan, /DELETES 400 messages from ORDERS/);
     await waitForDiff(plan);
   });
 
@@ -86,7 +86,7 @@ describe('the CodeLenses of a plan', () => {
   it('apply a saved draft to the selected streams, which closes the draft', async () => {
     await prompts.run('changeStreams', { context, stream: 'EVENTS' }, { context, stream: 'ORDERS' });
     const draft = await findDocument(uriSchemes.draft);
-    await findLens(/^Plan the Change of 2 Streams of planned/, draft);
+    await findLens(/^Preview Changes to 2 Streams in planned/, draft);
     const { lineCount } = await workspace.openTextDocument(draft);
     const edit = new WorkspaceEdit();
     edit.replace(draft, new Range(0, 0, lineCount, 0), '{\n  "max_age": 86400000000000,\n}\n');

@@ -31,20 +31,23 @@ describe('the prompts of a mirror promotion', () => {
 
     const command = prompts.run('promoteMirror');
     await prompts.pick('failback');
-    const promotion = 'Make MIRROR a stream of its own, with the subjects of LOST.';
+    const promotion = 'Promote MIRROR to a regular stream with the subjects of LOST.';
     await prompts.pick(promotion);
     await prompts.pick(`1. ${promotion}`);
-    await prompts.type(/The subjects of LOST, as its messages have them/, 'lost.>');
-    await prompts.type(/MIRROR stops mirroring for good/, 'MIRROR');
+    await prompts.type(/The subjects of LOST, separated by commas\. They were inferred from its messages/, 'lost.>');
+    await prompts.type(/MIRROR will permanently stop mirroring/, 'MIRROR');
     await command;
-    await prompts.notification(/MIRROR of failback is no mirror any more, and takes lost\.>/, 'How to Go Back');
+    await prompts.notification(
+      /MIRROR in failback is no longer a mirror and now listens on lost\.>/,
+      'Show Failback Steps',
+    );
 
-    await prompts.pick('1. Take the subjects from MIRROR.');
+    await prompts.pick('1. Remove the subjects from MIRROR.');
     await clickLens('Apply (1)');
-    await prompts.notification(/Go back from MIRROR to LOST: step 1 of \d is done/, 'Next Step…');
+    await prompts.notification(/Fail back from MIRROR to LOST: step 1 of \d is done/, 'Next Step…');
     await prompts.pick('2. Copy MIRROR as LOST.');
     await prompts.answerDialog(/Restore MIRROR as LOST into failback\?/, 'Restore');
-    await prompts.notification(/Go back from MIRROR to LOST: step 2 of \d is done/, 'Next Step…');
+    await prompts.notification(/Fail back from MIRROR to LOST: step 2 of \d is done/, 'Next Step…');
     await prompts.pick('3. Make MIRROR a mirror of LOST again.');
     await prompts.answerDialog(/Restore LOST as MIRROR into failback\?/, 'Delete and Replace');
     await prompts.type(/MIRROR will be deleted and replaced/, 'MIRROR');

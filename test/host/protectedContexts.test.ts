@@ -70,7 +70,7 @@ describe('protected contexts', () => {
     assert.deepEqual(
       writes.sort(),
       [...Object.keys(writing), ...onPages].sort(),
-      'a command that writes is not tried here',
+      'a command that writes is not covered by this suite',
     );
   });
 
@@ -79,15 +79,15 @@ describe('protected contexts', () => {
       const written = verb === 'copyStream' ? { to: context } : { context };
       return Promise.resolve(commands.executeCommand(`jetstream.${verb}`, { ...options, ...written, ...more }));
     };
-    const refused = (code: string) => (error: Error & { code?: string }) => (
+    const hasCode = (code: string) => (error: Error & { code?: string }) => (
       assert.equal(error.code, code, error.message),
       true
     );
 
     it(`reject ${verb} without their name as confirmation, and always if they are read-only`, async () => {
       await assert.rejects(call({ context: 'prod-eu' }), { code: 'confirmationRequired', option: 'confirmContext' });
-      await assert.rejects(call({ context: 'prod-eu', confirmContext: 'prod' }), refused('confirmationRequired'));
-      await assert.rejects(call({ context: 'archive', confirmContext: 'archive' }), refused('readOnlyContext'));
+      await assert.rejects(call({ context: 'prod-eu', confirmContext: 'prod' }), hasCode('confirmationRequired'));
+      await assert.rejects(call({ context: 'archive', confirmContext: 'archive' }), hasCode('readOnlyContext'));
     });
   }
 
@@ -137,14 +137,14 @@ describe('protected contexts', () => {
       await assert.rejects(readStream(server.url, 'ORDERS'), /stream not found/);
 
       await prompts.type(confirmation, 'prod-eu');
-      await prompts.notification(/Read back and equal to the backup/);
+      await prompts.notification(/The restored state was read back and matches the backup/);
       await running;
       assert.deepEqual(await readStream(server.url, 'ORDERS'), original);
     });
 
     it('are rejected before any prompt if they are read-only', async () => {
       await prompts.run('restoreStream', { context: 'archive' });
-      await prompts.notification(/"archive" is read-only: nothing is changed there/);
+      await prompts.notification(/"archive" is read-only, so changes are not allowed/);
     });
   });
 });

@@ -35,8 +35,8 @@ describe('the rows of the Recovery view', () => {
     it('count the streams by recovery status, most severe first', () => {
       assert.equal(
         buildRows('verdict')[0]?.item().description,
-        '1 no way back · 1 perhaps left by a failed restore · 1 restore from backup · 1 restore from a mirror · ' +
-          '1 waits for a dead peer to be removed · 1 healthy',
+        'unrecoverable: 1 · possibly left by a failed restore: 1 · restore from backup: 1 · restore from a mirror: 1 · ' +
+          'waiting for peer removal: 1 · healthy: 1',
       );
     });
 

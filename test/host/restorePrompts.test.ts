@@ -43,7 +43,7 @@ describe('the prompts of a restore', () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
     await prompts.pick('origin');
     await prompts.answerDialog(/Restore CACHE into origin\?/, 'Restore');
-    await prompts.notification(/Read back and equal to the backup/);
+    await prompts.notification(/The restored state was read back and matches the backup/);
     await command;
     assert.deepEqual(await readStream(origin, 'CACHE'), backedUp);
   });
@@ -51,11 +51,11 @@ describe('the prompts of a restore', () => {
   it('restore an existing stream under a new name', async () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
     await prompts.pick('origin');
-    await prompts.pick('Restore it beside, under another name…');
-    await prompts.type(/The name that CACHE gets in origin/, 'BEFORE');
-    await prompts.pick('With the new name in front');
+    await prompts.pick('Restore under a new name…');
+    await prompts.type(/New name for CACHE in origin/, 'BEFORE');
+    await prompts.pick('Prefix with the new name');
     await prompts.answerDialog(/Restore CACHE as BEFORE into origin\?/, 'Restore');
-    await prompts.notification(/Restored BEFORE into origin.* Read back and equal to the backup/);
+    await prompts.notification(/Restored BEFORE into origin.* The restored state was read back and matches the backup/);
     await command;
     assert.deepEqual(await readStream(origin, 'BEFORE'), await readStream(origin, 'CACHE'));
   });
@@ -71,9 +71,9 @@ describe('the prompts of a restore', () => {
       });
       const command = prompts.run('restoreStream', streamRow(saved.directory, 'CACHE'));
       await prompts.pick('origin');
-      await prompts.pick('Restore it beside, under another name…');
-      await prompts.type(/The name that CACHE gets in origin/, 'COPY');
-      await prompts.pick('With the new name in front');
+      await prompts.pick('Restore under a new name…');
+      await prompts.type(/New name for CACHE in origin/, 'COPY');
+      await prompts.pick('Prefix with the new name');
       await prompts.answerDialog(/COPY is restored inactive/, isKept ? 'Keep Outputs Active…' : 'Restore');
       if (isKept) await prompts.answerDialog(/PUSH of COPY still delivers to work/, 'Restore');
       await prompts.notification(/Restored COPY into origin/);
@@ -87,7 +87,7 @@ describe('the prompts of a restore', () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'));
     await prompts.pick('spare');
     await prompts.answerDialog(/Restore CACHE into spare\?/, 'Change…');
-    await prompts.pick('The configuration, in an editor…');
+    await prompts.pick('Edit configuration…');
     await command;
     const unlimited = '"max_msgs": -1';
     const editor = await eventually(() => {
@@ -100,7 +100,7 @@ describe('the prompts of a restore', () => {
     const start = document.getText().indexOf(unlimited);
     const range = new Range(document.positionAt(start), document.positionAt(start + unlimited.length));
     assert.ok(await editor.edit((edit) => edit.replace(range, '"max_msgs": 1000')), 'the draft is read-only');
-    await prompts.notification(/Change what CACHE is restored with/, 'Plan the Restore');
+    await prompts.notification(/Edit the configuration of CACHE on the right/, 'Preview Restore');
     await prompts.answerDialog(/Restore CACHE into spare\?/, 'Restore');
     await prompts.notification(/Restored CACHE into spare/);
     await eventually(() => assert.doesNotMatch(tabLabels(), /to be restored into spare/));
@@ -111,9 +111,9 @@ describe('the prompts of a restore', () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'KV_CONF'), streamRow(older, 'CACHE'));
     await prompts.pick('spare');
     const text = await prompts.answerDialog(/Restore 2 streams into spare\?/, 'Restore');
-    assert.match(text, /backup of origin of 2026-11-23 \d\d:00:00:\s+✓ CACHE: 2 messages/);
-    assert.match(text, /backup of origin of 2026-11-24 \d\d:00:00:\s+✓ KV_CONF: 2 messages/);
-    await prompts.notification(/Read back and equal to the backup/);
+    assert.match(text, /backup of origin taken at 2026-11-23 \d\d:00:00:\s+✓ CACHE: 2 messages/);
+    assert.match(text, /backup of origin taken at 2026-11-24 \d\d:00:00:\s+✓ KV_CONF: 2 messages/);
+    await prompts.notification(/The restored state was read back and matches the backup/);
     await command;
     for (const stream of ['CACHE', 'KV_CONF']) assert.equal((await streamInfo(spare, stream)).state.messages, 2);
   });
@@ -131,7 +131,7 @@ describe('the prompts of a restore', () => {
     });
     assert.match(
       text,
-      /From the backup of origin of 2026-11-24 \d\d:00:00 \(KV_CONF\); the backup of origin of 2026-11-23 \d\d:00:00 \(CACHE\)/,
+      /From the backup of origin taken at 2026-11-24 \d\d:00:00 \(KV_CONF\); the backup of origin taken at 2026-11-23 \d\d:00:00 \(CACHE\)/,
     );
     assert.match(text, /2 to create\. Nothing has been sent/);
     await clickLens('Cancel');
@@ -141,7 +141,7 @@ describe('the prompts of a restore', () => {
   it('reject a stream that is selected in two backups, naming both', async () => {
     const command = prompts.run('restoreStream', streamRow(newer, 'CACHE'), streamRow(older, 'CACHE'));
     await prompts.notification(
-      /CACHE is selected in the backup of origin of 2026-11-24 \d\d:00:00 and in the backup of origin of 2026-11-23/,
+      /CACHE is selected in both the backup of origin taken at 2026-11-24 \d\d:00:00 and the backup of origin taken at 2026-11-23/,
     );
     await command;
   });
@@ -150,7 +150,9 @@ describe('the prompts of a restore', () => {
     await withClient(origin, (_, jsm) => jsm.streams.add({ name: 'YOUNG', subjects: ['young'] }));
     const command = prompts.run('restoreStream', { context: 'origin', stream: 'YOUNG' });
     await prompts.pick(/^2026-11-24/);
-    await prompts.notification(/There is no data of YOUNG in the backup of origin of .*\. Choose another backup\./);
+    await prompts.notification(
+      /There is no data for YOUNG in the backup of origin taken at .*\. Choose another backup\./,
+    );
     await command;
   });
 });

@@ -34,17 +34,17 @@ describe('a runbook', () => {
     await expectText(/^✓ 1\. ORDERS has a verified backup\./m);
     servers[0]?.signal('SIGTERM');
     await refresh();
-    await expectText(/^No answer since .*[^]*Restore ORDERS into it\./m);
+    await expectText(/^No response since .*[^]*Restore ORDERS to the new server or cluster\./m);
     assert.ok((await readLensTitles()).includes('Restore ORDERS…'));
     for (const server of [...servers]) servers.push(await server.restart());
     await refresh();
-    await expectText(/^Seen .* follows the cluster[^]*^✓ 1\./m);
+    await expectText(/^Checked at .* updates automatically[^]*^✓ 1\./m);
   });
 
   it('from an earlier window does not connect until it is opened again', async () => {
     const uri = Uri.from({ scheme: 'jetstream-runbook', path: '/Runbook for other', query: 'other' });
     const document = await workspace.openTextDocument(uri);
-    assert.equal(document.getText(), 'This runbook is of an earlier window.');
+    assert.equal(document.getText(), 'This runbook is from a previous window.');
     assert.deepEqual(await readLensTitles(document.uri), ['Open the Runbook for other']);
   });
 });

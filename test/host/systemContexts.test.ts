@@ -49,9 +49,9 @@ describe('system contexts', () => {
 
   it('of other servers are rejected by the commands that change a cluster', async () => {
     const options = { context, systemContext: 'pairing-staging-sys' };
-    const refused = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
+    const rejection = { code: 'invalidOption', option: 'systemContext', message: /does not reach the same servers/ };
     const removal = { ...options, peer: 'n1', confirm: 'n1', force: true };
-    await assert.rejects(async () => await commands.executeCommand('jetstream.removePeer', removal), refused);
-    await assert.rejects(async () => await commands.executeCommand('jetstream.stepDown', options), refused);
+    await assert.rejects(async () => await commands.executeCommand('jetstream.removePeer', removal), rejection);
+    await assert.rejects(async () => await commands.executeCommand('jetstream.stepDown', options), rejection);
   });
 });

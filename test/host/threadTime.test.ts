@@ -53,10 +53,10 @@ describe('the extension host thread @full', () => {
     const directory = join(folder, 'backups');
     const roundTrip = async () => {
       const options = { context: 'thread', data: true, directory };
-      const made = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
-      const source = made.directory ?? '';
+      const backup = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
+      const source = backup.directory ?? '';
       const verified = await commands.executeCommand<VerifyResult>('jetstream.verifyBackup', { source });
-      assert.deepEqual([made.streams[0]?.outcome, verified.whole], ['backedUp', true]);
+      assert.deepEqual([backup.streams[0]?.outcome, verified.whole], ['backedUp', true]);
       await deleteStream(server.url, 'BIG');
       const back = await commands.executeCommand<RestoreResult>('jetstream.restoreStream', {
         context: 'thread',
@@ -70,10 +70,10 @@ describe('the extension host thread @full', () => {
 
   it(`stays responsive while ${restoredStreams} streams are backed up and restored`, async () => {
     const names = tenThousand.slice(0, restoredStreams);
-    await makeStreams(server.url, names);
+    await createStreams(server.url, names);
     writeContext('account', { url: server.url });
     const options = { context: 'account', data: true, directory: join(folder, 'account') };
-    await assertNonBlocking('a transfer of many', async () => {
+    await assertNonBlocking('a transfer of many streams', async () => {
       const { directory } = await commands.executeCommand<BackupResult>('jetstream.backupAccount', options);
       await deleteStreams(server.url, names);
       const back = { context: 'account', source: directory };
@@ -85,7 +85,7 @@ describe('the extension host thread @full', () => {
 
   it(`stays responsive while ${liveStreams} streams are listed and rendered, with the first page shown immediately`, async () => {
     const names = tenThousand.slice(0, liveStreams);
-    await makeStreams(server.url, names);
+    await createStreams(server.url, names);
     writeContext('many', { url: server.url });
     const { tree, rows } = await assertNonBlocking('listing', async () => {
       const { tree } = createContextsTree(owned);
@@ -94,36 +94,36 @@ describe('the extension host thread @full', () => {
       assert.equal(note?.item().label, 'Listing 2,500 streams…');
       assert.deepEqual([first?.stream, others.length], ['STREAM_0', 255]);
       let rows: Row[] = [];
-      tree.onDidChangeTreeData((row) => row === context && tree.getChildren(row).then((drawn) => (rows = drawn)));
+      tree.onDidChangeTreeData((row) => row === context && tree.getChildren(row).then((rendered) => (rows = rendered)));
       await eventually(() => assert.equal(rows.length, 1 + names.length));
       assert.equal(rows[1], first);
       context?.forget();
-      assert.equal((await tree.getChildren(context)).length, rows.length, 'a refresh has taken rows away meanwhile');
+      assert.equal((await tree.getChildren(context)).length, rows.length, 'rows disappeared during a refresh');
       return { tree, rows };
     });
     const manyMore = Array.from({ length: 20 }, () => rows).flat();
-    await assertNonBlocking('drawing', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
+    await assertNonBlocking('rendering', () => Promise.all(manyMore.map((row) => tree.getTreeItem(row))));
   });
 
   it('stays responsive while a backup of 10,000 streams is found, expanded and refreshed', async () => {
     const path = join(folder, 'large');
     await writeUnflushedSet(path, tenThousand);
     const { tree, sets } = await backupsTree(owned, path);
-    const rows = await assertNonBlocking('opening it', async () => {
+    const rows = await assertNonBlocking('opening the set', async () => {
       sets.refresh();
       const set = (await tree.getChildren()).find((row) => row.path === path);
       assert.ok(set, 'the set is not listed');
       return await set.children();
     });
     assert.equal(rows.length, tenThousand.length);
-    await assertNonBlocking('renewing it', () => {
+    await assertNonBlocking('refreshing the set', () => {
       sets.refresh();
       return tree.reload();
     });
   });
 });
 
-async function makeStreams(url: string, names: readonly string[]): Promise<void> {
+async function createStreams(url: string, names: readonly string[]): Promise<void> {
   await withClient(url, async (_, jsm) => {
     await inParallel(names, 100, (name) => jsm.streams.add({ name, subjects: [name], storage: StorageType.Memory }));
   });
