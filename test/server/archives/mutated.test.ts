@@ -10,7 +10,7 @@ describe('mutated archives of real servers @full', () => {
     it(`pass verification only if nats-server ${version} restores exactly the reported content`, async () => {
       const { faults, whole } = await runCampaign({ version, seed: 1, count: 200, enough });
       assert.deepEqual(faults, []);
-      assert.ok(whole > 0, 'some of them are whole');
+      assert.ok(whole > 0, 'at least one mutated archive must be intact');
     });
   }
 });

@@ -48,7 +48,7 @@ describe('the command-line tool', () => {
     assert.match(out, /^Backed up and verified 3 streams \(561 messages, .*jetstream-backups.local.\S+Z\n$/);
     const { result } = await runWithJson<VerifyResult>(0, 'verify');
     truncateSync(result.archives[0]?.path ?? '', 100);
-    assert.match((await runExpectingExit(4, 'verify', result.source)).out, /EVENTS[^]*is not whole/);
+    assert.match((await runExpectingExit(4, 'verify', result.source)).out, /EVENTS[^]*is incomplete/);
   });
 
   it('reports a set with a missing stream as incomplete, in both backup and verify', async () => {
@@ -102,7 +102,7 @@ describe('the command-line tool', () => {
         child.kill(signal);
         const { code, out } = await ended;
         assert.equal(code, 130);
-        assert.match(out, /The backup was cancelled\. Nothing was kept\./);
+        assert.match(out, /The backup was canceled\. Nothing was kept\./);
         const left = readdirSync(folder(), { recursive: true, encoding: 'utf8' });
         assert.deepEqual(
           left.filter((path) => /partial|manifest/.test(path)),

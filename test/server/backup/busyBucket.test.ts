@@ -160,7 +160,7 @@ describe('a V2 snapshot during which messages are overwritten', () => {
     assert.equal(
       wereExpiredOrConsumed(taken(3n, fillerCount - 3), after(3_600_001)),
       false,
-      'a later one is missing too',
+      'a later message is also missing',
     );
   });
 
@@ -252,7 +252,7 @@ describe('a V1 snapshot during which objects are replaced @full', () => {
         const duringSnapshot = () => put('replaced', 2);
         const { result } = await backUpWithPauses(request, { duringSnapshot });
         assert.equal(reportBackup(result).status, 'incomplete');
-        assert.match(result.streams[0]?.error?.message ?? '', /may be missing.*needs nats-server 2\.15/);
+        assert.match(result.streams[0]?.error?.message ?? '', /may be missing.*requires nats-server 2\.15/);
       });
     });
   });

@@ -32,7 +32,7 @@ eachServerTiered('a stream that changes between the listing and its snapshot', (
   afterEach(remove);
 
   const changes = {
-    'recreated with another configuration': () => remove().then(() => create('new', 'NEW')),
+    'recreated with a different configuration': () => remove().then(() => create('new', 'NEW')),
     'recreated with other consumers': () => remove().then(() => create('old', 'NEW')),
     updated: () => update('new'),
   };

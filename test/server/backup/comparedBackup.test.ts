@@ -61,13 +61,13 @@ describe('comparison of a backup with the server state', () => {
         assert.equal(stream.compared, 'differs');
         assert.equal(
           stream.differsBecause,
-          `${512 - stream.messages} were removed while it was read, by a purge or deletes`,
+          `${512 - stream.messages} were removed during the snapshot by a purge or deletion`,
         );
-        assert.match(messages.join('\n'), new RegExp(`BIG: the backup holds ${stream.messages} of 512 messages`));
+        assert.match(messages.join('\n'), new RegExp(`BIG: the backup contains ${stream.messages} of 512 messages`));
         await assertManifestMatches(result.directory, stream);
         const [entry] = (await readManifest(result.directory ?? '')).streams;
         const late = (entry?.consumers ?? 0) + (entry?.missingConsumers.length ?? 0);
-        assert.equal(late, 1, 'a consumer that was made meanwhile is in the archive or in the manifest');
+        assert.equal(late, 1, 'a consumer created during the backup must be in the archive or the manifest');
       } finally {
         await relay.cut();
       }
@@ -84,7 +84,7 @@ describe('comparison of a backup with the server state', () => {
       assert.equal(stream.verified, true);
       assert.equal(stream.compared, 'notCompared');
       assert.match(stream.notComparedBecause ?? '', /no permission for publish on "\$JS.API.STREAM.INFO.BIG"/);
-      assert.match(messages.join('\n'), /BIG is backed up and verified, but not compared with the server/);
+      assert.match(messages.join('\n'), /BIG was backed up and verified, but not compared with the server/);
       await assertManifestMatches(result.directory, stream);
     });
   });

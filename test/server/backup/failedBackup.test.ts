@@ -52,7 +52,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     const cancel = new AbortController();
     void relay.passed(bytesBeforeFault).then(() => cancel.abort());
     const { result } = await runBackup(request(), cancel.signal);
-    assertFailed(result, 'BIG', 'cancelled', /cancelled/);
+    assertFailed(result, 'BIG', 'cancelled', /canceled/);
     assert.ok(relay.received < megabytes * 1024 * 1024);
     assertNothingKept(result);
   });
@@ -101,7 +101,7 @@ eachServerTiered('a backup that fails', (server, version) => {
       ...request({ streams: ['BIG', 'NONE'] }),
       settings: plainSettings(server().url),
     });
-    assertFailed(result, 'NONE', 'streamNotFound', /no such stream/);
+    assertFailed(result, 'NONE', 'streamNotFound', /the stream does not exist/);
     assert.equal(result.streams.find((stream) => stream.name === 'BIG')?.outcome, 'backedUp');
     assert.deepEqual(readdirSync(`${result.directory}/data`), ['BIG']);
   });
@@ -116,7 +116,7 @@ eachServerTiered('a backup that fails', (server, version) => {
       });
     });
   } else {
-    console.log('    (a full disk is not tested: this machine lets nobody mount a small file system)');
+    console.log('    (a full disk is not tested: this machine does not allow mounting a small file system)');
   }
 
   itOnce('rejects a folder that cannot be written to', async () => {
@@ -131,7 +131,7 @@ eachServerTiered('a backup that fails', (server, version) => {
     await createBigStream(server().url, { name: 'GOING', megabytes });
     void relay.passed(bytesBeforeFault).then(() => withClient(server().url, (_, jsm) => jsm.streams.delete('GOING')));
     const { result } = await runBackup(request({ streams: ['GOING'], idleTimeoutMs: 3000 }));
-    assertFailed(result, 'GOING', 'streamNotFound', /was deleted while it was backed up/);
+    assertFailed(result, 'GOING', 'streamNotFound', /was deleted during the backup/);
     assertNothingKept(result);
   });
 
@@ -172,7 +172,7 @@ eachServerTiered(
     it('rejects wrong credentials', async () => {
       await assert.rejects(runBackup(request('admin', 'wrong')), {
         code: 'unauthorized',
-        message: /the user or the password/,
+        message: /the user name or password/,
       });
       assert.deepEqual(readdirSync(folder()), []);
     });

@@ -88,7 +88,7 @@ describe('a backup with a fault injected at one file system call @full', () => {
         assert.equal(directory, undefined, hit);
         // Cancellation does not wait for a folder creation that is in progress, so the cleanup can finish later.
         await eventually(() =>
-          assert.ok(!existsSync(backupFolder), `${hit}: nothing is kept, and its folder is there`),
+          assert.ok(!existsSync(backupFolder), `${hit}: the folder of a failed backup must be removed`),
         );
       } else {
         assert.ok(directory, hit);

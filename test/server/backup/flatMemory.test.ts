@@ -41,7 +41,7 @@ describe('memory usage of a transfer @full', () => {
           return;
         }
         assert.notEqual(process.env['CI'], 'true', skipReason);
-        console.log(`    (a disk that does not keep up is not tested: ${skipReason})`);
+        console.log(`    (a slow disk is not tested: ${skipReason})`);
         await runRoundTrip(server, temp(version));
       });
     });
@@ -100,17 +100,17 @@ async function throttleDisk(engine: EngineProcess, disk: SlowDisk, written: Abor
   engine.resetPeak();
   await delay(1000);
   const grown = engine.peak - resident;
-  assert.equal(archiveSize(disk.folder), size, 'the disk took something while it stood still');
+  assert.equal(archiveSize(disk.folder), size, 'the archive grew while the disk was frozen');
   await disk.thaw();
-  console.log(`    (while the disk stood still: ${grown.toFixed(1)} MiB more)`);
-  assert.ok(grown < maxFrozenGrowthMiB, `memory was filled while the disk stood still: ${grown.toFixed(1)} MiB`);
+  console.log(`    (while the disk was frozen: ${grown.toFixed(1)} MiB more)`);
+  assert.ok(grown < maxFrozenGrowthMiB, `memory grew while the disk was frozen: ${grown.toFixed(1)} MiB`);
   await disk.stutter(written);
 }
 
 function assertFlat(engine: EngineProcess, what: string): void {
   console.log(`    (${what}: ${engine.peak.toFixed(0)} MiB)`);
-  assert.ok(engine.peak > 0, 'nothing is known of the memory');
-  assert.ok(engine.peak < maxMemoryMiB, `the ${what} took ${engine.peak.toFixed(0)} MiB of memory`);
+  assert.ok(engine.peak > 0, 'no memory usage was measured');
+  assert.ok(engine.peak < maxMemoryMiB, `the ${what} used ${engine.peak.toFixed(0)} MiB of memory`);
   engine.resetPeak();
 }
 

@@ -33,7 +33,7 @@ async function startPublisher(url: string, subject: string): Promise<Publisher> 
       await delay(2);
     }
   });
-  await eventually(() => assert.ok(count > 0, 'the publisher has begun'));
+  await eventually(() => assert.ok(count > 0, 'the publisher must have started'));
   return {
     published: () => count,
     stop: async () => {
@@ -83,12 +83,16 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
       const live = new Map(original.messages.map((message) => [message.seq, message]));
       for (const message of restored.messages) {
         if (live.has(message.seq)) assert.deepEqual(message, live.get(message.seq));
-        else assert.ok(message.seq < original.firstSeq, `sequence ${message.seq} is not of the original`);
+        else assert.ok(message.seq < original.firstSeq, `sequence ${message.seq} is not in the original stream`);
       }
       // On 2.14, the index can include a message that arrived after its block was read. That sequence is used up, so
       // take the last sequence from the restored messages.
       const lastSeq = restored.messages.at(-1)?.seq ?? 0;
-      assert.equal(restored.messages.length, lastSeq - restored.firstSeq + 1, 'none is missing in between');
+      assert.equal(
+        restored.messages.length,
+        lastSeq - restored.firstSeq + 1,
+        'the restored sequences must have no gaps',
+      );
       return restored.messages.length;
     });
   }
@@ -97,7 +101,7 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
 
   it('is intact if messages are published concurrently', async () => {
     const { result, published } = await backUpLive({});
-    assert.ok(published > 0, 'something was published meanwhile');
+    assert.ok(published > 0, 'messages must be published during the backup');
     const [stream] = result.streams;
     assert.equal(stream?.outcome, 'backedUp', stream?.error?.message);
     assert.equal(stream.verified, true);
@@ -108,7 +112,7 @@ eachServerTiered('the backup of a stream in use', (server, version) => {
   it('is intact or fails with a cause if a limit removes messages concurrently', async () => {
     const limit = (megabytes * 1024) / 32;
     const { result, published } = await backUpLive({ max_msgs: limit });
-    assert.ok(published > 0, 'something was published meanwhile');
+    assert.ok(published > 0, 'messages must be published during the backup');
     const [stream] = result.streams;
     if (stream?.outcome === 'backedUp') {
       assert.equal(stream.verified, true);

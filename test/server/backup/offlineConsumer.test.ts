@@ -65,11 +65,11 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
     const result = await backUp('ORDERS', true);
     assert.equal(reportBackup(result).status, 'incomplete');
     assert.deepEqual([result.streams[0]?.outcome, result.streams[0]?.messages], ['backedUp', 5]);
-    assert.match(reportBackup(result).details.join('\n'), /lacks consumer OFFLINE, because no server answered/);
+    assert.match(reportBackup(result).details.join('\n'), /is missing consumer OFFLINE, because no server replied/);
     await withNatsServer({ version }, async ({ url }) => {
       const request = restoreRequest(plainSettings(url), result.directory ?? '', { overrides: { replicas: 1 } });
       const { plan, result: restored } = await runRestore(request);
-      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /lacks consumer OFFLINE/);
+      assert.match(plan.streams[0]?.warnings.join('\n') ?? '', /is missing consumer OFFLINE/);
       assert.equal(restored.streams[0]?.outcome, 'restored', restored.streams[0]?.error?.message);
       await withClient(url, async (nc) => {
         const consumer = await nc.jetstream().consumers.get('ORDERS', 'ONLINE');
@@ -81,7 +81,7 @@ eachCluster('the backup of a stream with a consumer whose only server is down @f
   it('is also incomplete if it is configuration-only', async () => {
     const result = await backUp('ALONE', false);
     assert.equal(reportBackup(result).status, 'incomplete');
-    assert.match(result.streams[0]?.error?.message ?? '', /lacks consumer OFFLINE/);
+    assert.match(result.streams[0]?.error?.message ?? '', /is missing consumer OFFLINE/);
   });
 
   it('is complete if that consumer is ephemeral', async () => {

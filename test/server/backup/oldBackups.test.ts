@@ -67,13 +67,13 @@ describe('old backups @full', () => {
      * plan.
      */
     async function restoreConfiguration(source: string): Promise<{ created: string[]; problems: string[] }> {
-      const made = await plan(source);
+      const planned = await plan(source);
       const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-      const { applied, failed } = (await finishRun(applyConfiguration(request, made, neverAborted))).result;
+      const { applied, failed } = (await finishRun(applyConfiguration(request, planned, neverAborted))).result;
       assert.deepEqual(failed, []);
       for (const { differences } of applied) assert.deepEqual(differences, []);
       const created = applied.map(({ action, stream, consumer }) => `${action} ${stream}/${consumer ?? ''}`);
-      return { created, problems: made.problems.map(({ message }) => message) };
+      return { created, problems: planned.problems.map(({ message }) => message) };
     }
 
     async function assertRestores(source: string, count: number): Promise<void> {
@@ -110,10 +110,10 @@ describe('old backups @full', () => {
       assert.deepEqual([source.kind, last.length], ['flatFolder', 1]);
       assert.deepEqual([...last, ...(source.configurationOnly ?? [])].sort(), streams);
       await assertRestores(old, 1);
-      const { plan: made } = await runRestore(
+      const { plan: restorePlan } = await runRestore(
         restoreRequest(settings(), old, { streams: source.configurationOnly ?? [] }),
       );
-      for (const { action, error } of made.streams) {
+      for (const { action, error } of restorePlan.streams) {
         assert.equal(action, 'refused');
         assert.match(error?.message ?? '', /only the configuration of stream/);
       }
@@ -138,9 +138,9 @@ describe('old backups @full', () => {
     it('rejects an archive that is named after another stream', async () => {
       const source = temp('stream_X.tgz');
       copyFileSync(raw('ORDERS'), source);
-      const { plan: made } = await runRestore(restoreRequest(settings(), source));
-      const named = /stream_X\.tgz is named for stream X, but it is the archive of stream ORDERS/;
-      assert.match(made.streams[0]?.error?.message ?? '', named);
+      const { plan: restorePlan } = await runRestore(restoreRequest(settings(), source));
+      const named = /stream_X\.tgz is named for stream X, but it contains stream ORDERS/;
+      assert.match(restorePlan.streams[0]?.error?.message ?? '', named);
       const verified = await finishRun(verifyBackup({ source, parallel: 1, workerFile }, neverAborted));
       assert.match(verified.result.archives[0]?.problems[0]?.message ?? '', named);
     });
@@ -165,11 +165,11 @@ describe('old backups @full', () => {
       ];
       for (const [name, bytes, code] of damages) {
         writeFileSync(temp('stream_ORDERS.tgz'), bytes);
-        const { plan: made } = await runRestore(restoreRequest(settings(), temp()));
+        const { plan: restorePlan } = await runRestore(restoreRequest(settings(), temp()));
         assert.deepEqual(
-          made.streams.map(({ action, error }) => [action, error?.code]),
+          restorePlan.streams.map(({ action, error }) => [action, error?.code]),
           [['refused', code]],
-          `${name}: ${made.streams[0]?.error?.message}`,
+          `${name}: ${restorePlan.streams[0]?.error?.message}`,
         );
         const request = { source: temp(), parallel: 1, workerFile };
         assert.equal((await finishRun(verifyBackup(request, neverAborted))).result.whole, false, name);
@@ -195,7 +195,7 @@ describe('old backups @full', () => {
       writeFileSync(temp('data', 'ORDERS', 'stream.tar.s2'), readFileSync(raw('ORDERS')).subarray(0, -20));
       const { created, problems } = await restoreConfiguration(temp('data'));
       assert.deepEqual(created, expected.slice(0, 1));
-      assert.match(problems.join(), /consumers of stream ORDERS cannot be read of it/);
+      assert.match(problems.join(), /Cannot read the consumers of stream ORDERS from /);
     });
   });
 
@@ -217,7 +217,7 @@ describe('old backups @full', () => {
       );
       assert.deepEqual(await readStream(server().url, stream.name), before);
       assert.equal(plan.streams[0]?.upload?.summary.format, hasArchiveV2(version) ? 'v2' : 'v1');
-      assert.match(plan.streams[0]?.warnings.join() ?? '', /holds only the configuration of/);
+      assert.match(plan.streams[0]?.warnings.join() ?? '', /contains only the configuration of/);
     });
   });
 });

@@ -40,7 +40,7 @@ describe('a snapshot that the server aborts @full', () => {
         await deleted;
         const [stream] = result.streams;
         assert.equal(stream?.outcome, 'backedUp', stream?.error?.message);
-        assert.match(messages.join('\n'), /^Stream USED is backed up once more, because .* store is closed/m);
+        assert.match(messages.join('\n'), /^Retrying the backup of stream USED, because .* store is closed/m);
         assert.deepEqual(stream.missingConsumers, []);
       } finally {
         await relay.cut();

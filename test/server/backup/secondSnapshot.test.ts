@@ -20,7 +20,7 @@ describe('a backup of a stream that is already being backed up @full', () => {
         const second = await runBackup(backupRequest(plainSettings(server.url), temp('second')));
         const outcomes = [await first, second].map(({ result }) => result.streams[0]?.outcome);
         assert.deepEqual(outcomes, ['backedUp', 'backedUp']);
-        assert.match(second.messages.join('\n'), /^The backup of stream BIG waits: the server makes another snapshot/m);
+        assert.match(second.messages.join('\n'), /^The backup of stream BIG is waiting for another snapshot/m);
       } finally {
         await relay.cut();
       }

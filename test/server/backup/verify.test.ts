@@ -44,7 +44,7 @@ function edit(file: string, change: (bytes: Buffer) => Buffer | void): void {
 function replaceIn(file: string, from: string | RegExp, to: string): void {
   const text = readFileSync(file, 'utf8');
   const changed = text.replace(from, to);
-  assert.notEqual(changed, text, `${file} does not hold ${from}`);
+  assert.notEqual(changed, text, `${file} does not contain ${from}`);
   writeFileSync(file, changed);
 }
 
@@ -83,7 +83,7 @@ eachServerTiered('verification', (server, version) => {
       assert.equal(result.source, set);
       assert.deepEqual(result.notBackedUp, ['NOWHERE']);
       assert.ok(
-        messages.some((text) => text.includes('is incomplete, 3 of 4 streams: the backup did not get NOWHERE')),
+        messages.some((text) => text.includes('is incomplete: it contains 3 of 4 streams. Not backed up: NOWHERE')),
       );
       const found = result.archives.map(({ stream, path, messages: count, firstSeq, lastSeq, consumers }) => {
         return [stream, path.slice(set.length + 1), count, firstSeq, lastSeq, consumers];
@@ -109,12 +109,12 @@ eachServerTiered('verification', (server, version) => {
         [`data/ORDERS/${archive}: archiveDamaged`],
       ],
       [
-        'an archive cut short',
+        'a truncated archive',
         (copy) => truncateSync(join(copy, 'data/ORDERS', archive), 1000),
         [`data/ORDERS/${archive}: archiveTruncated`],
       ],
       [
-        'an archive replaced by another whole one',
+        'an archive replaced by another intact archive',
         (copy) => cpSync(join(copy, 'data/EVENTS', archive), join(copy, 'data/ORDERS', archive)),
         [`data/ORDERS/${archive}: archiveTruncated`],
       ],
@@ -144,17 +144,17 @@ eachServerTiered('verification', (server, version) => {
         ['config/stream_ORDERS_consumer_NEW.json: fileAccess'],
       ],
       [
-        'a figure edited in the manifest',
+        'a message count edited in the manifest',
         (copy) => replaceIn(join(copy, 'manifest.json'), '"messages": 500', '"messages": 501'),
         ['manifest.json: archiveMismatch'],
       ],
       [
-        'a file taken out of the manifest',
+        'a file removed from the manifest',
         (copy) => replaceIn(join(copy, 'manifest.json'), /\{\s*"path": "config\/stream_ORDERS.json"[^}]*\},/, ''),
         ['manifest.json: archiveMismatch'],
       ],
       [
-        'a configuration file removed, and taken out of the manifest',
+        'a configuration file removed from both the disk and the manifest',
         (copy) => {
           rmSync(join(copy, 'config/stream_ORDERS_consumer_NEW.json'));
           const listed = /\{\s*"path": "config\/stream_ORDERS_consumer_NEW.json"[^}]*\},/;
@@ -163,17 +163,17 @@ eachServerTiered('verification', (server, version) => {
         ['manifest.json: archiveMismatch'],
       ],
       [
-        'a stream taken out of the manifest',
+        'a stream removed from the manifest',
         (copy) => replaceIn(join(copy, 'manifest.json'), '"outcome": "backedUp"', '"outcome": "failed"'),
         ['data/EVENTS: archiveMismatch'],
       ],
       [
-        'a manifest that is no JSON',
+        'a manifest that is not valid JSON',
         (copy) => edit(join(copy, 'manifest.json'), (bytes) => bytes.subarray(1)),
         ['manifest.json: archiveDamaged'],
       ],
       [
-        'a folder that is no stream',
+        'a folder that is not a stream backup',
         (copy) => {
           mkdirSync(join(copy, 'data/notes'));
           writeFileSync(join(copy, 'data/notes/todo.txt'), 'x');
@@ -189,7 +189,7 @@ eachServerTiered('verification', (server, version) => {
         assert.equal(result.whole, false);
         assert.deepEqual(problemsOf(result), problems);
         const errors = events.filter((event) => event.kind === 'message' && event.level === 'error');
-        assert.equal(errors.length, problems.length, 'each problem is told');
+        assert.equal(errors.length, problems.length, 'each problem must be reported');
       });
     }
 
@@ -219,7 +219,7 @@ eachServerTiered('verification', (server, version) => {
         [`ORDERS/${archive}: archiveDamaged`],
       ],
       [
-        'an archive cut short',
+        'a truncated archive',
         (copy) => edit(join(copy, 'ORDERS', archive), (bytes) => bytes.subarray(0, bytes.length - 5)),
         [`ORDERS/${archive}: archiveTruncated`],
       ],
@@ -230,7 +230,7 @@ eachServerTiered('verification', (server, version) => {
         ['EVENTS: notABackup', 'ORDERS: notABackup'],
       ],
       [
-        'the backup.json of a stream that is not there',
+        'the backup.json of a stream that is not in the backup',
         (copy) => {
           cpSync(join(copy, 'KV_settings/backup.json'), join(copy, 'ORDERS/backup.json'));
           rmSync(join(copy, 'KV_settings'), { recursive: true });
@@ -244,7 +244,7 @@ eachServerTiered('verification', (server, version) => {
         ['ORDERS: notABackup'],
       ],
       [
-        'an empty backup.json, as a killed command line leaves it',
+        'an empty backup.json left by a killed NATS CLI',
         (copy) => truncateSync(join(copy, 'ORDERS/backup.json')),
         ['ORDERS/backup.json: archiveDamaged'],
       ],

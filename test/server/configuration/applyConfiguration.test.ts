@@ -63,12 +63,12 @@ eachServerTiered('applyConfiguration', (server, version) => {
       await backUp();
       for (const name of ['B_SOURCED', 'A_MIRROR', 'ORDERS']) await manager.streams.delete(name);
     });
-    const made = await plan();
+    const preview = await plan();
     assert.deepEqual(
-      made.items.map(({ change }) => change.consumer ?? change.stream),
+      preview.items.map(({ change }) => change.consumer ?? change.stream),
       ['ORDERS', 'A_MIRROR', 'B_SOURCED', 'NEW'],
     );
-    const done = await apply(made);
+    const done = await apply(preview);
     assert.deepEqual([done.applied.length, failures(done)], [4, []]);
     assert.deepEqual((await backUp()).result.written, []);
   });
@@ -132,14 +132,14 @@ eachServerTiered('applyConfiguration', (server, version) => {
     });
     await backUp();
     edit('ORDERS', { max_msgs: 5 });
-    const made = await plan();
-    const [change] = made.items.map((item) => item.change).filter(({ kind }) => kind === 'stream');
+    const preview = await plan();
+    const [change] = preview.items.map((item) => item.change).filter(({ kind }) => kind === 'stream');
     assert.deepEqual([change?.deletes?.messages, change?.deletes?.exact], [15, true]);
     for (const confirmed of [[], ['NEW'], ['orders']]) {
-      assert.deepEqual(failures(await apply(made, confirmed)), [['ORDERS', 'confirmationRequired']]);
+      assert.deepEqual(failures(await apply(preview, confirmed)), [['ORDERS', 'confirmationRequired']]);
     }
     assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).state.messages, 20);
-    const done = await apply(made, ['ORDERS']);
+    const done = await apply(preview, ['ORDERS']);
     assert.deepEqual(failures(done), []);
     assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).state.messages, 5);
   });
@@ -148,9 +148,9 @@ eachServerTiered('applyConfiguration', (server, version) => {
     await backUp();
     edit('ORDERS', { max_msgs: 500 });
     edit('ORDERS_consumer_NEW', { ack_wait: 60_000_000_000 });
-    const made = await plan();
+    const preview = await plan();
     await jsm((manager) => manager.streams.update('ORDERS', { description: 'meanwhile' }));
-    const done = await apply(made);
+    const done = await apply(preview);
     assert.deepEqual(failures(done), [['ORDERS', 'changedMeanwhile']]);
     assert.deepEqual(
       done.applied.map(({ consumer }) => consumer),
@@ -165,8 +165,8 @@ eachServerTiered('applyConfiguration', (server, version) => {
     await jsm((manager) => manager.streams.delete('ORDERS'));
     writeFileSync(file('BROKEN'), '{ "name": "BROKEN",');
     writeFileSync(file('TAKEN'), JSON.stringify({ name: 'TAKEN', subjects: ['orders.new'] }));
-    const made = await plan();
-    const done = await apply(made);
+    const preview = await plan();
+    const done = await apply(preview);
     assert.deepEqual(
       done.problems.map(({ file: path, line }) => [path, line]),
       [[file('BROKEN'), 1]],
@@ -181,9 +181,9 @@ eachServerTiered('applyConfiguration', (server, version) => {
     await backUp();
     edit('ORDERS', { max_msgs: 500 });
     const controller = new AbortController();
-    const made = await plan();
+    const preview = await plan();
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    const run = applyConfiguration(request, made, controller.signal);
+    const run = applyConfiguration(request, preview, controller.signal);
     controller.abort();
     await assert.rejects(finishRun(run), { code: 'cancelled' });
     assert.equal((await jsm((manager) => manager.streams.info('ORDERS'))).config.max_msgs, -1);

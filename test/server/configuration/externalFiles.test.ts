@@ -27,18 +27,18 @@ eachServerTiered('configuration files written by a user or another tool', (serve
     const request = { settings: settings(), source: temp('config'), updateStreams: true, workerFile };
     return (await finishRun(planConfiguration(request, never))).result;
   };
-  const apply = async (made: ConfigurationPlan): Promise<RestoreConfigurationResult> => {
+  const apply = async (planned: ConfigurationPlan): Promise<RestoreConfigurationResult> => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, made, never))).result;
+    return (await finishRun(applyConfiguration(request, planned, never))).result;
   };
   const actions = ({ items }: ConfigurationPlan) =>
     items.map(({ change }) => `${change.consumer ?? change.stream} ${change.action}`);
 
   it('accepts null for unset fields', async () => {
     write('stream_NULLS.json', { name: 'NULLS', subjects: ['nulls'], mirror: null, sources: null, placement: null });
-    const made = await plan();
-    assert.deepEqual(actions(made), ['NULLS create']);
-    assert.deepEqual((await apply(made)).failed, []);
+    const planned = await plan();
+    assert.deepEqual(actions(planned), ['NULLS create']);
+    assert.deepEqual((await apply(planned)).failed, []);
     assert.deepEqual(actions(await plan()), ['NULLS unchanged']);
   });
 

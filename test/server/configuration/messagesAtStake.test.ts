@@ -47,13 +47,13 @@ eachServerTiered('messagesAtStake', (server, version) => {
   /** Applies a change, and returns the prediction and the number of messages that were actually deleted. */
   async function applyChange(
     change: Partial<StreamConfig>,
-  ): Promise<{ foreseen: MessagesAtStake | undefined; gone: number }> {
+  ): Promise<{ predicted: MessagesAtStake | undefined; removed: number }> {
     const info = await api.streamInfo('S');
-    const wanted: StreamConfig = { ...info.config, ...change };
-    const foreseen = await countMessagesAtRisk(api, info, wanted);
-    await api.updateStream(wanted);
-    const expected = info.state.messages - (foreseen?.messages ?? 0);
-    return { foreseen, gone: info.state.messages - (await awaitStableCount(expected)) };
+    const desired: StreamConfig = { ...info.config, ...change };
+    const predicted = await countMessagesAtRisk(api, info, desired);
+    await api.updateStream(desired);
+    const expected = info.state.messages - (predicted?.messages ?? 0);
+    return { predicted, removed: info.state.messages - (await awaitStableCount(expected)) };
   }
 
   /**
@@ -76,10 +76,10 @@ eachServerTiered('messagesAtStake', (server, version) => {
     expected: number,
   ): Promise<void> {
     await fill(config);
-    const { foreseen, gone } = await applyChange(change);
-    assert.equal(gone, expected);
-    assert.equal(foreseen?.messages ?? 0, expected, foreseen?.reason);
-    if (expected > 0) assert.equal(foreseen?.exact, true);
+    const { predicted, removed } = await applyChange(change);
+    assert.equal(removed, expected);
+    assert.equal(predicted?.messages ?? 0, expected, predicted?.reason);
+    if (expected > 0) assert.equal(predicted?.exact, true);
   }
 
   const storedCount = 100 - deleted.length;
@@ -102,8 +102,8 @@ eachServerTiered('messagesAtStake', (server, version) => {
         await fill({ storage, discard: 'new' });
         const first = await applyChange({ max_msgs: 10 });
         const second = await applyChange({ max_msgs: 10, discard: 'old' });
-        assert.equal(first.gone + second.gone, storedCount - 10);
-        assert.equal(second.foreseen?.messages ?? 0, second.gone);
+        assert.equal(first.removed + second.removed, storedCount - 10);
+        assert.equal(second.predicted?.messages ?? 0, second.removed);
       });
 
       it('counts the messages above a lowered max_msgs_per_subject', () =>
@@ -113,10 +113,10 @@ eachServerTiered('messagesAtStake', (server, version) => {
         if (isAtLeast(version, 12))
           return await assertExactPrediction({ storage }, { max_msgs_per_subject: 2 }, storedCount - 14);
         await fill({ storage });
-        const { foreseen, gone } = await applyChange({ max_msgs_per_subject: 2 });
-        assert.equal(gone, 0);
-        assert.equal(foreseen?.messages, storedCount - 14);
-        assert.match(foreseen.reason, /^later, with the next messages of each subject/);
+        const { predicted, removed } = await applyChange({ max_msgs_per_subject: 2 });
+        assert.equal(removed, 0);
+        assert.equal(predicted?.messages, storedCount - 14);
+        assert.match(predicted.reason, /^later, when each subject receives its next message/);
         await publish(7);
         // With file storage each new message evicts one old message. With memory storage it evicts all that exceed the
         // limit.
@@ -135,16 +135,19 @@ eachServerTiered('messagesAtStake', (server, version) => {
         assert.equal((await predict({ max_bytes: 10 }))?.exact, false);
         const none = { max_age: 3600e9, max_msgs_per_subject: storedCount };
         assert.equal(await predict(none), undefined);
-        assert.match((await predict({ max_msgs_per_subject: 1 }))?.reason ?? '', /cannot be counted/);
+        assert.match((await predict({ max_msgs_per_subject: 1 }))?.reason ?? '', /counting failed/);
       });
 
       it('estimates the messages above max_bytes', async () => {
         await fill({ storage });
         const { bytes } = (await api.streamInfo('S')).state;
-        const { foreseen, gone } = await applyChange({ max_bytes: Math.floor(bytes / 2) });
-        assert.equal(foreseen?.exact, false);
-        assert.ok(Math.abs((foreseen?.messages ?? 0) - gone) <= 2, `${foreseen?.messages} foreseen, ${gone} gone`);
-        assert.ok(gone >= 40, `${gone} gone`);
+        const { predicted, removed } = await applyChange({ max_bytes: Math.floor(bytes / 2) });
+        assert.equal(predicted?.exact, false);
+        assert.ok(
+          Math.abs((predicted?.messages ?? 0) - removed) <= 2,
+          `${predicted?.messages} predicted, ${removed} removed`,
+        );
+        assert.ok(removed >= 40, `${removed} removed`);
       });
 
       it('counts all messages from 2.14 on if a stream without consumers changes to interest retention, which 2.9 rejects', async () => {
@@ -191,8 +194,8 @@ eachServerTiered('messagesAtStake', (server, version) => {
         for (let id = 0; id < 20; id += 1) await nc.jetstream().publish(`S.${id % 2}`);
       });
       const limited = { ...config, max_msgs_per_subject: 3 };
-      const foreseen = await countMessagesAtRisk(own, await own.streamInfo('S'), limited);
-      assert.equal(foreseen?.messages, 14);
+      const predicted = await countMessagesAtRisk(own, await own.streamInfo('S'), limited);
+      assert.equal(predicted?.messages, 14);
       await own.updateStream(limited);
     });
     assert.equal(before, 20);
@@ -208,24 +211,27 @@ eachServerTiered('messagesAtStake', (server, version) => {
       const published = Date.now();
       await publish(40);
       const age = Math.round(pause * 0.9);
-      const { foreseen, gone } = await applyChange({ max_age: age * 1e6, duplicate_window: 1e9 });
+      const { predicted, removed } = await applyChange({ max_age: age * 1e6, duplicate_window: 1e9 });
       if (Date.now() - published < age) {
-        assert.equal(foreseen?.exact, true);
-        assert.equal(foreseen?.messages, 57);
-        assert.equal(gone, 57);
-        assert.match(foreseen.reason, /57 messages are older/);
+        assert.equal(predicted?.exact, true);
+        assert.equal(predicted?.messages, 57);
+        assert.equal(removed, 57);
+        assert.match(predicted.reason, /is exceeded by 57 messages/);
         return;
       }
-      assert.ok(pause < 30_000, 'the machine is too slow to tell');
+      assert.ok(pause < 30_000, 'the machine is too slow for this test');
       await api.deleteStream('S');
     }
   });
 
   it('returns an upper bound if several limits are lowered together', async () => {
     await fill({ max_msgs_per_subject: 50 });
-    const { foreseen, gone } = await applyChange({ max_msgs: 50, max_msgs_per_subject: 5 });
-    assert.equal(foreseen?.exact, false);
-    assert.ok((foreseen?.messages ?? 0) >= gone && gone > 0, `${foreseen?.messages} foreseen, ${gone} gone`);
+    const { predicted, removed } = await applyChange({ max_msgs: 50, max_msgs_per_subject: 5 });
+    assert.equal(predicted?.exact, false);
+    assert.ok(
+      (predicted?.messages ?? 0) >= removed && removed > 0,
+      `${predicted?.messages} predicted, ${removed} removed`,
+    );
   });
 
   it('estimates the messages that all consumers have acknowledged if retention changes to interest', async () => {
@@ -239,10 +245,10 @@ eachServerTiered('messagesAtStake', (server, version) => {
     });
     if (!isAtLeast(version, 10))
       return await assert.rejects(applyChange({ retention: 'interest' }), { serverCode: 10052 });
-    const { foreseen, gone } = await applyChange({ retention: 'interest' });
-    assert.equal(foreseen?.exact, false);
-    assert.equal(foreseen?.messages, gone);
-    assert.equal(gone, 30);
+    const { predicted, removed } = await applyChange({ retention: 'interest' });
+    assert.equal(predicted?.exact, false);
+    assert.equal(predicted?.messages, removed);
+    assert.equal(removed, 30);
   });
 
   it('counts across all subjects of a stream with 1,500 subjects', async () => {
@@ -252,7 +258,7 @@ eachServerTiered('messagesAtStake', (server, version) => {
       await nc.flush();
     });
     await eventually(async () => assert.equal((await api.streamInfo('S')).state.messages, 3000));
-    const { foreseen, gone } = await applyChange({ max_msgs_per_subject: 1 });
-    assert.deepEqual([foreseen?.messages, foreseen?.exact, gone], [1500, true, 1500]);
+    const { predicted, removed } = await applyChange({ max_msgs_per_subject: 1 });
+    assert.deepEqual([predicted?.messages, predicted?.exact, removed], [1500, true, 1500]);
   });
 });

@@ -41,12 +41,12 @@ describe(`configuration plans while one server of a nats-server ${version} clust
       ({ cluster: at }) => [at?.leader, ...(at?.replicas ?? []).map((each) => each.name)].includes(victim),
     ).then(({ config }) => config.name);
     await first.createStream({ name: names.three, subjects: ['three'], num_replicas: 3 });
-    const make = (name: string) =>
+    const create = (name: string) =>
       eventually(() => first.createConsumer(names.three, { ...consumer(`C${name}`), num_replicas: 1 }));
-    names.lost = (await createUntilPlaced(make, ({ cluster: at }) => at?.leader === victim)).name;
+    names.lost = (await createUntilPlaced(create, ({ cluster: at }) => at?.leader === victim)).name;
     names.found = (
       await createUntilPlaced(
-        (name) => make(`X${name}`),
+        (name) => create(`X${name}`),
         ({ cluster: at }) => at?.leader !== victim,
       )
     ).name;
@@ -81,12 +81,15 @@ describe(`configuration plans while one server of a nats-server ${version} clust
   }
 
   /** Creates streams or consumers until one has the required placement, because the cluster chooses the servers. */
-  async function createUntilPlaced<T>(make: (name: string) => Promise<T>, isWanted: (made: T) => boolean): Promise<T> {
+  async function createUntilPlaced<T>(
+    create: (name: string) => Promise<T>,
+    hasPlacement: (result: T) => boolean,
+  ): Promise<T> {
     for (let id = 0; id < 30; id += 1) {
-      const made = await make(String(id));
-      if (isWanted(made)) return made;
+      const result = await create(String(id));
+      if (hasPlacement(result)) return result;
     }
-    throw new Error('the cluster put none of 30 where it was wanted');
+    throw new Error('none of 30 attempts had the required placement');
   }
 
   const backUp = async () =>
@@ -95,32 +98,32 @@ describe(`configuration plans while one server of a nats-server ${version} clust
     const request = { settings, source: temp('config'), updateStreams: true, workerFile };
     return (await finishRun(planConfiguration(request, never))).result;
   };
-  const itemOf = (made: ConfigurationPlan, stream: string, durable?: string) =>
-    made.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
+  const itemOf = (result: ConfigurationPlan, stream: string, durable?: string) =>
+    result.items.find(({ change }) => change.stream === stream && change.consumer === durable)?.change;
 
   it('rejects unreachable streams and consumers with a cause and advice, and plans the rest', async () => {
-    const made = await plan();
+    const result = await plan();
     const refused: [name: string, stream: string, durable: string | undefined, text: RegExp][] = [
-      ['offline', names.alone, undefined, /^Stream ALONE: no server answered for it.*start them, then try again/],
-      ['of it', names.alone, 'C', /^Stream ALONE: no server answered for it/],
+      ['offline', names.alone, undefined, /^Stream ALONE: no server replied.*Start its servers, then try again/],
+      ['consumer of an offline stream', names.alone, 'C', /^Stream ALONE: no server replied/],
       ['without leader', names.pair, undefined, /has no leader.* Start its other servers \(n\d/],
-      ['consumer offline', names.three, names.lost, /^Consumer C\d+ of stream THREE: no server answered for it/],
+      ['consumer offline', names.three, names.lost, /^Consumer C\d+ of stream THREE: no server replied/],
     ];
     for (const [what, stream, durable, text] of refused) {
-      const item = itemOf(made, stream, durable);
+      const item = itemOf(result, stream, durable);
       assert.equal(item?.action, 'refused', what);
       assert.equal(item.error?.code, 'timeout');
       assert.match(item.error.message, text);
     }
-    assert.equal(itemOf(made, names.three)?.action, 'update');
-    assert.equal(itemOf(made, names.three, names.found)?.action, 'update');
+    assert.equal(itemOf(result, names.three)?.action, 'update');
+    assert.equal(itemOf(result, names.three, names.found)?.action, 'update');
     await assert.rejects(api.updateStream({ name: names.alone, subjects: ['alone'], description: 'x' }));
   });
 
   it('applies the changes to the reachable streams and consumers', async () => {
-    const made = await plan();
+    const result = await plan();
     const request = { settings, confirmed: [], undoFolder: temp('undo') };
-    const { applied, failed } = (await finishRun(applyConfiguration(request, made, never))).result;
+    const { applied, failed } = (await finishRun(applyConfiguration(request, result, never))).result;
     const appliedNames = applied.map(({ stream, consumer: durable }) => durable ?? stream);
     assert.ok(appliedNames.includes(names.three) && appliedNames.includes(names.found), appliedNames.join());
     assert.deepEqual(
@@ -133,9 +136,9 @@ describe(`configuration plans while one server of a nats-server ${version} clust
 
   it('plans a bulk change only for the reachable streams', async () => {
     const request = { settings, streams: [names.alone, names.pair, names.three], change: { max_msgs: 7 } };
-    const made = (await finishRun(planStreamChange(request, never))).result;
+    const result = (await finishRun(planStreamChange(request, never))).result;
     assert.deepEqual(
-      made.items.map(({ change }) => [change.stream, change.action]),
+      result.items.map(({ change }) => [change.stream, change.action]),
       [
         [names.alone, 'refused'],
         [names.pair, 'refused'],

@@ -40,7 +40,10 @@ eachServerTiered('backups that would make the server publish commands', (server,
 
   it('rejects a stream that republishes sourced messages to an API subject', async () => {
     const config = { name: 'S', sources: [{ name: 'ORIGIN' }], republish: { src: '>', dest: command } };
-    await assertRefused({ format, config }, /Stream S: its republish\.dest would .*VICTIM, where they are commands/);
+    await assertRefused(
+      { format, config },
+      /Stream S: its republish\.dest would .*VICTIM, where messages run as commands/,
+    );
   });
 
   it('rejects a push consumer that delivers to an API subject', async () => {
@@ -55,7 +58,8 @@ eachServerTiered('backups that would make the server publish commands', (server,
     });
     const consumers = [{ name: 'C', config: { ...push, deliver_subject: 'victim' } }];
     const config = { name: 'S', subjects: ['s'] };
-    const why = /Consumer C of stream S sends messages to victim, which stream VICTIM takes/;
+    const why =
+      /Consumer C of stream S could delete all messages in stream VICTIM\. It publishes to victim, and VICTIM listens on that subject/;
     await assertRefused({ format, config, subjects: ['s'], consumers }, why);
   });
 
@@ -68,7 +72,7 @@ eachServerTiered('backups that would make the server publish commands', (server,
     const { result } = await finishRun(planConfiguration(request, new AbortController().signal));
     const consumer = result.items.find(({ change }) => change.kind === 'consumer');
     assert.equal(consumer?.change.action, 'refused');
-    assert.match(consumer.change.error?.message ?? '', /deliver_subject would have the server send/);
+    assert.match(consumer.change.error?.message ?? '', /deliver_subject would make the server publish/);
   });
 
   it('restores a sourcing stream without republish if the destination is a wildcard', async () => {

@@ -46,7 +46,7 @@ eachServer('configurations that crash old servers', (server, version) => {
     const backup = { format: 'v1' as const, config, consumers: [{ name: 'C', config: waiting }] };
     await assertRestoreOutcome(
       await writeStreamFolder(folder('S'), backup),
-      /Consumer C of stream S: .* at 9007199254740992\. Set/,
+      /Consumer C of stream S: A max_waiting of 9007199254740992 would crash .*\. Set/,
     );
   });
 
@@ -67,7 +67,7 @@ eachServer('configurations that crash old servers', (server, version) => {
     const position = { delivered: none, ackFloor: none, ackPending: 0, redelivered: 0 };
     Object.assign(manifest.streams[0], { missingConsumers: [{ name: 'C', config: waiting, position }] });
     writeFileSync(join(set, 'manifest.json'), JSON.stringify(manifest));
-    await assertRestoreOutcome(set, /Consumer C of stream S: .* at 9007199254740992\. Set/);
+    await assertRestoreOutcome(set, /Consumer C of stream S: A max_waiting of 9007199254740992 would crash .*\. Set/);
   });
 
   it('rejects such configuration files in a plan on affected versions', async () => {

@@ -60,30 +60,30 @@ eachServer(
         const src = `${name}.*`;
         return { name, subjects: [src], republish: { src, dest } };
       };
-      const made = await plan({
+      const planned = await plan({
         'stream_TAKEN.json': republishing('TAKEN', 'again.{{partition(3,1)}}'),
         'stream_REFUSED.json': republishing('REFUSED', 'again.{{nonsense(1)}}'),
       });
-      assert.deepEqual(summarize(made), [
+      assert.deepEqual(summarize(planned), [
         ['REFUSED', 'refused', 'server'],
         ['TAKEN', 'create', 'server'],
       ]);
-      const [refused] = made.items;
+      const [refused] = planned.items;
       assert.match(
         refused?.change.error?.message ?? '',
-        /^nats-server 2\.\d+\.\d+ says to stream REFUSED: .+\(\d+\)\. Correct its configuration\.$/,
+        /^nats-server 2\.\d+\.\d+ rejects stream REFUSED: .+\(\d+\)\. Correct its configuration\.$/,
       );
       assert.deepEqual(await jsm((manager) => manager.streams.names().next()), ['ORDERS']);
     });
 
     it("attributes a rejection to the offending field and quotes the server's error", async () => {
-      const made = await plan({
+      const planned = await plan({
         'stream_ORDERS.json': { ...orders, description: 'new', duplicate_window: 120 * minute, max_msgs: 10 },
       });
-      assert.deepEqual(verdicts(made), ['description applies', 'max_msgs applies', 'duplicate_window refused']);
-      const [, , { reason = '' } = {}] = made.items[0]?.change.changes ?? [];
+      assert.deepEqual(verdicts(planned), ['description applies', 'max_msgs applies', 'duplicate_window refused']);
+      const [, , { reason = '' } = {}] = planned.items[0]?.change.changes ?? [];
       assert.match(reason, /^nats-server 2\.\d+\.\d+: duplicates window can not be larger then max age \(10052\)\.$/);
-      assert.equal(made.items[0]?.change.error, undefined);
+      assert.equal(planned.items[0]?.change.error, undefined);
     });
 
     it('validates consumers on the server only on versions where that cannot create them', async () => {
@@ -91,12 +91,12 @@ eachServer(
         'stream_ORDERS.json': orders,
         'stream_ORDERS_consumer_NEW.json': { ...consumer, backoff: [5, 6] },
       };
-      const made = await plan({
+      const planned = await plan({
         ...files,
         'stream_ORDERS_consumer_B.json': { ...consumer, durable_name: 'B', max_deliver: 1, backoff: [5, 6] },
       });
       const expectedJudgedBy = isAtLeast(version, 10) ? 'server' : 'rule';
-      assert.deepEqual(summarize(made), [
+      assert.deepEqual(summarize(planned), [
         ['ORDERS', 'unchanged', 'rule'],
         ['B', 'refused', expectedJudgedBy],
         ['NEW', isAtLeast(version, 10) ? 'update' : 'refused', expectedJudgedBy],
@@ -121,13 +121,13 @@ eachServer(
 
     it('still creates a plan if validation is not permitted, and reports the reason', async () => {
       const files = { 'stream_ORDERS.json': { ...orders, max_msgs: 10 }, 'stream_NEW.json': { name: 'NEW' } };
-      const made = await plan(files, { settings: settings('reader') });
-      assert.deepEqual(summarize(made), [
+      const planned = await plan(files, { settings: settings('reader') });
+      assert.deepEqual(summarize(planned), [
         ['NEW', 'create', 'unknown'],
         ['ORDERS', 'update', 'unknown'],
       ]);
-      assert.equal(made.asked.questions, 1);
-      assert.match(made.asked.unasked.join(), /no permission for publish on "\$JS\.API\.STREAM\.UPDATE\./);
+      assert.equal(planned.asked.questions, 1);
+      assert.match(planned.asked.unasked.join(), /no permission for publish on "\$JS\.API\.STREAM\.UPDATE\./);
     });
 
     it('keeps a rejected change that an earlier change in the plan may make valid', async () => {
@@ -136,12 +136,18 @@ eachServer(
       await jsm((manager) => manager.streams.add(limited));
       const refused = await plan({ 'stream_MIRROR.json': mirror });
       assert.deepEqual(summarize(refused), [['MIRROR', 'refused', 'server']]);
-      const made = await plan({ 'stream_SMALL.json': { ...limited, max_msg_size: 50 }, 'stream_MIRROR.json': mirror });
-      assert.deepEqual(summarize(made), [
+      const planned = await plan({
+        'stream_SMALL.json': { ...limited, max_msg_size: 50 },
+        'stream_MIRROR.json': mirror,
+      });
+      assert.deepEqual(summarize(planned), [
         ['SMALL', 'update', 'server'],
         ['MIRROR', 'create', 'server'],
       ]);
-      assert.match(made.items[1]?.change.warnings.join() ?? '', /What this plan changes before it may alter that\.$/);
+      assert.match(
+        planned.items[1]?.change.warnings.join() ?? '',
+        /Earlier changes in this plan may resolve this error\.$/,
+      );
       await jsm((manager) => manager.streams.delete('SMALL'));
     });
   },

@@ -17,32 +17,32 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
   const chain = Array.from({ length: 12 }, (_, index) => index + 10);
   const settings = () => plainSettings(server().url);
   const plan = async (
-    wanted: StreamConfig[],
+    desired: StreamConfig[],
     updateStreams: boolean,
     consumers: { durable_name: string }[] = [],
   ): Promise<ConfigurationPlan> => {
     rmSync(temp('config'), { recursive: true, force: true });
     mkdirSync(temp('config'));
-    for (const config of wanted) writeFileSync(temp('config', `stream_${config.name}.json`), JSON.stringify(config));
+    for (const config of desired) writeFileSync(temp('config', `stream_${config.name}.json`), JSON.stringify(config));
     for (const config of consumers) {
       writeFileSync(temp('config', `stream_WORK_consumer_${config.durable_name}.json`), JSON.stringify(config));
     }
     const request = { settings: settings(), source: temp('config'), updateStreams, workerFile };
     return (await finishRun(planConfiguration(request, never))).result;
   };
-  const apply = async (made: ConfigurationPlan) => {
+  const apply = async (planned: ConfigurationPlan) => {
     const request = { settings: settings(), confirmed: [], undoFolder: temp('undo') };
-    return (await finishRun(applyConfiguration(request, made, never))).result;
+    return (await finishRun(applyConfiguration(request, planned, never))).result;
   };
   const actions = ({ items }: ConfigurationPlan) => items.map(({ change }) => [change.stream, change.action]);
 
   it("creates a stream with another stream's subject only if the plan also releases that subject", async () => {
     await withClient(server().url, (_, jsm) => jsm.streams.add({ name: 'GIVES', subjects: ['kept', 'given'] }));
-    const wanted = [
+    const desired = [
       { name: 'GIVES', subjects: ['kept'] },
       { name: 'A_TAKES', subjects: ['given'] },
     ];
-    const left = await plan(wanted, false);
+    const left = await plan(desired, false);
     const refused = [
       ['GIVES', 'differs'],
       ['A_TAKES', 'refused'],
@@ -53,7 +53,7 @@ eachServerTiered('moving subjects between streams or consumers', (server) => {
       ['GIVES', 'update'],
       ['A_TAKES', 'create'],
     ]);
-    assert.deepEqual(actions(withUpdates(await plan(wanted, true), false)), refused);
+    assert.deepEqual(actions(withUpdates(await plan(desired, true), false)), refused);
     const { applied, failed } = await apply(updating);
     assert.deepEqual([applied.length, failed], [2, []]);
   });

@@ -55,8 +55,8 @@ if ([old, hubVersion, newest].every((version) => natsServerVersions.includes(ver
       hubByNewest = through(newestUrl, 'hub');
       hubByOld = through(oldUrl, 'hub');
       for (const { servers, apiPrefix } of [newestByHub, hubByNewest, hubByOld]) {
-        const ask = () => withClient(`nats://${servers[0]}`, (nc) => nc.request(`${apiPrefix}.INFO`));
-        await eventually(ask);
+        const requestInfo = () => withClient(`nats://${servers[0]}`, (nc) => nc.request(`${apiPrefix}.INFO`));
+        await eventually(requestInfo);
       }
       const add = (url: string, prefix: string) =>
         withClient(url, async (nc, jsm) => {

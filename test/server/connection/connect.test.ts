@@ -87,7 +87,7 @@ describe('a failing connection attempt', () => {
     await assert.rejects(attempt(settingsOf([`127.0.0.1:${closed.port}`])), {
       code: 'connectionRefused',
       message:
-        `Context "test": cannot connect to 127.0.0.1:${closed.port}: nobody listens there. ` +
+        `Context "test": cannot connect to 127.0.0.1:${closed.port}: connection refused. ` +
         'Start the server or correct the address.',
     });
   });
@@ -95,7 +95,7 @@ describe('a failing connection attempt', () => {
   it('reports a host name that does not resolve', async () => {
     await assert.rejects(attempt(settingsOf(['no-such-host.invalid:4222']), 20_000), {
       code: 'connectionRefused',
-      message: /cannot connect to no-such-host\.invalid:4222: its name does not resolve/,
+      message: /cannot connect to no-such-host\.invalid:4222: the host name could not be resolved/,
     });
   });
 
@@ -105,7 +105,7 @@ describe('a failing connection attempt', () => {
     await assert.rejects(attempt(settingsOf([`127.0.0.1:${closed.port}`, `localhost:${closed.port}`])), {
       code: 'connectionRefused',
       message: new RegExp(
-        `^Context "test": none of its 2 servers can be used\\. cannot connect to 127\\.0\\.0\\.1:${closed.port}: .*` +
+        `^Context "test": could not connect to any of its 2 servers\\. cannot connect to 127\\.0\\.0\\.1:${closed.port}: .*` +
           `cannot connect to localhost:${closed.port}: `,
       ),
     });
@@ -117,7 +117,7 @@ describe('a failing connection attempt', () => {
       await assert.rejects(attempt(settingsOf([`127.0.0.1:${port}`])), {
         code: 'connectionRefused',
         // The server's error may be lost if it closes the connection while the client is still sending.
-        message: /the server says "maximum connections exceeded"|the server closed the connection/,
+        message: /the server reported "maximum connections exceeded"|the server closed the connection/,
       });
     });
   });
@@ -136,7 +136,7 @@ describe('a failing connection attempt', () => {
       const before = openSockets();
       await assert.rejects(attempt(settingsOf([`127.0.0.1:${server.port}`]), 200), {
         code: 'timeout',
-        message: /cannot connect to 127\.0\.0\.1:\d+: no answer in time/,
+        message: /cannot connect to 127\.0\.0\.1:\d+: the connection timed out/,
       });
       await until(() => openSockets() === before);
     });
@@ -175,7 +175,7 @@ describe('a failing connection attempt', () => {
     await withNatsServer({ version: newest }, async ({ port }) => {
       await assert.rejects(attempt(settingsOf([`127.0.0.1:${port}`], { credentials: { seed } })), {
         code: 'invalidContext',
-        message: /the NKEY seed is damaged/,
+        message: /the NKEY seed is invalid/,
       });
     });
   });
@@ -210,7 +210,7 @@ describe('a lost connection', () => {
       server.signal('SIGSTOP');
       const lost = await connection.closed;
       assert.equal(lost?.code, 'connectionLost');
-      assert.match(lost.message, /the server no longer answers\. Check/);
+      assert.match(lost.message, /the server stopped responding\. Check/);
     });
   });
 
@@ -249,7 +249,7 @@ describe('a lost connection', () => {
     await start({ port: first.port, config: config('after') });
     const lost = await connection.closed;
     assert.equal(lost?.code, 'unauthorized');
-    assert.match(lost.message, /Check the credentials of the context/);
+    assert.match(lost.message, /Check the context's credentials/);
   });
 
   it('aborts a reconnect attempt when it is closed', async () => {

@@ -56,10 +56,10 @@ describe('a connection that requires TLS', () => {
   const { connect, start, record } = useResources();
   const greetings: [title: string, greeting: string][] = [
     ['offers no TLS', 'INFO {"server_id":"X","version":"2.15.2","proto":1,"max_payload":1048576}\r\n'],
-    ['says that TLS is not required', 'INFO {"version":"2.15.2","tls_required":false,"auth_required":true}\r\n'],
-    ['answers the question for TLS with 1', 'INFO {"version":"2.15.2","tls_available":1,"auth_required":true}\r\n'],
-    ['answers the question for TLS with text', 'INFO {"version":"2.15.2","tls_available":"true"}\r\n'],
-    ['asks for credentials at once', 'INFO {"version":"2.15.2","auth_required":true,"nonce":"abc"}\r\nPING\r\n'],
+    ['reports that TLS is not required', 'INFO {"version":"2.15.2","tls_required":false,"auth_required":true}\r\n'],
+    ['sends tls_available as a number', 'INFO {"version":"2.15.2","tls_available":1,"auth_required":true}\r\n'],
+    ['sends tls_available as a string', 'INFO {"version":"2.15.2","tls_available":"true"}\r\n'],
+    ['requests credentials immediately', 'INFO {"version":"2.15.2","auth_required":true,"nonce":"abc"}\r\nPING\r\n'],
   ];
   for (const [title, greeting] of greetings) {
     it(`sends no data to a server that ${title}`, async () => {
@@ -67,7 +67,7 @@ describe('a connection that requires TLS', () => {
       const ended = recorder.nextEnd();
       await assert.rejects(connect(settingsOf(`127.0.0.1:${recorder.port}`, {})), {
         code: 'tlsFailed',
-        message: /TLS is asked for and the server offers none; no credentials were sent/,
+        message: /the context requires TLS, but the server does not offer it; no credentials were sent/,
       });
       await ended;
       assert.equal(recorder.received(), '');
@@ -78,7 +78,7 @@ describe('a connection that requires TLS', () => {
     const recorder = await record('INFO {"version":"2.15.2"}\r\n');
     const ended = recorder.nextEnd();
     const connecting = connect(settingsOf(`127.0.0.1:${recorder.port}`, { handshakeFirst: true }));
-    await assert.rejects(connecting, { code: 'tlsFailed', message: /Check "tls_first" of the context/ });
+    await assert.rejects(connecting, { code: 'tlsFailed', message: /Check the port and "tls_first" in the context/ });
     await ended;
     assert.equal(recorder.received().charCodeAt(0), 0x16);
     for (const secret of Object.values(secrets)) assert.ok(!recorder.received().includes(secret));
@@ -121,13 +121,13 @@ describe("a server's certificate", () => {
 
   const refused: [title: string, certificate: Certificate, host: string, message: RegExp][] = [
     [
-      'is for a name and the server is dialled by address',
+      'is for a host name but the client connects by IP address',
       createCertificate('server', { issuer: authority, names: ['localhost'] }),
       '127.0.0.1',
       /certificate is for another name or address/,
     ],
     [
-      'is for an address and the server is dialled by name',
+      'is for an IP address but the client connects by host name',
       createCertificate('server', { issuer: authority, names: ['127.0.0.1'] }),
       'localhost',
       /certificate is for another name or address/,
@@ -139,7 +139,7 @@ describe("a server's certificate", () => {
       /certificate has expired/,
     ],
     [
-      'signed itself',
+      'is self-signed',
       createCertificate('server', { names: ['127.0.0.1'] }),
       '127.0.0.1',
       /certificate is not trusted\. Set "ca"/,
@@ -187,7 +187,7 @@ describe('the certificate and key of a context', () => {
     const settings = settingsOf(`127.0.0.1:${port}`, { ca: authority.cert, cert, key });
     await assert.rejects(connect(settings), {
       code: 'tlsFailed',
-      message: /key values mismatch.*TLS fields of the context/,
+      message: /key values mismatch.*the context's TLS settings/,
     });
   });
 });
@@ -201,7 +201,7 @@ describe('TLS termination and handshake order', () => {
     it(`reports a load balancer that terminates TLS in front of nats-server ${version}`, async () => {
       const { port } = await balance(certificate, (await start(version)).port);
       const connecting = connect(settingsOf(`127.0.0.1:${port}`, first));
-      const message = /a balancer or proxy in front of the server ends TLS.*no credentials were sent.*pass TLS through/;
+      const message = /a load balancer or proxy terminates TLS.*no credentials were sent.*TLS passthrough/;
       await assert.rejects(connecting, { code: 'tlsFailed', message });
     });
   }
@@ -218,7 +218,7 @@ describe('TLS termination and handshake order', () => {
     it(`suggests "tls_first" if ${context} connects to a server that expects the handshake first`, async () => {
       const { port } = await start(newest, tlsBlock(certificate, ', handshake_first: true'));
       const connecting = connect(settingsOf(`127.0.0.1:${port}`, tls));
-      await assert.rejects(connecting, { message: /one with TLS first needs "tls_first"/ });
+      await assert.rejects(connecting, { message: /expects the TLS handshake first, set "tls_first"/ });
     });
   }
 });

@@ -137,7 +137,7 @@ const kinds: Kind[] = [
     flags: ['--jwt', bearer.jwt],
   },
   {
-    title: 'TLS with an authority of its own',
+    title: 'TLS with a custom certificate authority',
     config: `tls { ${tls} }`,
     good: { url: 'tls://HOST', ca: files.ca },
     bad: { url: 'tls://HOST', ca: files.strayCa },
@@ -153,7 +153,7 @@ const kinds: Kind[] = [
     flags: ['--tlsca', files.ca, '--tlscert', files.cert, '--tlskey', files.key],
   },
   {
-    title: 'a client certificate that is the user',
+    title: 'a client certificate that is mapped to a user',
     config: `tls { ${verifying}, verify_and_map: true }\nauthorization { users: [ { user: anna.example } ] }`,
     good: { url: 'HOST', ca: files.ca, cert: files.cert, key: files.key },
     bad: { url: 'HOST', ca: files.ca },

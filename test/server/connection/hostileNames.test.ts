@@ -44,7 +44,7 @@ eachServerTiered('an invalid or malicious name', (server, version) => {
 
   function assertRefused({ streams: [planned] }: RestorePlan): void {
     assert.equal(planned?.action, 'refused');
-    assert.match(planned.error?.message ?? '', /no stream can be called .* because it holds/);
+    assert.match(planned.error?.message ?? '', /has the stream name .*, which is invalid because it contains/);
   }
 
   for (const name of [commands, 'A.B', 'A.*', 'A B', 'A\tB']) {

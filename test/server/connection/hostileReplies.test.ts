@@ -31,7 +31,7 @@ eachServerTiered('a reply that names an API command as the data subject', (serve
       try {
         await assert.rejects(operation(connection), {
           code: 'serverError',
-          message: /names "\$JS\.API.* for the data/,
+          message: /specified an unexpected subject for the transfer, "\$JS\.API/,
         });
         await connection.flush();
       } finally {

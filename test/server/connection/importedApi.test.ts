@@ -104,7 +104,7 @@ eachServerTiered(
       const plan = finishRun(planRestore(restoreRequest(as('WITH_ALL'), directory), never));
       await assert.rejects(plan, {
         code: 'notSupported',
-        message: /no server takes a restore that way.*owns the streams/,
+        message: /do not support restores through an imported API.*owns the streams/,
       });
       const own = (await finishRun(planRestore(restoreRequest(as('OWNER', 'own.API'), directory), never))).result;
       assert.equal(own.streams[0]?.action, 'restore');

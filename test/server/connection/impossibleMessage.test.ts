@@ -9,8 +9,8 @@ const version = natsServerVersions.at(-1) ?? '';
 
 describe('a connection that receives oversized protocol data', () => {
   for (const [what, text] of [
-    ['a message without end', (subject: string) => `MSG ${subject} 1 ${2 ** 50}\r\nx`],
-    ['a line without end', () => 'x'.repeat(2 * 1024 * 1024)],
+    ['an oversized message', (subject: string) => `MSG ${subject} 1 ${2 ** 50}\r\nx`],
+    ['an unterminated line', () => 'x'.repeat(2 * 1024 * 1024)],
   ] as const) {
     it(`closes with an explanatory error on ${what}`, async () => {
       await withNatsServer({ version }, async ({ url }) => {
@@ -22,7 +22,10 @@ describe('a connection that receives oversized protocol data', () => {
         relay.sendToClients(text(inbox));
         const cause = await connection.closed;
         assert.equal(cause?.code, 'connectionLost');
-        assert.match(cause.message, /was lost: the server began a (message|line) of/);
+        assert.match(
+          cause.message,
+          /was lost: the server (announced an oversized message of|sent a protocol line longer than)/,
+        );
         await relay.cut();
       });
     });

@@ -16,7 +16,8 @@ eachServer('a change request whose reply is lost with the connection', (server) 
       const creation = api.createStream({ name: 'ORDERS', subjects: ['orders.*'] });
       const failure = assert.rejects(creation, {
         code: 'connectionLost',
-        message: /^Creating stream ORDERS: .* The server may have done it all the same: look before you try again\.$/,
+        message:
+          /^Creating stream ORDERS: .* The server may still have applied the change, so check before you retry\.$/,
       });
       await withClient(server().url, async (_, jsm) => {
         while ((await jsm.streams.names().next()).length === 0);

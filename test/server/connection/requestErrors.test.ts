@@ -36,7 +36,7 @@ async function withConnection(
 
 async function failureOf(connection: ServerConnection, subject: string, timeout = 2000): Promise<object> {
   return connection.request(parseSubject(subject), '', timeout).then(
-    () => assert.fail('the request was answered'),
+    () => assert.fail('the request unexpectedly succeeded'),
     (error: unknown) => toNatsError(error, what, connection.lost),
   );
 }
@@ -65,7 +65,7 @@ eachServerTiered(
         assert.equal(code, 'jetStreamNotEnabled');
         assert.match(
           message,
-          /^Listing streams of context "test": nobody answers JetStream requests\. Enable JetStream/,
+          /^Listing streams of context "test": no server responds to JetStream requests\. Enable JetStream/,
         );
       });
     });
@@ -152,7 +152,7 @@ eachServerTiered('a request on a lost connection', (server) => {
 /** Returns the client's raw error for a request that never gets a reply. */
 async function rawErrorOfPendingRequest(connection: ServerConnection): Promise<unknown> {
   return connection.request(parseSubject('slow'), '', 60_000).then(
-    () => assert.fail('the request was answered'),
+    () => assert.fail('the request unexpectedly succeeded'),
     (error: unknown) => error,
   );
 }

@@ -51,7 +51,7 @@ eachServerTiered(
         purpose: 'shared',
         onStatus: ({ kind }) => states.push(kind),
       });
-      subscribeToStreamAdvisories(connection, () => assert.fail('it was heard'));
+      subscribeToStreamAdvisories(connection, () => assert.fail('an advisory was received without permission'));
       for (const times of [1, 2]) {
         await connection.flush();
         await connection.request(connection.apiSubject('INFO'));

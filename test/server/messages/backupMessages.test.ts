@@ -111,7 +111,7 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     copyFileSync(archive, temp('flat', 'stream_KEYS.tgz'));
     const others = [temp('account'), temp('account', 'KEYS'), temp('flat'), temp('flat', 'stream_KEYS.tgz')];
     for (const source of [dirname(archive), ...others]) await assertAsLive('KEYS', {}, source);
-    await assert.rejects(read('OTHER'), { code: 'streamNotFound', message: /no messages of stream OTHER/ });
+    await assert.rejects(read('OTHER'), { code: 'streamNotFound', message: /no messages for stream OTHER/ });
     if (hasArchiveV2(version)) return;
     const tar: Buffer[] = [];
     new S2Decoder((plain) => tar.push(Buffer.from(plain))).write(readFileSync(await archiveOf('LOG')));
@@ -123,17 +123,17 @@ eachServerTiered('a page of messages in a backup', (server, version) => {
     const source = temp('damaged');
     cpSync(dirname(await archiveOf('KEYS')), source, { recursive: true });
     const path = await archiveOf('KEYS', source);
-    const whole = readFileSync(path);
+    const intact = readFileSync(path);
     const readAs = (bytes: Uint8Array) => {
       writeFileSync(path, bytes);
       utimesSync(path, 1000, 1000);
       return read('KEYS', {}, source);
     };
-    await readAs(whole);
-    await assert.rejects(readAs(whole.subarray(0, -5)), { code: 'archiveTruncated', message: /"KEYS" is not whole/ });
-    const flipped = whole.map((byte, at) => (at === 15 ? byte ^ 1 : byte));
+    await readAs(intact);
+    await assert.rejects(readAs(intact.subarray(0, -5)), { code: 'archiveTruncated', message: /"KEYS" is incomplete/ });
+    const flipped = intact.map((byte, at) => (at === 15 ? byte ^ 1 : byte));
     await assert.rejects(readAs(flipped), { code: 'archiveDamaged', message: /cannot be read: .*checksum.*Verify/ });
-    assert.equal((await readAs(whole)).page.messages.length, 3);
+    assert.equal((await readAs(intact)).page.messages.length, 3);
   });
 
   it('reports indexing progress and does not cache a canceled index', async () => {

@@ -115,7 +115,11 @@ eachServerTiered('removeFromStreams', (server, version) => {
     const quick = await remove({ kind: 'stream' }, { streams: ['QUICK'] });
     const isSaved = version.startsWith('2.15');
     assert.equal(quick.outcome, isSaved ? 'removed' : 'failed');
-    if (!isSaved) assert.match(quick.error?.message ?? '', /Nothing of QUICK was deleted\. Delete without a backup/);
+    if (!isSaved)
+      assert.match(
+        quick.error?.message ?? '',
+        /Nothing was deleted from QUICK\. If you do not need the data, delete it without a backup/,
+      );
     const unsaved = await remove({ kind: 'stream' }, { streams: ['QUICK'], backUpFirst: false });
     assert.equal(unsaved.outcome, isSaved ? 'failed' : 'removed');
   });

@@ -215,11 +215,15 @@ eachServerTiered(
         assert.equal(await make(one('A', { max_ack_pending: 101 })), 10121);
         if (api.rules.consumerActions) {
           const answer = await dryRunConsumer(api, name, one('A', { max_ack_pending: 101 }));
-          assert.equal(answer.valid || answer.code, 10121, 'a server that is asked needs no rule for it');
+          assert.equal(
+            answer.valid || answer.code,
+            10121,
+            'server-side validation must report the limit without a local rule',
+          );
         }
         assert.equal(await make(one('A')), undefined);
         const [live] = await api.listConsumers(name);
-        assert.equal(live?.config['max_ack_pending'], 100, 'the default is what the account allows');
+        assert.equal(live?.config['max_ack_pending'], 100, 'the default must be the account limit');
         const validationContext = await readValidationContext('', { stream: config });
         assert.deepEqual(evaluateConsumerUpdate(live.config, one('A'), validationContext), []);
         for (const [pending, code] of [

@@ -44,7 +44,7 @@ eachServerTiered('configuration schemas', (server, version) => {
       const tooNew = [...seen[kind]].filter(
         (path) => listed.has(path) && !isKnownTo(minor, String(listed.get(path)?.markdownDescription)),
       );
-      assert.deepEqual(tooNew, [], `fields that the schema says a server ${version} does not know`);
+      assert.deepEqual(tooNew, [], `fields that the schema marks as unsupported by server ${version}`);
     }
   });
 

@@ -62,7 +62,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         assert.equal((await planAndSend({ max_ack_pending: 500 })).failed, false);
         const below = await planAndSend({ max_ack_pending: 499 });
         assert.deepEqual(below.refused, [
-          'max_ack_pending of consumer D is above 499. Lower it there first, or raise the limit.',
+          'max_ack_pending exceeds 499 on consumer D. Lower that value first, or raise the limit.',
         ]);
         assert.equal((await planAndSend({ max_ack_pending: 500, inactive_threshold: 59e9 })).failed, true);
         assert.equal((await planAndSend({ max_ack_pending: 500, inactive_threshold: 60e9 })).failed, false);
@@ -73,11 +73,11 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
           const { name } = await jsm.consumers.add('S', { ack_policy: AckPolicy.Explicit, max_ack_pending: 700 });
           const above = await planAndSend({ max_ack_pending: 499 });
           assert.equal(above.refused.length, 1);
-          assert.match(above.refused[0] ?? '', new RegExp(`of consumers .*${name}`));
+          assert.match(above.refused[0] ?? '', new RegExp(`on consumers .*${name}`));
           assert.match(above.refused[0] ?? '', /\bD\b/);
           assert.match(
             (await planAndSend({ max_ack_pending: 600 })).refused[0] ?? '',
-            new RegExp(`of consumer ${name} is`),
+            new RegExp(`on consumer ${name}\\.`),
           );
           assert.equal((await planAndSend({ max_ack_pending: 700 })).failed, false);
         } finally {

@@ -72,11 +72,11 @@ for (const version of natsServerVersions) {
           [1001, 10047],
           [1000, undefined],
         ] as const) {
-          const wanted = stream('B', bytes);
+          const desired = stream('B', bytes);
           assert.equal(
             await checkPrediction(
-              evaluateStreamUpdate(config, wanted, await readValidationContext(api)),
-              api.updateStream(wanted),
+              evaluateStreamUpdate(config, desired, await readValidationContext(api)),
+              api.updateStream(desired),
             ),
             code,
           );

@@ -99,7 +99,7 @@ for (const version of natsServerVersions.filter((each) => !each.startsWith('2.9.
         { placement: { cluster: 'elsewhere' } },
       ]) {
         const predicted = await changes({}, more, [`${Object.keys(more)[0]} applies`]);
-        assert.match(predicted[0]?.reason ?? '', /^The servers of the cluster decide/);
+        assert.match(predicted[0]?.reason ?? '', /^The cluster will check whether enough servers/);
         await assert.rejects(api.updateStream(stream(more)), { code: 'serverError' });
         assert.deepEqual(evaluateCreate('stream', stream(more), server()), []);
         await api.deleteStream('S');
